@@ -16,11 +16,14 @@ package struct MembershipProposal: Hashable, Sendable {
     package var added: [ReplicaID]
     /// Replicas that leave, sorted.
     package var removed: [ReplicaID]
+    /// Replicas that become voters, sorted.
+    package var promoted: [ReplicaID]
     package var context: [UInt8]
 
-    package init(added: [ReplicaID], removed: [ReplicaID], context: [UInt8]) {
+    package init(added: [ReplicaID], removed: [ReplicaID], promoted: [ReplicaID] = [], context: [UInt8]) {
         self.added = added
         self.removed = removed
+        self.promoted = promoted
         self.context = context
     }
 }

@@ -94,6 +94,7 @@ package struct RaftCore {
 
     package var appliedIndex: LogIndex { log.applied }
     package var lastIndex: LogIndex { log.lastIndex }
+    package var lastPosition: LogPosition { log.lastPosition }
     package var hardState: HardState { HardState(term: term, vote: vote, commit: log.committed) }
     var softState: SoftState { SoftState(leader: leader, role: role) }
 

@@ -91,6 +91,10 @@ package protocol NodeStore: AnyObject {
         throws(StorageError)
     /// Removes every trace of the group but a tombstone; a later `createGroup` of the same id throws. Synced.
     func removeGroup(_ group: GroupID) throws(StorageError)
+    /// Whether the bytes of removed groups have left the files. That takes a rewrite, which may wait for room.
+    var isSwept: Bool { get }
+    /// Removes a group's tombstone, if there is one, so that the group can be made again. Synced.
+    func removeTombstone(of group: GroupID) throws(StorageError)
 
     /// The group's log as consensus reads it. The same object for the life of the store.
     func log(of group: GroupID) throws(StorageError) -> any LogReader

@@ -22,9 +22,11 @@ package struct InMemoryDirectoryTable: DirectoryTable, Equatable, Sendable {
     package func placement(_ name: PlacementName) -> Placement? { placementRows[name] }
     package func placements() -> [Placement] { placementRows.rows }
     package mutating func put(_ placement: Placement) { placementRows[placement.name] = placement }
+    package mutating func removePlacement(_ name: PlacementName) { placementRows[name] = nil }
     package func group(_ id: UInt64) -> DirectoryGroup? { groupRows[id] }
     package func groups() -> [DirectoryGroup] { groupRows.rows }
     package mutating func put(_ group: DirectoryGroup) { groupRows[group.id] = group }
+    package mutating func removeGroup(_ id: UInt64) { groupRows[id] = nil }
     package func policy(named name: String) -> Policy? { policyRows[RowBytes(name)] }
     package func policies() -> [Policy] { policyRows.rows }
     package mutating func put(_ policy: Policy) { policyRows[RowBytes(policy.name)] = policy }

@@ -143,7 +143,8 @@ extension ShardCore {
             case .updateReplica: break
             }
         }
-        return MembershipProposal(added: added.sorted(), removed: removed.sorted(), context: context)
+        let promoted = change.changes.filter { $0.kind == .addVoter }.map(\.replica)
+        return MembershipProposal(added: added.sorted(), removed: removed.sorted(), promoted: promoted.sorted(), context: context)
     }
 
     // MARK: Digests

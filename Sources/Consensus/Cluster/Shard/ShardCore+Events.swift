@@ -113,6 +113,7 @@ extension ShardCore {
 
     func step(_ message: Message, on group: ShardGroup) {
         guard group.stopped == nil, message.to == configuration.replica else { return }
+        if let former = group.former, former.isAddressed(by: message) { return }
         if message.kind == .heartbeat, message.term >= group.core.term, message.commit > group.core.summary().last {
             // A leader never lets its heartbeat's commit exceed what this replica acknowledged in the leader's own
             // term.
@@ -268,6 +269,9 @@ extension ShardCore {
         guard space != .full else { throw .noSpace }
         guard offer.to == configuration.replica else { throw .refused("the snapshot is for another replica") }
         guard offer.term >= group.core.term else { throw .refused("the snapshot is from an older term") }
+        if let former = group.former, offer.descriptor.metadata.position < former.last {
+            throw .refused("the snapshot is older than what this node once had")
+        }
         guard offer.descriptor.metadata.position.index > group.core.commitIndex else {
             // A crash between the installation and the answer: the leader does not know of it, and would offer the same
             // state again and again. Consensus answers with how far this replica is.

@@ -18,10 +18,12 @@ extension ShardCore {
         raft.checkQuorum = true
         raft.stepDownOnRemoval = true
         raft.seed = configuration.seed ^ (stored.group.rawValue &* 0x9E37_79B9_7F4A_7C15)
+        let former = try resumeFormerReplica(of: stored)
         let log = try store.log(of: stored.group)
         let group = ShardGroup(
             id: stored.group, core: RaftCore(configuration: raft, log: log), machine: machine, applied: stored.applied,
             truncated: stored.truncated.index, preference: preference, touched: touched)
+        group.former = former
         machine.didLoad(try store.table(of: stored.group), at: stored.applied)
         group.published.publish(applied: stored.applied.index)
         group.publish()
@@ -33,11 +35,27 @@ extension ShardCore {
         }
     }
 
+    /// Gives an empty replica the term and vote of the one that this node removed.
+    private func resumeFormerReplica(of stored: StoredGroup) throws(StorageError) -> FormerReplica? {
+        guard stored.applied == .zero, let fact = try store.fact(for: FormerReplica.key(stored.group)) else {
+            return nil
+        }
+        guard let former = FormerReplica(encoded: fact) else {
+            throw .damaged("the former replica of group \(stored.group.rawValue) is unreadable")
+        }
+        if stored.hardState.term < former.hardState.term {
+            try store.append([GroupAppend(group: stored.group, hardState: former.hardState)])
+        }
+        return former
+    }
+
     func createGroup(_ specification: GroupSpecification, machine: any ReplicatedStateMachine) throws(ClusterError)
         -> PublishedGroupStatus
     {
         if group(specification.group) != nil { throw .groupExists(specification.group) }
         do {
+            // A founder's replica would vote at once, so only an empty one may follow one that was removed.
+            if specification.start == .zero { try store.removeTombstone(of: specification.group) }
             try store.createGroup(
                 specification.group, membership: specification.membership, at: specification.start,
                 label: specification.label)
@@ -58,10 +76,11 @@ extension ShardCore {
 
     func removeGroup(_ id: GroupID) -> ClusterError? {
         guard let group = group(id) else { return .noSuchGroup(id) }
-        stop(group, because: .refused("the group was removed from this node"))
+        stop(group, because: .noSuchGroup(id))
         groups.removeAll { $0.id == id }
         touched.remove(group)
         do {
+            try store.setFact(FormerReplica(group).encoded, for: FormerReplica.key(id))
             try store.removeGroup(id)
             try store.setFact(nil, for: Self.quarantineKey(id))
             return nil

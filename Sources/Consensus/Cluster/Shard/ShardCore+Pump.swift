@@ -102,6 +102,7 @@ extension ShardCore {
     private func installed(_ append: GroupAppend) {
         guard let group = group(append.group), let metadata = append.snapshot else { return }
         group.applied = metadata.position
+        group.former = nil
         group.truncated = metadata.position.index
         if let table = mustSucceed({ try store.table(of: group.id) }) {
             group.machine.didLoad(table, at: metadata.position)

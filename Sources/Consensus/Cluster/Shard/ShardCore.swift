@@ -142,6 +142,7 @@ package final class ShardCore<Outbox: ShardOutbox> {
             // It outlives the process: a replica that forgot what it acknowledged must not vote after a restart either.
             _ = mustSucceed { try store.setFact(Array(reason.utf8), for: Self.quarantineKey(group.id)) }
             effects.notices.append(.quarantined(group.id, reason))
+        case .noSuchGroup: break
         default: effects.notices.append(.halted(group.id, "\(error)"))
         }
     }

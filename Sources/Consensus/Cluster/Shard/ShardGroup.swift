@@ -14,6 +14,8 @@ final class ShardGroup {
     var applied: LogPosition
     var truncated: LogIndex
     var preference: [ReplicaID]
+    /// Set while the group is back on this node and has no snapshot yet.
+    var former: FormerReplica?
 
     /// Writes that wait for a leader.
     var parked: [PendingProposal] = []

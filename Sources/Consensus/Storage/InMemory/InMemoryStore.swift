@@ -93,6 +93,12 @@ package final class InMemoryStore: NodeStore {
         noteSync()
     }
 
+    package var isSwept: Bool { true }
+
+    package func removeTombstone(of group: GroupID) throws(StorageError) {
+        if removed.remove(group) != nil { noteSync() }
+    }
+
     package func log(of group: GroupID) throws(StorageError) -> any LogReader { try find(group) }
     package func table(of group: GroupID) throws(StorageError) -> any TableReader { InMemoryTable(try find(group)) }
     package func digest(of group: GroupID) throws(StorageError) -> [UInt8] { try find(group).table.digest.bytes }

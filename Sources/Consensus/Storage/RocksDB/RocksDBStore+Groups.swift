@@ -56,6 +56,18 @@ extension RocksDBStore {
         try refreshMarkIfDue()
     }
 
+    package var isSwept: Bool { unswept.isEmpty }
+
+    package func removeTombstone(of group: GroupID) throws(StorageError) {
+        guard removed.contains(group) else { return }
+        // A mark that still names the former log would take its absence for a loss.
+        try refreshMark()
+        set(.meta, RocksKeys.tombstone(group), to: nil, try database())
+        try commit(sync: true)
+        removed.remove(group)
+        try refreshMark()
+    }
+
     /// Where the rows of a group are.
     private static var groupColumns: [Column] { [.log, .raft, .state, .staged] }
 

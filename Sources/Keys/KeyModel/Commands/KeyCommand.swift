@@ -36,6 +36,11 @@ package struct KeyCommand: Hashable, Sendable {
         case deletePolicy(name: String)
         /// Switches on behaviour that older programs do not have.
         case raiseFeatureLevel(UInt32)
+        /// Who is to hold the group, with the regions as they are known now. From feature level `reconfiguration` on,
+        /// as what follows.
+        case assignReplicas(ReplicaAssignment, regions: [Region])
+        /// Ends a placement that has no key.
+        case close
     }
 
     /// A tenant's key, wrapped under an epoch.

@@ -35,6 +35,11 @@ package struct Epoch: Hashable, Sendable {
         self.activatedAt = activatedAt
     }
 
+    /// Whether the epoch wraps keys that the replica could not open.
+    package func isMissing(at replica: UInt64) -> Bool {
+        state == .active && !receipts.contains { $0.replica == replica }
+    }
+
     /// Why the epoch may not become active yet, or nil. Receipts count for holders of now only: a majority of them (and
     /// of the number of replicas that the placement asks for), in at least two failure domains. Losing the only holders
     /// of an epoch key loses every key under it, so this is the one rule that availability never bends.

@@ -19,6 +19,9 @@ package struct Placement: Hashable, Sendable {
     package var maxStaleness: Int64
     /// Sorted. Nodes take plaintext from callers in regions whose jurisdictions are all here.
     package var servePlaintextAt: [String]
+    /// Sorted. The regions that new replicas are chosen from; all permitted ones if empty. From feature level
+    /// `reconfiguration` on.
+    package var regions: [String] = []
 
     /// `servePlaintextAt` is `allowedJurisdictions` if absent.
     package init(

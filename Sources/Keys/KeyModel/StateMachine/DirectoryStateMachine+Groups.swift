@@ -29,18 +29,106 @@ extension DirectoryStateMachine {
     }
 
     static func setReplicas<Table: DirectoryTable>(
-        _ replicas: [UInt64], group id: UInt64, in table: inout Table, _ enforcement: PlacementEnforcement
+        _ replicas: [UInt64], group id: UInt64, record: ClusterRecord, in table: inout Table, _ enforcement: PlacementEnforcement
     ) throws(KMSError) -> DirectoryOutcome {
         guard var group = table.group(id) else { throw KMSError(.keyNotFound, "there is no group \(id)") }
         let sorted = replicas.sorted()
         if group.replicas == sorted { return .group(group) }
         _ = try check(sorted, placement: group.placement, in: &table, enforcement)
-        let (version, isFull) = group.version.addingReportingOverflow(1)
-        guard !isFull else { throw KMSError(.quotaExceeded, "the group was changed too often") }
+        if record.featureLevel >= FeatureLevel.reconfiguration { try beginChange(of: &group, to: sorted) }
+        group.version = try nextVersion(of: group)
         group.replicas = sorted
-        group.version = version
         table.put(group)
         return .group(group)
+    }
+
+    private static func nextVersion(of group: DirectoryGroup) throws(KMSError) -> UInt64 {
+        guard group.version < .max else { throw KMSError(.quotaExceeded, "the group was changed too often") }
+        return group.version + 1
+    }
+
+    /// Notes who leaves. A node that is released may be wiping at this moment, so it cannot come back before it is done.
+    private static func beginChange(of group: inout DirectoryGroup, to replicas: [UInt64]) throws(KMSError) {
+        guard !group.replicas.isEmpty else {
+            throw KMSError(.invalidKeyState, "placement \(group.placement) is being removed")
+        }
+        let nodes = replicas.map { ReplicaID($0).node }
+        for departure in group.departures
+        where nodes.contains(departure.node) && [.released, .abandoned].contains(departure.state) {
+            throw KMSError(.generationConflict, "node \(departure.node) has not wiped its former replica yet")
+        }
+        let version = try nextVersion(of: group)
+        let leaving = group.replicas.map { ReplicaID($0).node }.map {
+            Departure(node: $0, version: version, state: .leaving)
+        }
+        group.departures = (group.departures + leaving).filter { !nodes.contains($0.node) }.sorted { $0.node < $1.node }
+        if group.isSettled { group.previous = group.replicas }
+    }
+
+    private static func endChange(of group: inout DirectoryGroup) {
+        group.previous = []
+        for place in group.departures.indices where group.departures[place].state == .leaving {
+            group.departures[place].state = .released
+        }
+    }
+
+    static func settle<Table: DirectoryTable>(
+        group id: UInt64, version: UInt64, in table: inout Table
+    ) throws(KMSError) -> DirectoryOutcome {
+        guard var group = table.group(id) else { throw KMSError(.keyNotFound, "there is no group \(id)") }
+        guard group.version == version else { throw KMSError(.generationConflict, "group \(id) changed meanwhile") }
+        endChange(of: &group)
+        table.put(group)
+        return .group(group)
+    }
+
+    static func confirmWipe<Table: DirectoryTable>(
+        of id: UInt64, at node: UInt16, _ version: UInt64, in table: inout Table
+    ) -> DirectoryOutcome {
+        if let group = table.group(id), let departure = group.departure(of: node), departure.version == version,
+            departure.state != .leaving
+        {
+            endDeparture(of: node, from: group, as: .wiped, in: &table)
+        }
+        return .accepted
+    }
+
+    static func abandon<Table: DirectoryTable>(_ node: UInt16, in table: inout Table) -> DirectoryOutcome {
+        for group in table.groups() where group.departure(of: node)?.state == .released {
+            endDeparture(of: node, from: group, as: .abandoned, in: &table)
+        }
+        return .accepted
+    }
+
+    private static func endDeparture<Table: DirectoryTable>(
+        of node: UInt16, from group: DirectoryGroup, as state: Departure.State, in table: inout Table
+    ) {
+        var group = group
+        for place in group.departures.indices where group.departures[place].node == node {
+            group.departures[place].state = state
+        }
+        guard group.replicas.isEmpty, group.departures.allSatisfy(\.isComplete) else { return table.put(group) }
+        table.removeGroup(group.id)
+        table.removePlacement(group.placement)
+    }
+
+    static func removePlacement<Table: DirectoryTable>(
+        _ name: PlacementName, group id: UInt64, in table: inout Table
+    ) throws(KMSError) -> DirectoryOutcome {
+        guard table.placement(name) != nil else { return .accepted }
+        let groups = table.groups().filter { $0.placement == name }
+        guard groups.map(\.id) == (id == 0 ? [] : [id]) else {
+            throw KMSError(.generationConflict, "placement \(name) has another group")
+        }
+        if groups.isEmpty { table.removePlacement(name) }
+        for var group in groups where !group.replicas.isEmpty {
+            try beginChange(of: &group, to: [])
+            endChange(of: &group)
+            group.version = try nextVersion(of: group)
+            group.replicas = []
+            table.put(group)
+        }
+        return .accepted
     }
 
     /// Every replica must be a node's present incarnation, in a region that the placement permits.

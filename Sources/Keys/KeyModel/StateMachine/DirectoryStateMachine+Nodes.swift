@@ -1,5 +1,3 @@
-import Raft
-
 extension DirectoryStateMachine {
     static func register<Table: DirectoryTable>(_ node: DirectoryNode, in table: inout Table) throws(KMSError)
         -> DirectoryOutcome
@@ -9,6 +7,24 @@ extension DirectoryStateMachine {
             guard present == node else { throw KMSError(.alreadyExists, "node number \(node.number) is taken") }
             return .node(present)
         }
+        return try add(node, to: &table)
+    }
+
+    static func announce<Table: DirectoryTable>(_ node: DirectoryNode, in table: inout Table) throws(KMSError)
+        -> DirectoryOutcome
+    {
+        if let problem = node.problem(storeBytes: 0) { throw KMSError(.invalidRequest, problem) }
+        guard !node.hasJoined else { throw KMSError(.invalidRequest, "a node registers its sealing key itself") }
+        guard let present = table.node(node.number) else { return try add(node, to: &table) }
+        guard !present.isRemoved, present.name == node.name, present.region == node.region else {
+            throw KMSError(.alreadyExists, "node number \(node.number) is taken")
+        }
+        return .node(present)
+    }
+
+    private static func add<Table: DirectoryTable>(_ node: DirectoryNode, to table: inout Table) throws(KMSError)
+        -> DirectoryOutcome
+    {
         guard node.incarnation == 1 else { throw KMSError(.invalidRequest, "a new node begins with incarnation 1") }
         let nodes = table.nodes()
         guard nodes.count < mostNodes else {
@@ -38,7 +54,7 @@ extension DirectoryStateMachine {
         }
         if present == node { return .node(present) }
         if node.incarnation == present.incarnation {
-            guard node.storeID == present.storeID else {
+            guard node.storeID == present.storeID || present.storeID.isEmpty else {
                 throw KMSError(
                     .generationConflict, "incarnation \(present.incarnation) of node \(node.name) has another store")
             }
@@ -60,12 +76,44 @@ extension DirectoryStateMachine {
         return .node(node)
     }
 
-    static func removeNode<Table: DirectoryTable>(_ number: UInt16, in table: inout Table) throws(KMSError)
-        -> DirectoryOutcome
-    {
+    static func assign<Table: DirectoryTable>(
+        _ endpoints: EndpointPair, to number: UInt16, in table: inout Table
+    ) throws(KMSError) -> DirectoryOutcome {
+        guard endpoints.isValid else { throw KMSError(.invalidRequest, "an endpoint is HOST:PORT") }
+        guard var node = table.node(number), !node.isRemoved else {
+            throw KMSError(.keyNotFound, "there is no node \(number)")
+        }
+        node.override = EndpointOverride(assigned: endpoints, replaced: node.override?.replaced ?? node.endpoints)
+        // A node that has not joined is reached at no other address.
+        if !node.hasJoined { node.endpoints = endpoints }
+        table.put(node)
+        return .node(node)
+    }
+
+    static func setVoters<Table: DirectoryTable>(
+        _ voters: [UInt16], of record: ClusterRecord, in table: inout Table
+    ) throws(KMSError) -> DirectoryOutcome {
+        guard !voters.count.isMultiple(of: 2), Set(voters).count == voters.count else {
+            throw KMSError(.invalidRequest, "the directory needs an odd number of different voters")
+        }
+        for number in voters where table.node(number)?.isRemoved ?? true {
+            throw KMSError(.keyNotFound, "there is no node \(number)")
+        }
+        var next = record
+        next.voters = voters.sorted()
+        table.setCluster(next)
+        return .accepted
+    }
+
+    static func removeNode<Table: DirectoryTable>(
+        _ number: UInt16, record: ClusterRecord, in table: inout Table
+    ) throws(KMSError) -> DirectoryOutcome {
         guard var node = table.node(number) else { throw KMSError(.keyNotFound, "there is no node \(number)") }
+        guard !record.voters.contains(number) else {
+            throw KMSError(.invalidKeyState, "node \(node.name) still votes in the directory")
+        }
         if node.isRemoved { return .accepted }
-        if let group = table.groups().first(where: { $0.replicas.contains { ReplicaID($0).node == number } }) {
+        if let group = table.groups().first(where: { $0.involves(number) }) {
             throw KMSError(.invalidKeyState, "node \(node.name) is still in group \(group.id)")
         }
         node.isRemoved = true

@@ -40,6 +40,9 @@ package enum DirectoryStateMachine {
         guard let record = table.cluster() else {
             throw KMSError(.invalidKeyState, "the cluster has not been started yet")
         }
+        if command.body.isReconfiguration {
+            try FeatureLevel.require(FeatureLevel.reconfiguration, inForce: record.featureLevel)
+        }
         switch command.body {
         case .bootstrap: return .accepted
         case .registerNode(let node): return try register(node, in: &table)
@@ -48,12 +51,19 @@ package enum DirectoryStateMachine {
         case .putPlacement(let placement): return try put(placement, in: &table)
         case .putGroup(let group): return try put(group, record: record, in: &table, enforcement)
         case .setGroupReplicas(let id, let replicas):
-            return try setReplicas(replicas, group: id, in: &table, enforcement)
-        case .removeNode(let number): return try removeNode(number, in: &table)
+            return try setReplicas(replicas, group: id, record: record, in: &table, enforcement)
+        case .removeNode(let number): return try removeNode(number, record: record, in: &table)
         case .raiseFeatureLevel(let level): return try raiseFeatureLevel(level, of: record, in: &table)
         case .setOperators(let operators): return try setOperators(operators, of: record, in: &table)
         case .putPolicy(let policy): return try put(policy, record: record, in: &table)
         case .deletePolicy(let name): return try deletePolicy(name, record: record, in: &table)
+        case .announceNode(let node): return try announce(node, in: &table)
+        case .assignEndpoints(let number, let endpoints): return try assign(endpoints, to: number, in: &table)
+        case .setVoters(let voters): return try setVoters(voters, of: record, in: &table)
+        case .settleGroup(let id, let version): return try settle(group: id, version: version, in: &table)
+        case .confirmWipe(let id, let node, let version): return confirmWipe(of: id, at: node, version, in: &table)
+        case .abandonNode(let number): return abandon(number, in: &table)
+        case .removePlacement(let name, let id): return try removePlacement(name, group: id, in: &table)
         }
     }
 
@@ -138,5 +148,15 @@ package enum DirectoryStateMachine {
         next.version = version
         table.put(next)
         return .placement(next)
+    }
+}
+
+extension DirectoryCommand.Body {
+    fileprivate var isReconfiguration: Bool {
+        switch self {
+        case .announceNode, .assignEndpoints, .setVoters, .settleGroup, .confirmWipe, .abandonNode, .removePlacement:
+            true
+        default: false
+        }
     }
 }

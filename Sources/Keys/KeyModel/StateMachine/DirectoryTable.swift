@@ -17,10 +17,12 @@ package protocol DirectoryTable {
     /// By name.
     mutating func placements() -> [Placement]
     mutating func put(_ placement: Placement)
+    mutating func removePlacement(_ name: PlacementName)
     mutating func group(_ id: UInt64) -> DirectoryGroup?
     /// By id.
     mutating func groups() -> [DirectoryGroup]
     mutating func put(_ group: DirectoryGroup)
+    mutating func removeGroup(_ id: UInt64)
     mutating func policy(named name: String) -> Policy?
     /// By name.
     mutating func policies() -> [Policy]
@@ -40,6 +42,8 @@ package struct ClusterRecord: Hashable, Sendable {
     package var clock: Int64
     /// Which behaviour is switched on in the directory and, when their leaders have seen it, in all placements.
     package var featureLevel: UInt32
+    /// The numbers of the nodes that shall vote in the directory, sorted; empty for those that it was founded with.
+    package var voters: [UInt16] = []
 
     package init(
         cluster: [UInt8], operators: [String], nextGroup: UInt64 = 2, clock: Int64,

@@ -5,8 +5,10 @@ package enum FeatureLevel {
     package static let first: UInt32 = 1
     /// Expected generations in all commands, times of policies, the directory's own policies, changes of its operators.
     package static let guardedCommands: UInt32 = 2
+    /// Nodes, voters and replicas that come and go, and the list of refused certificates.
+    package static let reconfiguration: UInt32 = 3
     /// The newest behaviour which this program knows.
-    package static let highest = guardedCommands
+    package static let highest = reconfiguration
 
     /// Throws unless the level in force has the behaviour.
     package static func require(_ wanted: UInt32, inForce level: UInt32) throws(KMSError) {

@@ -3,6 +3,9 @@ extension KeyStateMachine {
         _ command: KeyCommand.CreateKey, now: Int64, in table: inout Table
     ) throws(KMSError) -> CommandOutcome {
         try checkPlacement(of: command.name, in: &table)
+        guard try !placement(of: &table).isClosed else {
+            throw KMSError(.invalidKeyState, "placement \(command.name.placement) is being removed")
+        }
         let tags = try KeyTag.checked(command.tags)
         guard table.key(named: command.name) == nil else {
             throw KMSError(.alreadyExists, "the key \(command.name) exists already")

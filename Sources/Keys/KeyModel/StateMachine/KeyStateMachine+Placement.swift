@@ -47,6 +47,9 @@ extension KeyStateMachine {
             }
             return .accepted
         }
+        guard record.assignment?.replicas.contains(holder.replica) ?? true else {
+            throw KMSError(.generationConflict, "node \(holder.node) is not assigned to the group")
+        }
         let holders = table.holders()
         guard holders.count < mostHolders else {
             throw KMSError(.quotaExceeded, "a group has at most \(mostHolders) holders")
@@ -63,12 +66,52 @@ extension KeyStateMachine {
     static func removeHolder<Table: KeyTable>(_ replica: UInt64, in table: inout Table) throws(KMSError)
         -> CommandOutcome
     {
-        _ = try placement(of: &table)
+        let record = try placement(of: &table)
         guard table.holder(replica) != nil else { return .accepted }
         guard table.holders().count > 1 else {
             throw KMSError(.invalidRequest, "the last holder cannot be removed: every key would be lost")
         }
+        if let assignment = record.assignment {
+            guard !assignment.replicas.contains(replica) else {
+                throw KMSError(.generationConflict, "the holder is assigned to the group")
+            }
+            // Its keys will be wiped: if it comes back, it has to receive them again.
+            for var epoch in table.epochsInUse() {
+                epoch.receipts.removeAll { $0.replica == replica }
+                table.put(epoch)
+            }
+        }
         table.removeHolder(replica)
+        return .accepted
+    }
+
+    static func assign<Table: KeyTable>(
+        _ assignment: ReplicaAssignment, regions: [Region], in table: inout Table
+    ) throws(KMSError) -> CommandOutcome {
+        let present = try placement(of: &table)
+        try FeatureLevel.require(FeatureLevel.reconfiguration, inForce: table.featureLevel())
+        if present.assignment == assignment { return .accepted }
+        guard assignment.version > present.assignment?.version ?? 0 else {
+            throw KMSError(.generationConflict, "the group has a newer assignment")
+        }
+        guard (1...mostHolders).contains(assignment.replicas.count) else {
+            throw KMSError(.invalidRequest, "a group has 1 to \(mostHolders) replicas")
+        }
+        // Known regions stay as they are: their jurisdictions never change.
+        let added = regions.filter { region in !present.regions.contains { NameRules.same($0.name, region.name) } }
+        var record = PlacementRecord(placement: present.placement, regions: present.regions + added)
+        (record.assignment, record.isClosed) = (assignment, present.isClosed)
+        try check(record)
+        table.setPlacement(record)
+        return .accepted
+    }
+
+    static func close<Table: KeyTable>(_ table: inout Table) throws(KMSError) -> CommandOutcome {
+        var record = try placement(of: &table)
+        try FeatureLevel.require(FeatureLevel.reconfiguration, inForce: table.featureLevel())
+        guard !table.hasKeys() else { throw KMSError(.invalidKeyState, "placement \(record.placement.name) has keys") }
+        record.isClosed = true
+        table.setPlacement(record)
         return .accepted
     }
 
@@ -76,6 +119,8 @@ extension KeyStateMachine {
         -> CommandOutcome
     {
         let present = try placement(of: &table)
+        var record = record
+        (record.assignment, record.isClosed) = (present.assignment, present.isClosed)
         if present == record { return .accepted }
         try check(record)
         guard record.placement.name == present.placement.name else {

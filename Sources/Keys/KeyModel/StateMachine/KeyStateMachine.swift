@@ -87,6 +87,8 @@ package enum KeyStateMachine {
         case .putPolicy(let policy): return try putPolicy(policy, now: now, in: &table)
         case .deletePolicy(let name): return try deletePolicy(name, in: &table)
         case .raiseFeatureLevel(let level): return try raiseFeatureLevel(level, in: &table)
+        case .assignReplicas(let assignment, let regions): return try assign(assignment, regions: regions, in: &table)
+        case .close: return try close(&table)
         }
     }
 

@@ -30,6 +30,7 @@ package protocol KeyTable {
 
     mutating func key(_ id: KeyID) -> Key?
     mutating func key(named name: KeyName) -> Key?
+    mutating func hasKeys() -> Bool
     /// Name and id of a key never change.
     mutating func put(_ key: Key)
 
@@ -48,15 +49,39 @@ package protocol KeyTable {
     mutating func remove(_ record: IdempotencyRecord)
 }
 
+extension KeyTable {
+    /// The epochs that are not retired, by number.
+    package mutating func epochsInUse() -> [Epoch] {
+        (0..<epochStatus().last.rawValue).compactMap { epoch(EpochNumber($0 + 1)) }.filter { $0.state != .retired }
+    }
+}
+
 /// The rule of the group's placement and the regions it is judged by.
 package struct PlacementRecord: Hashable, Sendable {
     package var placement: Placement
     /// By name.
     package var regions: [Region]
+    /// Nil until the replicas change for the first time.
+    package var assignment: ReplicaAssignment?
+    /// Whether the placement is being removed: it has no key and takes none.
+    package var isClosed = false
 
     package init(placement: Placement, regions: [Region]) {
         self.placement = placement
         self.regions = regions.sorted { NameRules.precedes($0.name, $1.name) }
+    }
+}
+
+/// The replicas that the directory wants, copied into the group's own log. It fences leaders whose directory lags
+/// behind: they cannot bring back a replica that has been told to wipe itself.
+package struct ReplicaAssignment: Hashable, Sendable {
+    /// Of the group's row in the directory.
+    package var version: UInt64
+    package var replicas: [UInt64]
+
+    package init(version: UInt64, replicas: [UInt64]) {
+        self.version = version
+        self.replicas = replicas
     }
 }
 

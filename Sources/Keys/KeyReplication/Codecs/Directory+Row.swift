@@ -1,13 +1,16 @@
+import SwiftProtobuf
 import FoundationEssentials
 package import KeyModel
 
 extension DirectoryNode: StoredRow {
     package init(_ proto: ProtoNodeRow) throws(CodecError) {
         self.init(
-            name: proto.name, number: try required(UInt16(exactly: proto.number), "a node's number"),
+            name: proto.name, number: try nodeNumber(proto.number),
             incarnation: try required(UInt16(exactly: proto.incarnation), "a node's incarnation"), region: proto.region,
             storeID: [UInt8](proto.storeID), sealingKey: [UInt8](proto.sealingKey), peerEndpoint: proto.peerEndpoint,
             apiEndpoint: proto.apiEndpoint, isRemoved: proto.removed)
+        guard proto.hasAssigned else { return }
+        override = EndpointOverride(assigned: EndpointPair(proto.assigned), replaced: EndpointPair(proto.replaced))
     }
 
     package var proto: ProtoNodeRow {
@@ -21,7 +24,28 @@ extension DirectoryNode: StoredRow {
         row.peerEndpoint = peerEndpoint
         row.apiEndpoint = apiEndpoint
         row.removed = isRemoved
+        if let override { (row.assigned, row.replaced) = (override.assigned.proto, override.replaced.proto) }
         return row
+    }
+}
+
+func nodeNumber(_ stored: UInt32) throws(CodecError) -> UInt16 { try required(UInt16(exactly: stored), "a node's number") }
+
+extension EndpointPair: StoredRow {
+    package init(_ proto: ProtoEndpointsRow) { self.init(peer: proto.peer, api: proto.api) }
+
+    package var proto: ProtoEndpointsRow { .with { ($0.peer, $0.api) = (peer, api) } }
+}
+
+extension Departure: StoredRow {
+    package init(_ proto: ProtoDepartureRow) throws(CodecError) {
+        self.init(
+            node: try nodeNumber(proto.node), version: proto.version,
+            state: try required(State(rawValue: proto.state), "a departure's state"))
+    }
+
+    package var proto: ProtoDepartureRow {
+        .with { ($0.node, $0.version, $0.state) = (UInt32(node), version, state.rawValue) }
     }
 }
 
@@ -30,6 +54,8 @@ extension DirectoryGroup: StoredRow {
         self.init(
             id: proto.id, placement: try legal(proto.placement, PlacementName.init(_:)),
             replicas: proto.replicas, version: proto.version)
+        previous = proto.previous
+        departures = try proto.departures.map(Departure.init(_:))
     }
 
     package var proto: ProtoGroupRow {
@@ -38,6 +64,8 @@ extension DirectoryGroup: StoredRow {
         row.placement = placement.rawValue
         row.replicas = replicas
         row.version = version
+        row.previous = previous
+        row.departures = departures.map(\.proto)
         return row
     }
 }
@@ -47,6 +75,7 @@ extension ClusterRecord: StoredRow {
         self.init(
             cluster: [UInt8](proto.cluster), operators: proto.operators, nextGroup: proto.nextGroup, clock: proto.clock,
             featureLevel: max(proto.featureLevel, FeatureLevel.first))
+        voters = try proto.voters.map(nodeNumber)
     }
 
     package var proto: ProtoClusterRow {
@@ -55,6 +84,7 @@ extension ClusterRecord: StoredRow {
         row.operators = operators
         row.nextGroup = nextGroup
         row.clock = clock
+        row.voters = voters.map(UInt32.init)
         // The first level is not written: programs that know no other read these rows too.
         if featureLevel != FeatureLevel.first { row.featureLevel = featureLevel }
         return row

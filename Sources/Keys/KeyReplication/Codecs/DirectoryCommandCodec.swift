@@ -39,12 +39,21 @@ extension DirectoryCommand.Body {
         case .putPlacement(let placement): self = .putPlacement(try Placement(placement))
         case .putGroup(let group): self = .putGroup(try DirectoryGroup(group))
         case .setGroupReplicas(let row): self = .setGroupReplicas(id: row.id, replicas: row.replicas)
-        case .removeNode(let number):
-            self = .removeNode(number: try required(UInt16(exactly: number), "a node's number"))
+        case .removeNode(let number): self = .removeNode(number: try nodeNumber(number))
         case .raiseFeatureLevel(let level): self = .raiseFeatureLevel(level)
         case .setOperators(let row): self = .setOperators(row.operators)
         case .putPolicy(let row): self = .putPolicy(try Policy(row))
         case .deletePolicy(let name): self = .deletePolicy(name: name)
+        case .announceNode(let node): self = .announceNode(try DirectoryNode(node))
+        case .assignEndpoints(let row):
+            self = .assignEndpoints(number: try nodeNumber(row.node), EndpointPair(row.endpoints))
+        case .setVoters(let row): self = .setVoters(try row.nodes.map(nodeNumber))
+        case .settleGroup(let row): self = .settleGroup(id: row.id, version: row.version)
+        case .confirmWipe(let row):
+            self = .confirmWipe(group: row.group, node: try nodeNumber(row.node), version: row.version)
+        case .abandonNode(let number): self = .abandonNode(number: try nodeNumber(number))
+        case .removePlacement(let row):
+            self = .removePlacement(try legal(row.name, PlacementName.init(_:)), group: row.group)
         }
     }
 
@@ -70,6 +79,16 @@ extension DirectoryCommand.Body {
             return .setOperators(.with { $0.operators = operators })
         case .putPolicy(let policy): return .putPolicy(policy.proto)
         case .deletePolicy(let name): return .deletePolicy(name)
+        case .announceNode(let node): return .announceNode(node.proto)
+        case .assignEndpoints(let number, let endpoints):
+            return .assignEndpoints(.with { ($0.node, $0.endpoints) = (UInt32(number), endpoints.proto) })
+        case .setVoters(let voters): return .setVoters(.with { $0.nodes = voters.map(UInt32.init) })
+        case .settleGroup(let id, let version): return .settleGroup(.with { ($0.id, $0.version) = (id, version) })
+        case .confirmWipe(let group, let node, let version):
+            return .confirmWipe(.with { ($0.group, $0.node, $0.version) = (group, UInt32(node), version) })
+        case .abandonNode(let number): return .abandonNode(UInt32(number))
+        case .removePlacement(let name, let group):
+            return .removePlacement(.with { ($0.name, $0.group) = (name.rawValue, group) })
         }
     }
 }

@@ -78,6 +78,9 @@ extension KeyCommand.Body {
         case .putPolicy(let row): self = .putPolicy(try Policy(row))
         case .deletePolicy(let name): self = .deletePolicy(name: name)
         case .raiseFeatureLevel(let level): self = .raiseFeatureLevel(level)
+        case .assignReplicas(let row):
+            self = .assignReplicas(ReplicaAssignment(row.assignment), regions: try row.regions.map(Region.init(_:)))
+        case .close: self = .close
         }
     }
 
@@ -109,6 +112,9 @@ extension KeyCommand.Body {
         case .putPolicy(let policy): return .putPolicy(policy.proto)
         case .deletePolicy(let name): return .deletePolicy(name)
         case .raiseFeatureLevel(let level): return .raiseFeatureLevel(level)
+        case .assignReplicas(let assignment, let regions):
+            return .assignReplicas(.with { ($0.assignment, $0.regions) = (assignment.proto, regions.map(\.proto)) })
+        case .close: return .close(true)
         }
     }
 }

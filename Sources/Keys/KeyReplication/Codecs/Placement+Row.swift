@@ -14,6 +14,7 @@ extension Placement: StoredRow {
             allowedJurisdictions: proto.allowedJurisdictions, replicas: Int(proto.replicas),
             leaderPreference: proto.leaderPreference, survive: survive, maxStaleness: proto.maxStalenessMs,
             servePlaintextAt: proto.servePlaintextAt)
+        regions = proto.regions
     }
 
     package var proto: ProtoPlacementRow {
@@ -26,6 +27,7 @@ extension Placement: StoredRow {
         row.survive = survive == .region ? 1 : 2
         row.maxStalenessMs = maxStaleness
         row.servePlaintextAt = servePlaintextAt
+        row.regions = regions
         return row
     }
 }
@@ -47,12 +49,27 @@ extension Region: StoredRow {
 extension PlacementRecord: StoredRow {
     package init(_ proto: ProtoPlacementRecordRow) throws(CodecError) {
         self.init(placement: try Placement(proto.placement), regions: try proto.regions.map(Region.init(_:)))
+        if proto.hasAssignment { assignment = ReplicaAssignment(proto.assignment) }
+        isClosed = proto.closed
     }
 
     package var proto: ProtoPlacementRecordRow {
         var row = ProtoPlacementRecordRow()
         row.placement = placement.proto
         row.regions = regions.map(\.proto)
+        if let assignment { row.assignment = assignment.proto }
+        row.closed = isClosed
+        return row
+    }
+}
+
+extension ReplicaAssignment: StoredRow {
+    package init(_ proto: ProtoAssignmentRow) { self.init(version: proto.version, replicas: proto.replicas) }
+
+    package var proto: ProtoAssignmentRow {
+        var row = ProtoAssignmentRow()
+        row.version = version
+        row.replicas = replicas
         return row
     }
 }

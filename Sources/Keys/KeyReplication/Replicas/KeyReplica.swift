@@ -49,7 +49,7 @@ package final class KeyReplica: ReplicatedStateMachine {
     }
 
     /// The second lock for members: a replica joins only if it is a holder, under jurisdictions that the placement
-    /// allows.
+    /// allows. Under an assignment members change towards it only, and nobody votes without the epoch keys.
     package func admits(_ change: MembershipProposal, in tables: inout TableTransaction) -> Bool? {
         var table = StoredKeyTable(cache)
         swap(&table.rows.transaction, &tables)
@@ -62,6 +62,13 @@ package final class KeyReplica: ReplicatedStateMachine {
         for replica in change.added {
             guard let record = table.placement(), let holder = table.holder(replica.rawValue),
                 enforcement == .off || record.placement.permits(jurisdictions: holder.jurisdictions)
+            else { return false }
+        }
+        if let assigned = table.placement()?.assignment?.replicas {
+            let epochs = table.epochsInUse()
+            guard (change.added + change.promoted).allSatisfy({ assigned.contains($0.rawValue) }),
+                !change.removed.contains(where: { assigned.contains($0.rawValue) }),
+                !change.promoted.contains(where: { voter in epochs.contains { $0.isMissing(at: voter.rawValue) } })
             else { return false }
         }
         let holders = table.holders()

@@ -34,9 +34,16 @@ package struct StoredDirectoryTable: DirectoryTable {
         }
     }
 
+    package mutating func removePlacement(_ name: PlacementName) {
+        let key = RowKey.digest(.placements, name.rawValue.utf8)
+        let others: [Placement] = rows.bucket(key).filter { $0.name != name }
+        rows.setBucket(others, at: key)
+    }
+
     package mutating func group(_ id: UInt64) -> DirectoryGroup? { rows.row(RowKey.number(.group, id)) }
     package mutating func groups() -> [DirectoryGroup] { rows.rows(.group) }
     package mutating func put(_ group: DirectoryGroup) { rows.put(group, at: RowKey.number(.group, group.id)) }
+    package mutating func removeGroup(_ id: UInt64) { rows.delete(RowKey.number(.group, id)) }
 
     package mutating func policy(named name: String) -> Policy? { rows.policy(named: name) }
     package mutating func policies() -> [Policy] { rows.policies() }

@@ -78,6 +78,8 @@ struct StoredKeyTable: KeyTable {
 
     mutating func key(_ id: KeyID) -> Key? { cache.key(id) }
     mutating func key(named name: KeyName) -> Key? { cache.key(named: name) }
+    mutating func hasKeys() -> Bool { !(rows.rows(.key, limit: 1) as [Key]).isEmpty }
+
     mutating func put(_ key: Key) {
         let isNew = cache.key(key.id) == nil
         cache.put(key)

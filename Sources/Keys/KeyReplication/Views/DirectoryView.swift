@@ -1,3 +1,4 @@
+import Bytes
 package import KeyModel
 package import Raft
 import Sovereignty
@@ -72,10 +73,11 @@ package final class DirectoryView: Sendable {
     private static func take(_ key: [UInt8], _ value: [UInt8]?, into content: inout Content) {
         let kind = key.first.flatMap(RowKey.Kind.init(rawValue:))
         guard let value, let kind else {
-            if kind == .policies {
-                content.policies[RowBytes(key)] = nil
-            } else {
-                content.damage = content.damage ?? "a row of the directory was deleted or is of an unknown kind"
+            switch kind {
+            case .policies: content.policies[RowBytes(key)] = nil
+            case .placements: content.placements[RowBytes(key)] = nil
+            case .group where key.count == 9: content.groups[key.bigEndian(at: 1)] = nil
+            default: content.damage = content.damage ?? "a row of the directory was deleted or is of an unknown kind"
             }
             return
         }

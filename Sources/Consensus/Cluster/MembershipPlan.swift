@@ -1,0 +1,68 @@
+package import Raft
+
+/// Who should be in a group, and the next safe step there: learners first, then one joint change that swaps voters.
+package struct MembershipPlan: Hashable, Sendable {
+    /// What the leader does next.
+    package enum Step: Hashable, Sendable {
+        case done
+        case wait
+        case change([MembershipChange.Change])
+        /// The leader has to go. It hands over to one of these first, so that writes wait for no election.
+        case handOver([ReplicaID])
+    }
+
+    package var voters: [ReplicaID]
+    package var learners: [ReplicaID]
+    /// Members that may not become voters yet, and that the group must not depend on.
+    package var waiting: [ReplicaID]
+
+    /// Entries that a learner may lack when it becomes a voter.
+    private static let slack: UInt64 = 64
+
+    package init(voters: [ReplicaID], learners: [ReplicaID] = [], waiting: [ReplicaID] = []) {
+        self.voters = voters
+        self.learners = learners
+        self.waiting = waiting
+    }
+
+    /// The step from the members that the leader has.
+    package func next(from status: GroupStatus) -> Step {
+        guard status.isLeader else { return .wait }
+        let caughtUp = status.matches.filter { $0.isActive && $0.match.rawValue + Self.slack >= status.commit.rawValue }
+        return next(from: status.membership, leader: status.leader, caughtUp: caughtUp.map(\.replica))
+    }
+
+    /// As above; `caughtUp` are the members that answer and lack little.
+    package func next(from members: Membership, leader: ReplicaID, caughtUp: [ReplicaID]) -> Step {
+        guard !members.isJoint else { return .wait }
+        let wanted = voters + learners
+        if let missing = wanted.first(where: { !members.contains($0) }) { return .change([.init(.addLearner, missing)]) }
+        let isFit = { (replica: ReplicaID) in
+            (replica == leader || caughtUp.contains(replica)) && !waiting.contains(replica)
+        }
+        let joining = voters.filter(members.learners.contains)
+        let ready = joining.filter(isFit)
+        let outgoing = members.replicas.filter {
+            !wanted.contains($0) || learners.contains($0) && members.voters.contains($0)
+        }
+        if joining.isEmpty, outgoing.isEmpty { return .done }
+        var released = outgoing.filter { old in
+            // A fenced incarnation leaves with its heir's promotion; a member that moved away, once all are there.
+            guard let heir = wanted.first(where: { $0 != old && $0.sharesNode(with: old) }) else {
+                return ready.count == joining.count
+            }
+            return !joining.contains(heir) || ready.contains(heir)
+        }
+        if released.contains(leader) {
+            let successors = voters.filter { members.voters.contains($0) && isFit($0) }
+            guard successors.isEmpty else { return .handOver(successors) }
+            released.removeAll { $0 == leader }
+        }
+        // A configuration without a working majority could never be left again.
+        let result = members.voters.filter { !released.contains($0) } + ready
+        guard result.count(where: isFit) > result.count / 2, !(ready + released).isEmpty else { return .wait }
+        return .change(
+            ready.map { .init(.addVoter, $0) }
+                + released.map { .init(learners.contains($0) ? .addLearner : .removeReplica, $0) })
+    }
+}

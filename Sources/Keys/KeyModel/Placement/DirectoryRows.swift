@@ -1,0 +1,148 @@
+import Raft
+import Sovereignty
+
+/// A node as the directory knows it.
+package struct DirectoryNode: Hashable, Sendable {
+    package let name: String
+    /// 1…65535, never given to another node.
+    package let number: UInt16
+    /// Counts the empty disks from 1.
+    package var incarnation: UInt16
+    package let region: String
+    /// 16 random bytes of its store; none until an announced node has joined.
+    package var storeID: [UInt8]
+    /// The public key to which epoch keys are sealed (HPKE). May come later, with `renewNode`.
+    package var sealingKey: [UInt8]
+    /// `host:port` for other nodes.
+    package var peerEndpoint: String
+    /// `host:port` for callers.
+    package var apiEndpoint: String
+    /// Whether it left for good; its number stays taken.
+    package var isRemoved: Bool
+    /// Set while an operator's endpoints take the place of those in the node's own file.
+    package var override: EndpointOverride?
+
+    package init(
+        name: String, number: UInt16, incarnation: UInt16, region: String, storeID: [UInt8], sealingKey: [UInt8],
+        peerEndpoint: String, apiEndpoint: String, isRemoved: Bool = false
+    ) {
+        self.name = name
+        self.number = number
+        self.incarnation = incarnation
+        self.region = region
+        self.storeID = storeID
+        self.sealingKey = sealingKey
+        self.peerEndpoint = peerEndpoint
+        self.apiEndpoint = apiEndpoint
+        self.isRemoved = isRemoved
+    }
+
+    /// Its `ReplicaID` in every group.
+    package var replica: UInt64 { ReplicaID(node: number, incarnation: incarnation).rawValue }
+
+    /// Whether its present incarnation has come and registered.
+    package var hasJoined: Bool { !sealingKey.isEmpty }
+
+    package var endpoints: EndpointPair {
+        get { EndpointPair(peer: peerEndpoint, api: apiEndpoint) }
+        set { (peerEndpoint, apiEndpoint) = (newValue.peer, newValue.api) }
+    }
+
+    var problem: String? { problem(storeBytes: 16) }
+
+    func problem(storeBytes: Int) -> String? {
+        guard NameRules.isName(name), NameRules.isName(region) else { return "a node and its region need names" }
+        guard number >= 1, incarnation >= 1, !isRemoved else {
+            return "node \(name): number and incarnation begin at 1"
+        }
+        guard storeID.count == storeBytes else { return "node \(name): a store id has \(storeBytes) bytes" }
+        guard sealingKey.count <= 4096 else { return "node \(name): a sealing key has at most 4096 bytes" }
+        return [endpoints, override?.assigned, override?.replaced].allSatisfy { $0?.isValid ?? true }
+            ? nil : "node \(name): an endpoint is HOST:PORT"
+    }
+}
+
+/// Where a node is reached by other nodes and by callers, each as `host:port`.
+package struct EndpointPair: Hashable, Sendable {
+    package var peer: String
+    package var api: String
+
+    package init(peer: String, api: String) {
+        self.peer = peer
+        self.api = api
+    }
+
+    var isValid: Bool { NameRules.isPrintable(peer, 1...300) && NameRules.isPrintable(api, 1...300) }
+}
+
+/// Endpoints that an operator applied. They hold as long as the node's file says what they replaced, so a restart with
+/// the old file does not undo them, and an edited file still wins.
+package struct EndpointOverride: Hashable, Sendable {
+    package var assigned: EndpointPair
+    package var replaced: EndpointPair
+
+    package init(assigned: EndpointPair, replaced: EndpointPair) {
+        self.assigned = assigned
+        self.replaced = replaced
+    }
+}
+
+/// A placement's group and who is in it.
+package struct DirectoryGroup: Hashable, Sendable {
+    /// From 2 on; group 1 is the directory itself.
+    package let id: UInt64
+    package let placement: PlacementName
+    /// Who is to hold it, sorted; nobody while its placement is being removed.
+    package var replicas: [UInt64]
+    /// Counts the changes from 1.
+    package var version: UInt64
+    /// Who held it when the change began that is under way; empty when none is.
+    package var previous: [UInt64] = []
+    /// The nodes that hold it no longer, by number.
+    package var departures: [Departure] = []
+
+    package init(id: UInt64, placement: PlacementName, replicas: [UInt64], version: UInt64 = 1) {
+        self.id = id
+        self.placement = placement
+        self.replicas = replicas.sorted()
+        self.version = version
+    }
+
+    /// Whether the members are what `replicas` says.
+    package var isSettled: Bool { previous.isEmpty }
+
+    /// How far a node has left the group; nil if it is a holder or never was.
+    package func departure(of node: UInt16) -> Departure? { departures.first { $0.node == node } }
+
+    /// Whether a node is to hold a replica, or still has to wipe one.
+    package func involves(_ node: UInt16) -> Bool {
+        replicas.contains { ReplicaID($0).node == node } || departure(of: node)?.isComplete == false
+    }
+}
+
+/// A node's way out of a group.
+package struct Departure: Hashable, Sendable {
+    /// The numbers are in rows.
+    package enum State: UInt32, Hashable, Sendable {
+        /// The group may still need the replica.
+        case leaving = 1
+        /// The group works without it: the node is to wipe it.
+        case released = 2
+        case wiped = 3
+        /// The node is gone for good, and its disk may still have the replica.
+        case abandoned = 4
+    }
+
+    package let node: UInt16
+    /// The first version of the group without the node.
+    package let version: UInt64
+    package var state: State
+
+    package init(node: UInt16, version: UInt64, state: State) {
+        self.node = node
+        self.version = version
+        self.state = state
+    }
+
+    package var isComplete: Bool { state == .wiped || state == .abandoned }
+}

@@ -1,0 +1,86 @@
+package import Cluster
+package import KeyModel
+package import Raft
+
+/// What the leader of a placement's group does next to make the group what the directory says. It follows from
+/// replicated state alone, so another leader goes on where one stopped.
+package enum LeaderStep: Hashable, Sendable {
+    case propose(KeyCommand.Body)
+    case changeMembers(MembershipPlan.Step)
+    case tellDirectory(DirectoryCommand.Body)
+
+    /// Nil when there is nothing to do now.
+    package init?(for group: DirectoryGroup, in state: DirectoryState, view: KeyView, status: GroupStatus) {
+        guard status.isLeader, !group.replicas.isEmpty, let placement = state.placement(group.placement),
+            view.placement?.assignment?.version ?? 0 <= group.version
+        else { return nil }
+        if view.placement?.isClosed == true {
+            self = .tellDirectory(.removePlacement(group.placement, group: group.id))
+            return
+        }
+        let holders = group.replicas.compactMap { Self.holder($0, in: state) }
+        guard holders.count == group.replicas.count else { return nil }
+        if let command = Self.preparation(of: group, placement, holders, in: state, view: view) {
+            self = .propose(command)
+            return
+        }
+        let epochs = view.epochs
+        let waiting = group.replicas.filter { replica in epochs.contains { $0.isMissing(at: replica) } }
+        let plan = MembershipPlan(voters: group.replicas.map { ReplicaID($0) }, waiting: waiting.map { ReplicaID($0) })
+        let step = plan.next(from: status)
+        guard step != .wait else { return nil }
+        if step != .done {
+            self = .changeMembers(step)
+        } else if let former = view.holders.first(where: { !group.replicas.contains($0.replica) }) {
+            // This entry also tells a majority that the change is committed, before the old voters may go.
+            self = .propose(.removeHolder(replica: former.replica))
+        } else if !group.isSettled {
+            self = .tellDirectory(.settleGroup(id: group.id, version: group.version))
+        } else {
+            return nil
+        }
+    }
+
+    /// What the group's rows must say before its members change.
+    private static func preparation(
+        of group: DirectoryGroup, _ placement: Placement, _ holders: [Holder], in state: DirectoryState, view: KeyView
+    ) -> KeyCommand.Body? {
+        guard let record = view.placement else {
+            return .initialize(placement: placement, regions: state.regions, holders: holders)
+        }
+        // Every node of the directory, so every holder, was asked before the directory's level rose.
+        if let level = state.cluster?.featureLevel, view.featureLevel < level { return .raiseFeatureLevel(level) }
+        if record.placement.version < placement.version { return .updatePlacement(placement, regions: state.regions) }
+        if view.featureLevel >= FeatureLevel.reconfiguration, record.assignment?.version ?? 1 < group.version {
+            return .assignReplicas(
+                ReplicaAssignment(version: group.version, replicas: group.replicas), regions: state.regions)
+        }
+        return holders.first { view.holder($0.replica) == nil }.map { .admitHolder($0) }
+    }
+
+    private static func holder(_ replica: UInt64, in state: DirectoryState) -> Holder? {
+        guard let node = state.node(replica: replica), node.hasJoined, let region = state.region(named: node.region)
+        else { return nil }
+        return Holder(
+            replica: replica, node: node.name, region: node.region, jurisdictions: region.jurisdictions,
+            sealingKey: node.sealingKey)
+    }
+}
+
+extension MembershipPlan {
+    /// For the directory's own group: the present incarnation of every node in service. Founders that have not
+    /// registered stay as they are. An incarnation votes only after it has registered: until then it may be given to
+    /// another disk.
+    package init(directory state: DirectoryState, members: Membership) {
+        let present = { (replica: ReplicaID) -> ReplicaID? in
+            guard let node = state.node(replica.node) else { return replica }
+            return node.isRemoved ? nil : ReplicaID(node.replica)
+        }
+        let named = (state.cluster?.voters ?? []).map { ReplicaID(node: $0) }
+        let voters = Set((named.isEmpty ? members.voters : named).compactMap(present)).sorted()
+        let all = Set((members.replicas + state.nodes.map { ReplicaID($0.replica) }).compactMap(present))
+        self.init(
+            voters: voters, learners: all.subtracting(voters).sorted(),
+            waiting: voters.filter { state.node(replica: $0.rawValue)?.hasJoined == false })
+    }
+}
