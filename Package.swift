@@ -112,8 +112,8 @@ let package = Package(
         .target(
             name: "KeyOperations",
             dependencies: [
-                "Bytes", "Raft", "KeyModel", "Telemetry", "KeyCrypto", "Audit", "Topology", "Peering", "Cluster",
-                "KeyReplication",
+                "Bytes", "Sovereignty", "Addressing", "Raft", "KeyModel", "Telemetry", "KeyCrypto", "Audit", "Topology",
+                "Storage", "Peering", "Cluster", "KeyReplication",
             ]),
         .target(
             name: "Simulation",
@@ -126,7 +126,8 @@ let package = Package(
         .target(
             name: "NodeEndpoints",
             dependencies: [
-                "Bytes", "Sovereignty", "Addressing", "UnaryGRPC", "KeyModel", "ClientAPI", "Telemetry", "YAMLGuard",
+                "Bytes", "Sovereignty", "Addressing", "Files", "UnaryGRPC", "KeyModel", "ClientAPI", "Telemetry",
+                "YAMLGuard",
                 "KeyOperations", nio, nioPosix, nioHTTP1, protobuf,
             ]),
         .target(
@@ -261,7 +262,8 @@ let package = Package(
         .testTarget(
             name: "KeyOperationsTests",
             dependencies: [
-                "Raft", "KeyModel", "Wire", "KeyCrypto", "Audit", "Topology", "Storage", "Peering", "Cluster",
+                "Addressing", "Raft", "KeyModel", "Wire", "KeyCrypto", "Audit", "Topology", "Storage", "Peering",
+                "Cluster",
                 "KeyReplication", "KeyOperations", "TestSupport", logging,
             ]),
         .testTarget(

@@ -36,7 +36,9 @@ package struct MembershipPlan: Hashable, Sendable {
     package func next(from members: Membership, leader: ReplicaID, caughtUp: [ReplicaID]) -> Step {
         guard !members.isJoint else { return .wait }
         let wanted = voters + learners
-        if let missing = wanted.first(where: { !members.contains($0) }) { return .change([.init(.addLearner, missing)]) }
+        if let missing = wanted.first(where: { !members.contains($0) }) {
+            return .change([.init(.addLearner, missing)])
+        }
         let isFit = { (replica: ReplicaID) in
             (replica == leader || caughtUp.contains(replica)) && !waiting.contains(replica)
         }

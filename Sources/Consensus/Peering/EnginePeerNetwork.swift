@@ -1,3 +1,4 @@
+package import Addressing
 import Logging
 import NIOCore
 package import Raft
@@ -27,10 +28,14 @@ package class EnginePeerNetwork: PeerNetwork, @unchecked Sendable {
             engine.delegate = delegate
             engine.open(over: transport, peers: peers)
         }.get()
-        let bound = try await transport.listen(for: engine)
+        let address = HostPort(host: engine.configuration.host, port: engine.configuration.port)
+        let bound = try await transport.listen(at: address, for: engine)
         port.withLock { $0 = bound }
         try await engine.loop.submit { engine.dialAll() }.get()
     }
+
+    /// Lets peers connect at one more address.
+    package func listen(at address: HostPort) async throws { _ = try await transport.listen(at: address, for: engine) }
 
     /// Where this network listens; nil before `start`.
     package var localPort: Int? { port.withLock { $0 } }

@@ -1,3 +1,4 @@
+package import Addressing
 package import Wire
 
 /// What a peer network is told at its start.
@@ -65,6 +66,8 @@ package struct PeerAddress: Hashable, Sendable {
     package var number: UInt16
     package var host: String
     package var port: Int
+    /// Where else the node may be, tried in turn while it is not reached. Its certificate tells whether it is there.
+    package var alternatives: [HostPort] = []
 
     package init(name: String, region: String, number: UInt16, host: String, port: Int) {
         self.name = name

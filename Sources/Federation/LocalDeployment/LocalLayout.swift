@@ -22,6 +22,9 @@ package struct LocalLayout: Sendable, Hashable {
     /// Remembers the topology file that the federation was made from.
     package var topologyRecordPath: String { "\(root)/topology" }
 
+    /// A copy of the topology that was last applied in full: the file itself may be edited.
+    package var appliedTopologyPath: String { "\(root)/applied-topology.yaml" }
+
     /// The identity of a person or a workload, by its short name: `admin`, `kms-eu`.
     package func identity(named name: String) -> IdentityDirectory { IdentityDirectory("\(identitiesPath)/\(name)") }
 

@@ -8,11 +8,14 @@ package struct PlacementEvidence: Sendable, Equatable {
         package let jurisdictions: [String]
         /// The nodes that are to hold it.
         package let holders: [String]
+        /// The nodes that held it and must have nothing of it any more.
+        package let former: [String]
 
-        package init(placement: String, jurisdictions: [String], holders: [String]) {
+        package init(placement: String, jurisdictions: [String], holders: [String], former: [String] = []) {
             self.placement = placement
             self.jurisdictions = jurisdictions
             self.holders = holders
+            self.former = former
         }
     }
 

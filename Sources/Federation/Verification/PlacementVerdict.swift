@@ -87,6 +87,9 @@ package struct PlacementVerdict: Sendable, Encodable, Equatable {
             violations.append(
                 "\(node.name) in \(place) \(what), which may be in \(rule.jurisdictions.joined(separator: ", ")) only")
         }
+        if standing == .inside, rule.former.contains(node.name) {
+            violations.append("\(node.name) has left '\(rule.placement)' and still holds material of it")
+        }
         rows.append(
             Row(
                 placement: rule.placement, node: node.name, region: regionName,

@@ -71,6 +71,9 @@ extension Node {
         case .full: reasons.append("the disk of node \(settings.node.name) is full: it takes no entries from others")
         }
         if audit.isDegraded { reasons.append("the audit log is failing or slow") }
+        if cluster.diskAcceptance.isUnknown(as: settings.node.name), !controllers.directory.isRegistered {
+            reasons.append("the federation does not know this node: apply a topology that has it")
+        }
         if !controllers.directory.isRegistered { reasons.append("the node is not registered in the directory yet") }
         for status in cluster.publishedStatuses where status.isStopped {
             reasons.append("group \(status.group.rawValue) stopped on this node; the log says why")

@@ -60,14 +60,11 @@ extension Node {
         let hello = PeerHello(
             cluster: identity.cluster, replica: identity.replica, store: identity.store, node: node.name,
             region: node.region, sealingKey: sealingKey)
-        let peers = settings.topology.nodes.filter { $0.name != node.name }.map {
-            PeerAddress(name: $0.name, region: $0.region, number: $0.number, host: $0.host, port: Int($0.peerPort))
-        }
         return try TLSPeerNetwork(
             configuration: PeeringConfiguration(
                 trustDomain: settings.topology.trustDomain, hello: hello, host: node.listen ?? node.host,
-                port: Int(node.peerPort)),
-            identity: TLSIdentity(try TLSCredentials(material)), peers: peers, logger: logger)
+                port: Int(node.listenPorts?.peer ?? node.peerPort)),
+            identity: TLSIdentity(try TLSCredentials(material)), peers: settings.peers, logger: logger)
     }
 
     static func shard(_ settings: NodeSettings, replica: ReplicaID) throws -> ShardConfiguration {

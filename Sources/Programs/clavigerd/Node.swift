@@ -33,6 +33,7 @@ final class Node: Sendable {
     let federation: FederationService
     let loops: MultiThreadedEventLoopGroup
     let server: UnaryServer
+    let endpoints: AssignedEndpoints
     /// What the server shows first; `identityReloader` replaces it.
     let credentials: TLSCredentials
     let identityReloader: IdentityReloader
@@ -72,6 +73,8 @@ final class Node: Sendable {
         server = Self.server(
             settings.descriptors.server, keys: keys, federation: federation, metrics: metrics, loops: loops,
             drainFlag: drainFlag, certificateEnd: end, onRefusal: { refusals.tell($0) })
+        endpoints = AssignedEndpoints(
+            of: settings.node, directory: controllers.directory, network: network, server: server, logger: logger)
         identityReloader = IdentityReloader(IdentityWatch(material, of: expected, summary: summary), logger: logger) {
             [network, server] material in
             let credentials = try TLSCredentials(material)

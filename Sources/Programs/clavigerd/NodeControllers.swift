@@ -14,6 +14,8 @@ struct NodeControllers: Sendable {
     let epochs: EpochKeyDistributor
     let rotations: RotationController
     let hints: LeaderHints
+    /// Runs apart from the others: a node needs it to join.
+    let addresses: AddressBook
     private let keys: KeyService
 
     init(_ settings: NodeSettings, on resources: NodeResources, keys: KeyService, logger: Logger) {
@@ -26,7 +28,9 @@ struct NodeControllers: Sendable {
         epochs = EpochKeyDistributor(
             service: keys, keys: resources.nodeKeys, network: resources.network, observe: complain("epoch keeper"))
         rotations = RotationController(service: keys, observe: complain("rotation keeper"))
-        placements = PlacementController(service: keys) { problem in
+        placements = PlacementController(service: keys) { placement in
+            logger.notice("replica and epoch keys wiped", metadata: [LogKey.placement: "\(placement)"])
+        } observe: { problem in
             logger.debug("placement controller", metadata: [LogKey.errorReason: "\(problem)"])
         }
         let node = settings.node
@@ -44,6 +48,13 @@ struct NodeControllers: Sendable {
             logger.debug("directory controller", metadata: [LogKey.errorReason: "\(problem)"])
         }
         hints = LeaderHints(service: keys, network: resources.network)
+        addresses = AddressBook(service: keys, configured: settings.peers) { [network = resources.network] peers in
+            do {
+                try network.update(peers: peers)
+            } catch {
+                logger.error("the list of peers stays as it was", metadata: [LogKey.errorReason: "\(error)"])
+            }
+        }
     }
 
     /// All of them until cancelled.

@@ -76,8 +76,10 @@ struct NodeResources {
     /// Lets the registry of disks ask which incarnation of a node is the present one.
     private func consultDirectory() {
         cluster.peerDisks.consult { [directory] number in
-            directory.state.node(number).map { entry in
-                PeerDiskRegistry.Entry(
+            directory.state.node(number).flatMap { entry in
+                // A node that is only announced brings a store of its own.
+                guard !entry.storeID.isEmpty else { return nil }
+                return PeerDiskRegistry.Entry(
                     offer: RejoinOffer(incarnation: entry.incarnation, store: entry.storeID),
                     isTaken: entry.incarnation == 1 || !entry.sealingKey.isEmpty)
             }

@@ -38,9 +38,12 @@ struct NodeService: Service {
         let ending = await withTaskGroup(of: Ending?.self) { group -> Ending? in
             group.addTask { await work() }
             let policies = PolicyLog(placements: node.placements, directory: node.directory, logger: logger)
+            let membership = NodeMembership(node: node, logger: logger)
             let watches: [@Sendable () async -> Void] = [
                 { await watchRefusals() }, { await node.identityReloader.run() }, { await node.isolation.run() },
-                { await policies.run() },
+                { await policies.run() }, { await node.controllers.addresses.run() },
+                { await membership.watchRemoval() },
+                { await node.endpoints.run() },
             ]
             for run in watches {
                 group.addTask {
@@ -79,7 +82,9 @@ struct NodeService: Service {
             node.cluster.start()
             try await node.network.start(delegate: node.cluster)
             await confirmReplicas()
-            _ = try await node.server.listen(host: host, port: Int(place.apiPort), credentials: node.credentials)
+            _ = try await node.server.listen(
+                host: host, port: Int(place.listenPorts?.api ?? place.apiPort), credentials: node.credentials)
+            await node.endpoints.open()
             node.openFlag.set()
             return probes
         } catch let error as ListenError where error.code == EADDRNOTAVAIL && place.listen == nil {
@@ -101,7 +106,7 @@ struct NodeService: Service {
 
     /// Runs until cancelled, or until the process has to begin anew.
     private func work() async -> Ending? {
-        if await joinDirectory() { return .renewed }
+        if await NodeMembership(node: node, logger: logger).joinDirectory() { return .renewed }
         await node.controllers.run()
         return nil
     }
@@ -128,47 +133,5 @@ struct NodeService: Service {
         logger.notice("draining")
         await node.cluster.drain(timeout: .seconds(5))
         await node.server.shutdown()
-    }
-
-    /// A fresh disk makes its replica of the directory only after enough others have accepted it: had this node been
-    /// here before and lost its disk, at least one of them would know and turn it away.
-    ///
-    /// True if the node has been given another incarnation, under which the process begins anew.
-    private func joinDirectory() async -> Bool {
-        guard node.cluster.publishedStatus(of: DirectoryController.group) == nil else { return false }
-        let topology = node.settings.topology
-        let founding = Node.directoryMembership(topology)
-        let isFounder = node.cluster.replica.incarnation == 1
-        let others = topology.nodes.count - 1
-        let voters = founding.voters.count
-        let needed = min(others, voters - (voters / 2 + 1) + 1)
-        let disk = node.cluster.diskAcceptance
-        while !Task.isCancelled {
-            if let offer = disk.offer(madeBy: needed) { return keep(RejoinIdentity(offer)) }
-            if disk.refusal == nil, disk.accepted.count >= needed { break }
-            try? await Task.sleep(for: .milliseconds(50))
-        }
-        guard !Task.isCancelled else { return false }
-        do {
-            _ = try await node.cluster.createGroup(
-                GroupSpecification(
-                    group: DirectoryController.group, membership: isFounder ? founding : Membership(),
-                    label: Array("directory".utf8)), machine: DirectoryReplica(view: node.directory))
-        } catch {
-            logger.critical("the directory's replica could not be made", metadata: [LogKey.errorReason: "\(error)"])
-        }
-        return false
-    }
-
-    /// Writes down the incarnation that the directory gives. The next start of this process makes room for it.
-    private func keep(_ identity: RejoinIdentity) -> Bool {
-        do {
-            try identity.write(node.settings)
-        } catch {
-            logger.critical("the next incarnation cannot be written down", metadata: [LogKey.errorReason: "\(error)"])
-            return false
-        }
-        logger.notice("coming back as the next incarnation", metadata: ["incarnation": "\(identity.incarnation)"])
-        return true
     }
 }

@@ -1,5 +1,6 @@
 import Files
 import Identity
+import Peering
 import Topology
 
 /// A node's settings: what the command line, the topology and the identity say, checked together.
@@ -32,6 +33,13 @@ struct NodeSettings: Sendable {
         descriptors = DescriptorPlan(limit: descriptorLimit, nodes: topology.nodes.count)
         identity = IdentityDirectory(identityPath)
         _ = try IdentityMaterial(reading: identity).check(expecting: topology.identity(of: node))
+    }
+
+    /// The other nodes, as the topology file has them.
+    var peers: [PeerAddress] {
+        topology.nodes.filter { $0.name != node.name }.map {
+            PeerAddress(name: $0.name, region: $0.region, number: $0.number, host: $0.host, port: Int($0.peerPort))
+        }
     }
 
     /// What an operator does about a disk whose content can no longer be trusted.

@@ -1,5 +1,6 @@
 import Files
 import NodeEndpoints
+import TestSupport
 import Testing
 import Topology
 
@@ -41,6 +42,15 @@ struct TopologyReferenceTests {
         for example in page.examples {
             #expect(Self.refusal(of: Self.whole(example, on: page)) == example.refusal, "line \(example.line)")
         }
+    }
+
+    @Test(
+        "The short examples are valid and outlive a node",
+        arguments: ["one-region", "three-zones", "two-jurisdictions", "three-clouds"])
+    func files(name: String) throws {
+        let text = try TextFile.read("\(SourceTree.root)/topology/\(name).yaml", limit: FederationTopology.fileLimit)
+        #expect(try FederationTopology.parse(text, source: name).directoryVoters.count >= 3)
+        #expect(text.split(separator: "\n").count <= 10)
     }
 
     @Test("The policies that placements begin with are policies")

@@ -50,6 +50,8 @@ private final class TimedStore: NodeStore {
         try inner.createGroup(group, membership: membership, at: position, label: label)
     }
     func removeGroup(_ group: GroupID) throws(StorageError) { try inner.removeGroup(group) }
+    var isSwept: Bool { inner.isSwept }
+    func removeTombstone(of group: GroupID) throws(StorageError) { try inner.removeTombstone(of: group) }
     func log(of group: GroupID) throws(StorageError) -> any LogReader { try inner.log(of: group) }
     func compact(_ group: GroupID, through index: LogIndex) throws(StorageError) {
         try inner.compact(group, through: index)

@@ -1,6 +1,8 @@
+import Addressing
 import Foundation
 import KeyModel
 import KeyOperations
+import Peering
 import Raft
 import Testing
 import Topology
@@ -28,10 +30,10 @@ struct TopologyStepsTests {
     private static let fourth =
         "  - {name: n4, number: 4, region: a, host: 127.0.0.1, peerPort: 1004, apiPort: 2004, metricsPort: 3004}\n"
 
-    private let members = TopologySteps.Members(numbers: [1, 2, 3], voters: [1, 2, 3])
+    private static let ann = TopologySteps.Caller(principal: "spiffe://d/operator/ann", repeats: true)
 
     /// The directory as `text` makes it.
-    private func directory(level: UInt32 = 2) throws -> DirectoryState {
+    private func directory(level: UInt32 = 3) throws -> DirectoryState {
         let topology = try FederationTopology.parse(Self.text, source: "steps")
         let empty = DirectoryState(
             cluster: ClusterRecord(
@@ -46,8 +48,8 @@ struct TopologyStepsTests {
                 KeyModel.Region(name: $0.name, cloud: $0.cloud, jurisdictions: $0.jurisdictions)
             })
         var state = empty
-        let founding = try TopologySteps(from: empty, members: members, to: topology)
-        #expect(founding.obstacles.isEmpty && founding.newPlacements.first?.nodes == ["n1", "n2", "n3"])
+        let founding = try steps(from: empty, to: Self.text)
+        #expect(founding.obstacles.isEmpty && founding.lines.last == "+ group of placement eu on n1, n2, n3")
         for case .putPlacement(var placement) in founding.commands {
             placement.version = 1
             state.placements.append(placement)
@@ -57,14 +59,37 @@ struct TopologyStepsTests {
         return state
     }
 
-    private func steps(_ old: String, _ new: String, level: UInt32 = 2) throws -> TopologySteps {
+    private func steps(_ old: String, _ new: String, level: UInt32 = 3) throws -> TopologySteps {
         let parts = Self.text.components(separatedBy: old)
         try #require(parts.count == 2, "\(old)")
         return try steps(from: try directory(level: level), to: parts.joined(separator: new))
     }
 
-    private func steps(from state: DirectoryState, to text: String) throws -> TopologySteps {
-        try TopologySteps(from: state, members: members, to: try FederationTopology.parse(text, source: "steps"))
+    private func steps(from state: DirectoryState, to text: String, for caller: TopologySteps.Caller = ann) throws
+        -> TopologySteps
+    {
+        try TopologySteps(from: seen(state), to: try FederationTopology.parse(text, source: "steps"), for: caller) {
+            $0 == "wrong" ? "it is wrong" : nil
+        }
+    }
+
+    private func seen(_ state: DirectoryState, unreachable: [UInt16] = []) -> TopologySteps.Observation {
+        var seen = TopologySteps.Observation(
+            state: state, members: .init(numbers: state.nodes.map(\.number), voters: [1, 2, 3]))
+        seen.reports = [2: GroupReport(hasKeys: true)]
+        seen.unreachable = unreachable
+        return seen
+    }
+
+    /// With a fourth node that holds nothing.
+    private func directory(fourthIn region: String, jurisdiction: String = "EU") throws -> DirectoryState {
+        var state = try directory()
+        state.regions.append(KeyModel.Region(name: "d", cloud: "aws", jurisdictions: [jurisdiction]))
+        state.nodes.append(
+            DirectoryNode(
+                name: "n4", number: 4, incarnation: 1, region: region, storeID: [UInt8](repeating: 4, count: 16),
+                sealingKey: [1], peerEndpoint: "127.0.0.1:1004", apiEndpoint: "127.0.0.1:2004"))
+        return state
     }
 
     @Test("The file that a federation was made from changes nothing")
@@ -89,14 +114,12 @@ struct TopologyStepsTests {
     @Test(
         "What cannot be made so is refused with its reason",
         arguments: [
-            ("directory:", fourth + "directory:", "nodes.n4: new in the file; nodes cannot be added"),
-            ("apiPort: 2002", "apiPort: 2009", "nodes.n2 API endpoint: 127.0.0.1:2002 -> 127.0.0.1:2009; the node"),
             ("number: 3,", "number: 7,", "nodes.n3.number: 3 -> 7; a node keeps its number"),
-            ("voters: [n1, n2, n3]", "voters: [n1]", "directory.voters: [n1, n2, n3] -> [n1]; the directory's voters"),
             (
-                "  eu: {", "  eu2: {jurisdictions: [EU]}\n  e3: {",
-                "placements.eu: missing in the file; placements cannot be removed"
+                "directory: {voters: [n1, n2, n3]}", fourth + "directory: {voters: [n4]}",
+                "directory.voters: [n1, n2, n3] -> [n4]; new nodes"
             ),
+            ("  eu: {", "  e3: {", "placements.eu: missing in the file; it has keys"),
         ])
     func obstacles(old: String, new: String, obstacle: String) throws {
         let steps = try steps(old, new)
@@ -105,7 +128,7 @@ struct TopologyStepsTests {
     }
 
     @Test(
-        "Replicas do not move: they stay where that is right, and a file that needs them elsewhere is refused",
+        "Replicas stay where that is right, and no more of them move than must",
         arguments: [
             ([1, 2, 3], "a", "maxStaleness: 60s, leaderPreference: [a]", nil),
             // A new placement would be put elsewhere.
@@ -113,32 +136,88 @@ struct TopologyStepsTests {
             ([2, 3, 4], "d", "maxStaleness: 60s", nil),
             ([1, 2, 4], "a", "maxStaleness: 60s", "[n1, n2, n4] -> [n1, n2, n3]"),
             ([1, 2, 3], "d", "maxStaleness: 60s, leaderPreference: [d]", "[n1, n2, n3] -> [n2, n3, n4]"),
+            ([2, 3, 4], "d", "regions: [a, b, d]", "[n2, n3, n4] -> [n1, n2, n4]"),
         ] as [([UInt64], String, String, String?)])
     func replicas(holders: [UInt64], region: String, placement: String, difference: String?) throws {
-        var state = try directory()
-        state.regions.append(KeyModel.Region(name: "d", cloud: "aws", jurisdictions: ["EU"]))
-        state.nodes.append(
-            DirectoryNode(
-                name: "n4", number: 4, incarnation: 1, region: region, storeID: [UInt8](repeating: 4, count: 16),
-                sealingKey: [1], peerEndpoint: "127.0.0.1:1004", apiEndpoint: "127.0.0.1:2004"))
+        var state = try directory(fourthIn: region)
         state.groups[0].replicas = holders.map { ReplicaID(node: $0).rawValue }
         let text = Self.text
             .replacing("nodes:", with: "  d: {cloud: aws, jurisdictions: [EU]}\nnodes:")
             .replacing("directory:", with: Self.fourth.replacing("region: a", with: "region: \(region)") + "directory:")
             .replacing("maxStaleness: 60s", with: placement)
-        let steps = try TopologySteps(
-            from: state, members: .init(numbers: [1, 2, 3, 4], voters: [1, 2, 3]),
-            to: try FederationTopology.parse(text, source: "steps"))
+        let moves = try steps(from: state, to: text).lines.filter { $0.contains("replicas at") }
+        #expect(moves == (difference.map { ["~ placements.eu replicas at: \($0)"] } ?? []))
+    }
+
+    @Test(
+        "Nodes, addresses and voters wait for the upgrade, and for a caller that sees the change through",
+        arguments: [
+            ("directory:", fourth + "directory:"), ("apiPort: 2002", "apiPort: 2009"), ("[n1, n2, n3]", "[n1]"),
+        ])
+    func gates(old: String, new: String) throws {
+        #expect(try steps(old, new).obstacles.isEmpty && steps(old, new).commands.count == 1)
+        #expect(try steps(old, new, level: 2).obstacles.first?.contains("claviger cluster upgrade") == true)
+        let once = try steps(
+            from: directory(), to: Self.text.replacing(old, with: new), for: .init(principal: "", repeats: false))
+        #expect(once.obstacles.count == 1 && once.commands.isEmpty)
+    }
+
+    @Test("A node is replaced in this order, and a caller gives up its rights last")
+    func order() throws {
+        let text = Self.text.replacing("n3", with: "n4").replacing("number: 3", with: "number: 4").replacing(
+            "ann", with: "bob")
         #expect(
-            steps.obstacles
-                == (difference.map { ["placements.eu replicas at: \($0); replicas cannot be moved yet"] } ?? []))
+            try steps(from: directory(), to: text).steps.map(\.text) == [
+                "admit node n4", "wait until node n4 runs and has joined", "assign the directory's votes to n1, n2, n4",
+                "assign placement eu to n1, n2, n4", "directory: change the voters to n1, n2, n4",
+                "placement eu: copy rows and epoch keys to n4, as learners",
+                "placement eu: change the voters to n1, n2, n4",
+                "placement eu: wipe the replica at n3", "remove node n3", "set the operators",
+            ])
+        #expect(
+            try steps(from: directory(), to: Self.text.replacing("n3", with: "n4")).obstacles.first?.hasPrefix(
+                "nodes.n4.number") == true)
+    }
+
+    @Test(
+        "A node's replica goes only to a node inside the placement that keeps it spread",
+        arguments: [("c", "EU", true), ("d", "EU", true), ("a", "EU", false), ("d", "US", false)], [nil, "n4"])
+    func removal(fourth: (region: String, jurisdiction: String, suits: Bool), successor: String?) throws {
+        let state = try directory(fourthIn: fourth.region, jurisdiction: fourth.jurisdiction)
+        let steps = try TopologySteps(from: seen(state), removing: "n3", successor: successor, for: Self.ann)
+        let move = DirectoryCommand.Body.setGroupReplicas(
+            id: 2, replicas: [1, 2, 4].map { ReplicaID(node: $0).rawValue })
+        #expect(steps.obstacles.isEmpty == fourth.suits && steps.commands.contains(move) == fourth.suits)
+    }
+
+    @Test(
+        "Only a silent node that is being removed can be abandoned", arguments: ["n2", "n3"],
+        [[], [2, 3]] as [[UInt16]])
+    func abandoning(name: String, silent: [UInt16]) throws {
+        let steps = try TopologySteps(
+            from: seen(directory(fourthIn: "c"), unreachable: silent), removing: "n3", successor: nil,
+            for: .init(principal: "", repeats: true, abandoned: [name]))
+        #expect(steps.obstacles.isEmpty == (name == "n3" && !silent.isEmpty))
+    }
+
+    @Test("File and peers add addresses and unknown nodes, but change no node of the directory and bring none back")
+    func addressBook() throws {
+        var state = try directory()
+        state.nodes[2].isRemoved = true
+        let peer = { (number: UInt16) in
+            PeerAddress(name: "n\(number)", region: "x", number: number, host: "other", port: 9)
+        }
+        let peers = AddressBook.merge(state, with: [1, 3, 5].map(peer), configured: [1, 3, 4].map(peer))
+        #expect(peers.map(\.number) == [1, 2, 4, 5])
+        #expect(
+            peers[0].region == "a" && peers[0].port == 1001
+                && peers[0].alternatives == [HostPort(host: "other", port: 9)])
     }
 
     @Test("The policy of a new placement is looked at before anything is changed")
     func policies() throws {
         let text = Self.text + "\n  new: {jurisdictions: [EU], policy: wrong}\n"
-        var steps = try steps(from: try directory(), to: text)
-        steps.checkPolicies { $0 == "wrong" ? "it is wrong" : nil }
+        let steps = try steps(from: try directory(), to: text)
         #expect(steps.obstacles == ["placements.new.policy; it is wrong"])
     }
 
@@ -165,5 +244,11 @@ struct TopologyStepsTests {
         let text = Self.text.replacingOccurrences(of: "operator/ann", with: "operator/bob")
         let late = try steps(from: state, to: text)
         #expect(late.obstacles.first?.contains("forbid applyTopology") == true)
+    }
+}
+
+extension TopologySteps {
+    fileprivate var commands: [DirectoryCommand.Body] {
+        steps.compactMap { if case .propose(let body) = $0.action { body } else { nil } }
     }
 }

@@ -19,6 +19,10 @@ import Testing
             .putGroup(DirectoryGroup(id: 2, placement: ReplicaFixture.name.placement, replicas: [65537])),
             .setGroupReplicas(id: 2, replicas: [65537]), .removeNode(number: 1), .raiseFeatureLevel(2),
             .setOperators(["spiffe://d/operator/*"]), .putPolicy(ReplicaFixture.policy), .deletePolicy(name: "p"),
+            .announceNode(node), .assignEndpoints(number: 1, EndpointPair(peer: "b:1", api: "b:2")),
+            .setVoters([1, 2, 3]),
+            .settleGroup(id: 2, version: 3), .confirmWipe(group: 2, node: 1, version: 3), .abandonNode(number: 1),
+            .removePlacement(ReplicaFixture.name.placement, group: 2),
         ]
     }()
 
@@ -44,6 +48,11 @@ import Testing
             (.raiseFeatureLevel(1), "0a050805120178980101"),
             (.disableKey(ReplicaFixture.name), "0a05080512017872120a02657512046163" + "6d651a066f7264657273"),
             (.removeHolder(replica: 65537), "0a05080512017820818004"),
+            (
+                .assignReplicas(ReplicaAssignment(version: 2, replicas: [1]), regions: []),
+                "0a050805120178a201070a050802120101"
+            ),
+            (.close, "0a050805120178a80101"),
         ] as [(KeyCommand.Body, String)])
     func golden(body: KeyCommand.Body, expected: String) {
         #expect(Hexadecimal.encode(KeyCommandCodec.encode(KeyCommand(body, header: Self.header))) == expected)

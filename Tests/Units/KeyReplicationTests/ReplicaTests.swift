@@ -158,6 +158,31 @@ import Testing
         #expect(admits(removed: [1, 2, 3].map { ReplicaID(node: $0).rawValue }) == false)
     }
 
+    @Test("Under an assignment members change towards it only, and a holder votes only with the epoch key")
+    func assignment() throws {
+        let fixture = ReplicaFixture()
+        try fixture.applyAll()
+        let (stays, leaves, joins) = (ReplicaID(node: 1), ReplicaID(node: 3), ReplicaID(node: 7))
+        func admits(added: [ReplicaID] = [], removed: [ReplicaID] = [], promoted: [ReplicaID] = []) -> Bool {
+            var transaction = TableTransaction(fixture.table)
+            let change = MembershipProposal(added: added, removed: removed, promoted: promoted, context: [])
+            return fixture.replica.admits(change, in: &transaction) == true
+        }
+        try fixture.apply(.raiseFeatureLevel(FeatureLevel.reconfiguration))
+        let region = Region(name: "new", cloud: "aws", jurisdictions: ["EU"])
+        let assignment = ReplicaAssignment(version: 2, replicas: [stays.rawValue, joins.rawValue])
+        try fixture.apply(.assignReplicas(assignment, regions: [region]))
+        try fixture.apply(
+            .admitHolder(
+                Holder(replica: joins.rawValue, node: "n7", region: "new", jurisdictions: ["EU"], sealingKey: [1])))
+        #expect(admits(added: [joins]) && admits(removed: [leaves]))
+        #expect(!admits(added: [leaves]) && !admits(removed: [stays]) && !admits(promoted: [joins]))
+        try fixture.apply(.recordReceipt(.first, replica: joins.rawValue, digest: [1]))
+        #expect(admits(promoted: [joins]))
+        try fixture.apply(.close)
+        #expect(fixture.replica.view.placement?.isClosed == false)
+    }
+
     @Test("The view follows commits, and a load gives the same view")
     func view() throws {
         let fixture = ReplicaFixture()

@@ -142,6 +142,23 @@ struct LogConformanceTests {
         #expect(try fixture.store.everyEntry() == Samples.entries(6...10, term: 2))
     }
 
+    @Test(
+        "Without its tombstone a removed group begins anew, and a crash takes that for no loss",
+        arguments: StoreKind.allCases)
+    func tombstone(kind: StoreKind) throws {
+        let fixture = try StoreFixture(kind)
+        try fixture.store.append(Samples.entries(1...3))
+        try fixture.store.refreshMark()
+        try fixture.store.removeGroup(Samples.group)
+        #expect(fixture.store.isSwept)
+        try fixture.store.removeTombstone(of: Samples.group)
+        try fixture.crash()
+        try fixture.store.makeGroup()
+        try fixture.store.append(Samples.entries(1...1))
+        try fixture.crash()
+        #expect(try fixture.store.everyEntry(of: Samples.group) == Samples.entries(1...1))
+    }
+
     @Test("A removed group stays removed", arguments: StoreKind.allCases)
     func removal(kind: StoreKind) throws {
         let fixture = try StoreFixture(kind)

@@ -6,8 +6,8 @@ import Synchronization
 package final class DiskAcceptance: Sendable {
     private struct State {
         var accepted: [ReplicaID] = []
-        /// The last refusal of each peer, in the order of the first ones; nil where it was not for this node's disk.
-        var refusals: [(peer: String, reason: DiskRefusal?)] = []
+        /// The last refusal of each peer, in the order of the first ones.
+        var refusals: [(peer: String, reason: String)] = []
     }
 
     private let own: ReplicaID
@@ -22,8 +22,7 @@ package final class DiskAcceptance: Sendable {
         }
     }
 
-    func refused(_ text: String, by peer: String) {
-        let reason = DiskRefusal(text)
+    func refused(_ reason: String, by peer: String) {
         state.withLock { state in
             if let place = state.refusals.firstIndex(where: { $0.peer == peer }) {
                 state.refusals[place].reason = reason
@@ -37,11 +36,18 @@ package final class DiskAcceptance: Sendable {
     package var accepted: [ReplicaID] { state.withLock { $0.accepted } }
 
     /// Why peers turn this node away: its disk is not the one they know.
-    package var refusal: DiskRefusal? { state.withLock { $0.refusals.lazy.compactMap(\.reason).first } }
+    package var refusal: DiskRefusal? {
+        state.withLock { $0.refusals.lazy.compactMap { DiskRefusal($0.reason) }.first }
+    }
+
+    /// Whether a peer turns this node away because its federation has no node of this name.
+    package func isUnknown(as name: String) -> Bool {
+        state.withLock { $0.refusals.contains { $0.reason == PeerAddress.refusal(ofUnknown: name) } }
+    }
 
     /// The offer that at least `count` peers make, above this node's own incarnation.
     package func offer(madeBy count: Int) -> RejoinOffer? {
-        let offers = state.withLock { $0.refusals.compactMap { $0.reason?.offer } }
+        let offers = state.withLock { $0.refusals.compactMap { DiskRefusal($0.reason)?.offer } }
         return offers.first { offer in
             offer.incarnation > own.incarnation && offers.count { $0 == offer } >= max(1, count)
         }

@@ -144,7 +144,8 @@ extension ShardCore {
             }
         }
         let promoted = change.changes.filter { $0.kind == .addVoter }.map(\.replica)
-        return MembershipProposal(added: added.sorted(), removed: removed.sorted(), promoted: promoted.sorted(), context: context)
+        return MembershipProposal(
+            added: added.sorted(), removed: removed.sorted(), promoted: promoted.sorted(), context: context)
     }
 
     // MARK: Digests

@@ -1,3 +1,4 @@
+import Addressing
 import NIOCore
 import UnaryGRPC
 
@@ -44,7 +45,7 @@ protocol PeerTransport: AnyObject, Sendable {
     /// Where everything of the network happens.
     var loop: any EventLoop { get }
     /// Lets peers connect from now on. Returns the port. Throws when the address cannot be had.
-    func listen(for engine: PeerEngine) async throws -> Int
+    func listen(at address: HostPort, for engine: PeerEngine) async throws -> Int
     func stopListening() async
     /// Gives up what the transport holds, once no connection is left.
     func shutDown() async

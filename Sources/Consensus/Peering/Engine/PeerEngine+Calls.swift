@@ -40,9 +40,9 @@ extension PeerEngine {
         if let bulk = link.bulk, bulk.isOpen { return transmit(call, on: bulk, of: link) }
         link.waiting.append(call)
         guard link.bulk == nil else { return }
-        let connection = register(PeerConnection(engine: self, dialed: link.address, purpose: .bulk))
+        let connection = register(PeerConnection(engine: self, dialed: link.target, purpose: .bulk))
         link.bulk = connection
-        transport?.dial(link.address, for: connection)
+        transport?.dial(link.target, for: connection)
     }
 
     func bulkOpened(_ link: PeerLink) {

@@ -7,9 +7,9 @@ import Wire
 extension PeerEngine {
     func dial(_ link: PeerLink) {
         guard isRunning, link.dialing == nil, link.outbound == nil else { return }
-        let connection = register(PeerConnection(engine: self, dialed: link.address, purpose: .consensus))
+        let connection = register(PeerConnection(engine: self, dialed: link.target, purpose: .consensus))
         link.dialing = connection
-        transport?.dial(link.address, for: connection)
+        transport?.dial(link.target, for: connection)
     }
 
     private func redial(_ link: PeerLink) {
@@ -78,6 +78,7 @@ extension PeerEngine {
             if end == .connectRefused, link.hasAnswered, link.session != nil {
                 endSession(of: link, because: .reset, saying: .goodbye)
             }
+            link.tryNextAddress()
             redial(link)
         }
     }

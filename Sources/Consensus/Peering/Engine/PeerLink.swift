@@ -1,8 +1,11 @@
+import Addressing
 import NIOCore
 
 /// Everything about one peer of the address book. Used on the network's event loop only.
 final class PeerLink {
-    var address: PeerAddress
+    var address: PeerAddress { didSet { choice = 0 } }
+    /// Which of its addresses is dialed: zero for the first, then the alternatives.
+    private var choice = 0
     /// A connection that this node dials, up to its opening.
     var dialing: PeerConnection?
     /// The open consensus connections: the one that this node dialed, on which it sends, and the peer's.
@@ -32,6 +35,20 @@ final class PeerLink {
     init(address: PeerAddress, backoff: Backoff) {
         self.address = address
         self.backoff = backoff
+    }
+
+    /// The peer at the address to dial.
+    var target: PeerAddress {
+        guard choice > 0 else { return address }
+        var target = address
+        (target.host, target.port) = (address.alternatives[choice - 1].host, address.alternatives[choice - 1].port)
+        return target
+    }
+
+    func tryNextAddress() {
+        guard !address.alternatives.isEmpty else { return }
+        choice = (choice + 1) % (address.alternatives.count + 1)
+        hasAnswered = false
     }
 }
 

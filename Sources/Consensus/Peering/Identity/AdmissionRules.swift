@@ -20,7 +20,7 @@ struct AdmissionRules: Sendable {
             return Refused(reason: .trustDomain, text: "trust domain \(certificate.trustDomain) is not \(trustDomain)")
         }
         guard let address = addresses[certificate.name], dialed == nil || dialed?.name == certificate.name else {
-            return Refused(reason: .unknownPeer, text: "node \(certificate.name) is not expected here")
+            return Refused(reason: .unknownPeer, text: PeerAddress.refusal(ofUnknown: certificate.name))
         }
         guard address.region == certificate.region else {
             return Refused(
@@ -48,4 +48,9 @@ struct AdmissionRules: Sendable {
         }
         return nil
     }
+}
+
+extension PeerAddress {
+    /// What a node is told that is not in the address book. It stays as it is: nodes of other versions read it.
+    package static func refusal(ofUnknown node: String) -> String { "node \(node) is not expected here" }
 }

@@ -1,3 +1,4 @@
+import Addressing
 import NIOCore
 import NIOPosix
 
@@ -57,8 +58,8 @@ package final class LoopbackHub: @unchecked Sendable {
     // MARK: On the loop
 
     /// Takes the engine's port, or any free one for zero; nil when it is taken.
-    func listen(_ transport: LoopbackTransport, for engine: PeerEngine) -> Int? {
-        var port = engine.configuration.port
+    func listen(_ transport: LoopbackTransport, at port: Int, for engine: PeerEngine) -> Int? {
+        var port = port
         if port == 0 {
             while listeners[nextPort] != nil { nextPort += 1 }
             port = nextPort
@@ -157,9 +158,9 @@ final class LoopbackTransport: PeerTransport {
 
     var loop: any EventLoop { hub.loop }
 
-    func listen(for engine: PeerEngine) async throws -> Int {
-        let port = try await loop.submit { self.hub.listen(self, for: engine) }.get()
-        guard let port else { throw PeeringError.invalidConfiguration("port \(engine.configuration.port) is taken") }
+    func listen(at address: HostPort, for engine: PeerEngine) async throws -> Int {
+        let port = try await loop.submit { self.hub.listen(self, at: address.port, for: engine) }.get()
+        guard let port else { throw PeeringError.invalidConfiguration("port \(address.port) is taken") }
         return port
     }
 

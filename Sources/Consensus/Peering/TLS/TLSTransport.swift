@@ -11,7 +11,7 @@ final class TLSTransport: PeerTransport {
     let loop: any EventLoop
     private let timing: PeeringTiming
     private let contexts: Mutex<TLSContexts>
-    private let listener = Mutex<(any Channel)?>(nil)
+    private let listeners = Mutex<[any Channel]>([])
 
     init(timing: PeeringTiming, contexts: TLSContexts) {
         loop = group.next()
@@ -22,8 +22,7 @@ final class TLSTransport: PeerTransport {
     /// Connections from now on use these; open ones stay.
     func reload(_ fresh: TLSContexts) { contexts.withLock { $0 = fresh } }
 
-    func listen(for engine: PeerEngine) async throws -> Int {
-        let address = HostPort(host: engine.configuration.host, port: engine.configuration.port)
+    func listen(at address: HostPort, for engine: PeerEngine) async throws -> Int {
         let bootstrap = ServerBootstrap(group: loop)
             .serverChannelOption(.backlog, value: 256)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
@@ -45,14 +44,16 @@ final class TLSTransport: PeerTransport {
             }
         do {
             let channel = try await bootstrap.bind(host: address.host, port: address.port).get()
-            listener.withLock { $0 = channel }
+            listeners.withLock { $0.append(channel) }
             return channel.localAddress?.port ?? address.port
         } catch {
             throw ListenError(address, code: (error as? IOError)?.errnoCode)
         }
     }
 
-    func stopListening() async { try? await listener.withLock { $0.take() }?.close().get() }
+    func stopListening() async {
+        for listener in listeners.withLock({ exchange(&$0, with: []) }) { try? await listener.close().get() }
+    }
 
     func shutDown() async { try? await group.shutdownGracefully() }
 

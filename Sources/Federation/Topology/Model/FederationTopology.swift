@@ -15,7 +15,7 @@ package struct FederationTopology: Sendable, Equatable {
     package let regions: [Region]
     /// In the order of the file.
     package let nodes: [Node]
-    /// The names of the nodes that vote in the directory: an odd number, each in another region.
+    /// The names of the nodes that vote in the directory: an odd number, each in another region where there are three.
     package let directoryVoters: [String]
     /// In the order of the file.
     package let placements: [Placement]

@@ -1,6 +1,12 @@
 import Addressing
 
 extension FederationTopology {
+    /// The ports of a node behind a NAT.
+    package struct ListenPorts: Sendable, Equatable {
+        package let peer: UInt16
+        package let api: UInt16
+    }
+
     /// One `clavigerd` process.
     package struct Node: Sendable, Equatable {
         package let name: String
@@ -11,6 +17,8 @@ extension FederationTopology {
         package let host: String
         /// Where the node listens, if that is not `host`: behind a NAT or in a container.
         package let listen: String?
+        /// The ports at which it listens, where a NAT maps `peerPort` and `apiPort` to others.
+        package let listenPorts: ListenPorts?
         /// mTLS between nodes.
         package let peerPort: UInt16
         /// gRPC for callers.
@@ -19,7 +27,8 @@ extension FederationTopology {
         package let metricsPort: UInt16
 
         package init(
-            name: String, number: UInt16, region: String, host: String, listen: String? = nil, peerPort: UInt16,
+            name: String, number: UInt16, region: String, host: String, listen: String? = nil,
+            listenPorts: ListenPorts? = nil, peerPort: UInt16,
             apiPort: UInt16, metricsPort: UInt16
         ) {
             self.name = name
@@ -27,6 +36,7 @@ extension FederationTopology {
             self.region = region
             self.host = host
             self.listen = listen
+            self.listenPorts = listenPorts
             self.peerPort = peerPort
             self.apiPort = apiPort
             self.metricsPort = metricsPort

@@ -11,6 +11,8 @@ extension FederationTopology {
         package let jurisdictions: [String]
         /// 3 or 5.
         package let replicas: Int
+        /// The regions that replicas are confined to; all in the jurisdictions if empty.
+        package let regions: [String]
         /// Regions that should lead, the first one first.
         package let leaderPreference: [String]
         package let survive: Survival
@@ -28,13 +30,15 @@ extension FederationTopology {
 
         /// `servePlaintextAt` is `jurisdictions` if absent.
         package init(
-            name: String, jurisdictions: [String], replicas: Int = 3, leaderPreference: [String] = [],
+            name: String, jurisdictions: [String], replicas: Int = 3, regions: [String] = [],
+            leaderPreference: [String] = [],
             survive: Survival = .region, maxStaleness: Duration = .seconds(60), servePlaintextAt: [String]? = nil,
             policy: String? = nil
         ) {
             self.name = name
             self.jurisdictions = jurisdictions
             self.replicas = replicas
+            self.regions = regions
             self.leaderPreference = leaderPreference
             self.survive = survive
             self.maxStaleness = maxStaleness

@@ -17,7 +17,8 @@ struct PlacementRules {
         guard placement.replicas == 3 || placement.replicas == 5 else {
             throw rules.error("\(path).replicas", "\(placement.replicas) is neither 3 nor 5")
         }
-        try checkLeaders()
+        try checkRegions(placement.regions, at: "regions")
+        try checkRegions(placement.leaderPreference, at: "leaderPreference")
         guard FederationTopology.Placement.staleness.contains(placement.maxStaleness) else {
             throw rules.error(
                 "\(path).maxStaleness", "\(DurationText.describe(placement.maxStaleness)) is not from 5s to 24h")
@@ -36,16 +37,19 @@ struct PlacementRules {
         }
     }
 
-    private func checkLeaders() throws(LocatedError) {
-        for (index, name) in placement.leaderPreference.enumerated() {
-            let path = "\(path).leaderPreference[\(index)]"
+    private func checkRegions(_ names: [String], at key: String) throws(LocatedError) {
+        for (index, name) in names.enumerated() {
+            let path = "\(path).\(key)[\(index)]"
             guard let region = topology.region(named: name) else {
                 throw rules.error(path, "there is no region '\(name)'")
             }
             guard region.liesWithin(placement.jurisdictions) else {
                 throw rules.error(path, "'\(name)' is not in \(JurisdictionText.list(placement.jurisdictions))")
             }
-            guard !placement.leaderPreference[..<index].contains(name) else {
+            guard placement.regions.isEmpty || placement.regions.contains(name) else {
+                throw rules.error(path, "'\(name)' is not among the placement's regions")
+            }
+            guard !names[..<index].contains(name) else {
                 throw rules.error(path, "'\(name)' is listed twice")
             }
         }

@@ -4,6 +4,8 @@ import Sovereignty
 struct ReplicaChoice {
     let topology: FederationTopology
     let placement: FederationTopology.Placement
+    /// The nodes that hold it now: among equals they stay.
+    var holders: [String] = []
 
     /// How many replicas one region may hold, so that its loss leaves a majority if the placement asks for that.
     private var regionLimit: Int {
@@ -11,14 +13,13 @@ struct ReplicaChoice {
     }
 
     private var candidates: [FederationTopology.Node] {
-        topology.nodes.filter { node in
-            topology.region(named: node.region)?.liesWithin(placement.jurisdictions) == true
-        }
+        let regions = topology.regions(allowedFor: placement).map(\.name)
+        return topology.nodes.filter { regions.contains($0.region) }
     }
 
     /// Nodes in the order of choice. Each next one is taken from the region with the fewest replicas so far; among
-    /// those the preferred leaders' regions come first, then the cloud with the fewest replicas, then the order of the
-    /// file. Shorter than `placement.replicas` if there is a shortage.
+    /// those the preferred leaders' regions come first, then holders, then the cloud with the fewest replicas, then the
+    /// order of the file. Shorter than `placement.replicas` if there is a shortage.
     var nodes: [FederationTopology.Node] {
         var open = candidates
         var chosen: [FederationTopology.Node] = []
@@ -33,12 +34,12 @@ struct ReplicaChoice {
         return chosen
     }
 
-    /// Smaller is better: replicas in the region, place among the preferred leaders, replicas in the cloud.
+    /// Smaller is better: replicas in the region, place among the preferred leaders, being new, replicas in the cloud.
     private func rank(_ node: FederationTopology.Node, after chosen: [FederationTopology.Node]) -> [Int] {
         let preference = placement.leaderPreference.firstIndex(of: node.region) ?? placement.leaderPreference.count
         let cloud = topology.region(named: node.region)?.cloud
         return [
-            chosen.count { $0.region == node.region }, preference,
+            chosen.count { $0.region == node.region }, preference, holders.contains(node.name) ? 0 : 1,
             chosen.count { topology.region(named: $0.region)?.cloud == cloud },
         ]
     }
@@ -56,7 +57,7 @@ struct ReplicaChoice {
     /// Why the replicas cannot be placed, to follow "3 replicas cannot be placed:"; `nil` if they can.
     var shortage: String? {
         guard nodes.count < placement.replicas else { return nil }
-        let place = JurisdictionText.list(placement.jurisdictions)
+        let place = placement.regions.isEmpty ? JurisdictionText.list(placement.jurisdictions) : "its list of regions"
         let regions = topology.regions(allowedFor: placement)
         let needed = (placement.replicas + regionLimit - 1) / regionLimit
         if regions.count < needed {
@@ -76,13 +77,21 @@ struct ReplicaChoice {
 extension FederationTopology {
     /// The regions whose nodes may hold the keys of a placement, in the order of the file.
     package func regions(allowedFor placement: Placement) -> [Region] {
-        regions.filter { $0.liesWithin(placement.jurisdictions) }
+        regions.filter {
+            $0.liesWithin(placement.jurisdictions) && (placement.regions.isEmpty || placement.regions.contains($0.name))
+        }
     }
 
     /// The nodes that hold a placement: exactly `placement.replicas`, spread over regions, then clouds, beginning with
     /// the regions that should lead.
     package func replicas(of placement: Placement) -> [Node] {
         ReplicaChoice(topology: self, placement: placement).nodes
+    }
+
+    /// The nodes that hold a placement from now on: the present holders if they suit it, else as many of them as do.
+    package func replicas(of placement: Placement, keeping holders: [String]) -> [Node] {
+        guard !isMet(placement, by: holders) else { return holders.compactMap(node(named:)) }
+        return ReplicaChoice(topology: self, placement: placement, holders: holders).nodes
     }
 
     /// Whether the nodes that hold a placement are right as they are, though others might be chosen today.

@@ -108,6 +108,9 @@ struct TopologyRules {
                 throw error("\(path).\(key)", "'\(host)' is the address of a group of machines, not of a node")
             }
         }
+        if let ports = node.listenPorts, Set([ports.peer, ports.api, node.metricsPort]).count < 3 {
+            throw error("\(path).listenPorts", "peer, api and metricsPort must be three different ports")
+        }
         guard HostKind(node.host) != .unspecified else {
             throw error(
                 "\(path).host",
@@ -120,11 +123,13 @@ struct TopologyRules {
         let voters = topology.directoryVoters
         let path = "directory.voters"
         var regions: [String: String] = [:]
+        // Fewer than three regions cannot outlive the loss of one, but they can that of a node.
+        let mustSpread = Set(topology.nodes.map(\.region)).count >= 3
         for (index, voter) in voters.enumerated() {
             guard let node = topology.node(named: voter) else {
                 throw error("\(path)[\(index)]", "there is no node '\(voter)'")
             }
-            if let other = regions.updateValue(voter, forKey: node.region) {
+            if let other = regions.updateValue(voter, forKey: mustSpread ? node.region : voter) {
                 throw error(
                     "\(path)[\(index)]", "'\(voter)' is in region '\(node.region)' as '\(other)' is; spread the voters")
             }

@@ -24,7 +24,8 @@ extension FederationTopology {
     }
 
     private static func line(_ node: Node) -> String {
-        let listen = node.listen.map { "listen: \(quoted($0)), " } ?? ""
+        var listen = node.listen.map { "listen: \(quoted($0)), " } ?? ""
+        if let ports = node.listenPorts { listen += "listenPorts: {peer: \(ports.peer), api: \(ports.api)}, " }
         return "  - {name: \(quoted(node.name)), number: \(node.number), region: \(quoted(node.region)), "
             + "host: \(quoted(node.host)), \(listen)peerPort: \(node.peerPort), apiPort: \(node.apiPort), "
             + "metricsPort: \(node.metricsPort)}"
@@ -37,6 +38,7 @@ extension FederationTopology {
             "maxStaleness: \(DurationText.describe(placement.maxStaleness))",
             "servePlaintextAt: \(list(placement.servePlaintextAt))",
         ]
+        if !placement.regions.isEmpty { fields.append("regions: \(list(placement.regions))") }
         if let policy = placement.policy { fields.append("policy: \(quoted(policy))") }
         return "  \(placement.name): {\(fields.joined(separator: ", "))}"
     }

@@ -69,15 +69,19 @@ extension FederationTopology {
 
     private static func node(_ value: YAMLValue) throws(DocumentError) -> Node {
         let fields = try value.fields(
-            "name", "number", "region", "host", "listen", "peerPort", "apiPort", "metricsPort")
-        func number(_ key: String) throws(DocumentError) -> UInt16 {
-            UInt16(try fields.required(key).integer(in: 1...65535))
+            "name", "number", "region", "host", "listen", "listenPorts", "peerPort", "apiPort", "metricsPort")
+        func number(_ value: YAMLValue) throws(DocumentError) -> UInt16 { UInt16(try value.integer(in: 1...65535)) }
+        var listenPorts: ListenPorts?
+        if let ports = try fields.optional("listenPorts")?.fields("peer", "api") {
+            listenPorts = ListenPorts(peer: try number(ports.required("peer")), api: try number(ports.required("api")))
         }
         return Node(
-            name: try fields.required("name").text(), number: try number("number"),
+            name: try fields.required("name").text(), number: try number(fields.required("number")),
             region: try fields.required("region").text(), host: try fields.required("host").text(),
-            listen: try fields.optional("listen")?.text(), peerPort: try number("peerPort"),
-            apiPort: try number("apiPort"), metricsPort: try number("metricsPort"))
+            listen: try fields.optional("listen")?.text(), listenPorts: listenPorts,
+            peerPort: try fields.optional("peerPort").map(number) ?? 7101,
+            apiPort: try fields.optional("apiPort").map(number) ?? 7201,
+            metricsPort: try fields.optional("metricsPort").map(number) ?? 7301)
     }
 
     private static func placements(_ value: YAMLValue) throws(DocumentError) -> [Placement] {
@@ -86,11 +90,13 @@ extension FederationTopology {
 
     private static func placement(_ name: String, _ value: YAMLValue) throws(DocumentError) -> Placement {
         let fields = try value.fields(
-            "jurisdictions", "replicas", "leaderPreference", "survive", "maxStaleness", "servePlaintextAt", "policy")
+            "jurisdictions", "replicas", "regions", "leaderPreference", "survive", "maxStaleness", "servePlaintextAt",
+            "policy")
         let standard = Placement(name: name, jurisdictions: try fields.required("jurisdictions").texts())
         return Placement(
             name: name, jurisdictions: standard.jurisdictions,
             replicas: try fields.optional("replicas")?.integer(in: 1...9) ?? standard.replicas,
+            regions: try fields.optional("regions")?.texts() ?? [],
             leaderPreference: try fields.optional("leaderPreference")?.texts() ?? [],
             survive: try fields.optional("survive").map(survival) ?? standard.survive,
             maxStaleness: try fields.optional("maxStaleness")?.duration() ?? standard.maxStaleness,

@@ -53,6 +53,9 @@ package final class KeyCache: Sendable, Redacted {
         state.withLock { $0.invalidate { $0.id.keyID == keyID } }
     }
 
+    /// Drops every key.
+    package func invalidateAll() { _ = state.withLock { $0.invalidate { _ in true } } }
+
     /// Drops, and so wipes, what was not used for the idle time. Returns how many there were.
     @discardableResult
     package func sweep(now: UInt64) -> Int {

@@ -108,6 +108,9 @@ package struct DirectoryGroup: Hashable, Sendable {
         self.version = version
     }
 
+    /// The numbers of the nodes in `replicas`.
+    package var nodes: [UInt16] { replicas.map { ReplicaID($0).node } }
+
     /// Whether the members are what `replicas` says.
     package var isSettled: Bool { previous.isEmpty }
 
@@ -116,7 +119,7 @@ package struct DirectoryGroup: Hashable, Sendable {
 
     /// Whether a node is to hold a replica, or still has to wipe one.
     package func involves(_ node: UInt16) -> Bool {
-        replicas.contains { ReplicaID($0).node == node } || departure(of: node)?.isComplete == false
+        nodes.contains(node) || departure(of: node)?.isComplete == false
     }
 }
 

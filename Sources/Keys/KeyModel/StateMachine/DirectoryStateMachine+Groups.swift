@@ -29,7 +29,8 @@ extension DirectoryStateMachine {
     }
 
     static func setReplicas<Table: DirectoryTable>(
-        _ replicas: [UInt64], group id: UInt64, record: ClusterRecord, in table: inout Table, _ enforcement: PlacementEnforcement
+        _ replicas: [UInt64], group id: UInt64, record: ClusterRecord, in table: inout Table,
+        _ enforcement: PlacementEnforcement
     ) throws(KMSError) -> DirectoryOutcome {
         guard var group = table.group(id) else { throw KMSError(.keyNotFound, "there is no group \(id)") }
         let sorted = replicas.sorted()
@@ -58,7 +59,7 @@ extension DirectoryStateMachine {
             throw KMSError(.generationConflict, "node \(departure.node) has not wiped its former replica yet")
         }
         let version = try nextVersion(of: group)
-        let leaving = group.replicas.map { ReplicaID($0).node }.map {
+        let leaving = group.nodes.map {
             Departure(node: $0, version: version, state: .leaving)
         }
         group.departures = (group.departures + leaving).filter { !nodes.contains($0.node) }.sorted { $0.node < $1.node }

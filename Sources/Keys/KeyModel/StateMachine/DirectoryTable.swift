@@ -95,6 +95,8 @@ package struct DirectoryState: Hashable, Sendable {
     package func group(_ id: UInt64) -> DirectoryGroup? { groups.first { $0.id == id } }
     package func groups(of placement: PlacementName) -> [DirectoryGroup] { groups.filter { $0.placement == placement } }
 
+    /// Whether nodes, voters and replicas may change.
+    package var canReconfigure: Bool { cluster?.featureLevel ?? 0 >= FeatureLevel.reconfiguration }
     /// Nodes in service, as the placement's rules judge them.
     package var candidates: [PlacementCandidate] {
         nodes.filter { !$0.isRemoved }.map { PlacementCandidate(node: $0.name, region: $0.region) }

@@ -61,6 +61,14 @@ package final class EpochKeyDistributor: Sendable {
         service.materials.epochs.get(placement: placement.rawValue, epoch: epoch.rawValue)
     }
 
+    private func store(_ secret: borrowing SecretBytes, as epoch: EpochNumber, at runtime: PlacementRuntime) throws
+        -> KeyCrypto.EpochReceipt
+    {
+        try runtime.whileHeld {
+            try service.materials.epochs.put(secret, placement: runtime.name.rawValue, epoch: epoch.rawValue)
+        }
+    }
+
     private func maintain(_ runtime: PlacementRuntime) async throws(KMSError) {
         guard runtime.view.placement != nil, runtime.view.holders.contains(where: { $0.replica == own }) else { return }
         for epoch in runtime.view.epochs where epoch.state != .retired {
@@ -76,14 +84,13 @@ package final class EpochKeyDistributor: Sendable {
             try await propose(.retireEpoch(last.number), at: runtime)
             return try await begin(EpochNumber(last.number.rawValue + 1), at: runtime)
         }
-        try await distribute(last, at: runtime)
+        for epoch in runtime.view.epochs where epoch.state != .retired { try await distribute(epoch, at: runtime) }
     }
 
     private func begin(_ number: EpochNumber, at runtime: PlacementRuntime) async throws(KMSError) {
         do {
             let secret = try service.materials.hierarchy.generateKey()
-            let receipt = try service.materials.epochs.put(
-                secret, placement: runtime.name.rawValue, epoch: number.rawValue)
+            let receipt = try store(secret, as: number, at: runtime)
             try await propose(.beginEpoch(number, keyCheckValue: receipt.checkValue), at: runtime)
             try await propose(.recordReceipt(number, replica: own, digest: receipt.digest), at: runtime)
         } catch let error as KMSError {
@@ -98,6 +105,7 @@ package final class EpochKeyDistributor: Sendable {
 
     /// Delivers to holders without a receipt, and activates the epoch once enough have one.
     private func distribute(_ epoch: Epoch, at runtime: PlacementRuntime) async throws(KMSError) {
+        guard key(of: epoch.number, in: runtime.name) != nil else { return }
         var epoch = epoch
         for holder in runtime.view.holders where !epoch.receipts.contains(where: { $0.replica == holder.replica }) {
             let digest: [UInt8]
@@ -202,7 +210,7 @@ package final class EpochKeyDistributor: Sendable {
         guard value == epoch.keyCheckValue else {
             throw KMSError(.corruption, "the delivered key is not the one that the log announces")
         }
-        return try service.materials.epochs.put(secret, placement: name.rawValue, epoch: number.rawValue).digest
+        return try store(secret, as: number, at: runtime).digest
     }
 
     private func answerFetch(_ bytes: [UInt8], to peer: PeerIdentity) async throws -> [UInt8] {
@@ -238,8 +246,7 @@ package final class EpochKeyDistributor: Sendable {
                 let value = try? service.materials.hierarchy.checkValue(
                     of: secret, placement: runtime.name.rawValue, epoch: epoch.number.rawValue),
                 value == epoch.keyCheckValue,
-                (try? service.materials.epochs.put(
-                    secret, placement: runtime.name.rawValue, epoch: epoch.number.rawValue)) != nil
+                (try? store(secret, as: epoch.number, at: runtime)) != nil
             else { continue }
             return
         }

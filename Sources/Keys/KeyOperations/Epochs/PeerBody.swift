@@ -30,7 +30,7 @@ package struct PeerBodyReader {
         guard reader.integer(UInt8.self) == 1 else { throw Self.malformed }
     }
 
-    private static let malformed = KMSError(.invalidRequest, "a call between nodes is malformed")
+    static let malformed = KMSError(.invalidRequest, "a call between nodes is malformed")
 
     /// Eight bytes as a number.
     package mutating func number() throws(KMSError) -> UInt64 {

@@ -2,9 +2,10 @@ package import Cluster
 package import KeyModel
 package import KeyReplication
 package import Raft
+import Synchronization
 
 /// This node's part in the directory: starts the cluster's record if nobody has, keeps its own entry there, and as the
-/// leader brings in the next incarnations of nodes that lost their disks.
+/// leader makes the members of the directory's group what its rows say.
 package final class DirectoryController: Sendable {
     package static let group = GroupID(1)
 
@@ -13,6 +14,9 @@ package final class DirectoryController: Sendable {
     private let start: Start
     private let wallClock: @Sendable () -> Int64
     private let observe: @Sendable (String) -> Void
+
+    /// Assigned endpoints at which this process listens.
+    private let opened = Mutex<[EndpointPair]>([])
 
     /// What the topology file says of the beginning, and what this node says of itself.
     package struct Start: Sendable {
@@ -51,12 +55,40 @@ package final class DirectoryController: Sendable {
         try await reconcileMembers()
     }
 
-    /// Whether the directory knows this node with its present store, key and endpoints.
+    /// Whether the directory knows this node with its present store and key, at endpoints where it listens.
     package var isRegistered: Bool {
         guard let entry = view.state.node(start.node.number) else { return false }
         return entry.incarnation == start.node.incarnation && entry.storeID == start.node.storeID
-            && entry.sealingKey == start.node.sealingKey && entry.peerEndpoint == start.node.peerEndpoint
-            && entry.apiEndpoint == start.node.apiEndpoint
+            && entry.sealingKey == start.node.sealingKey && listens(at: entry.endpoints)
+    }
+
+    private func listens(at endpoints: EndpointPair) -> Bool {
+        endpoints == start.node.endpoints || opened.withLock { $0.contains(endpoints) }
+    }
+
+    /// The operator's endpoints for this node, unless its own file has been changed since.
+    private var override: EndpointOverride? {
+        guard let override = view.state.node(start.node.number)?.override, override.replaced == start.node.endpoints,
+            override.assigned != override.replaced
+        else { return nil }
+        return override
+    }
+
+    /// Endpoints that an operator has assigned and at which this node does not listen yet.
+    package var endpointsToOpen: EndpointPair? { override.flatMap { listens(at: $0.assigned) ? nil : $0.assigned } }
+
+    /// Notes that the node is reached there: others are told now.
+    package func didOpen(_ endpoints: EndpointPair) { opened.withLock { $0.append(endpoints) } }
+
+    /// This node's entry as it should be; nil if the directory has it so.
+    private var changedEntry: DirectoryNode? {
+        let present = view.state.node(start.node.number)
+        var entry = start.node
+        if let override, let present {
+            entry.override = override
+            entry.endpoints = [override.assigned, present.endpoints].first(where: listens) ?? entry.endpoints
+        }
+        return entry == present || present?.isRemoved == true ? nil : entry
     }
 
     private func register() async throws(KMSError) {
@@ -67,35 +99,19 @@ package final class DirectoryController: Sendable {
                 .bootstrap(
                     cluster: start.clusterID, regions: start.regions, nodes: [start.node], operators: start.operators))
         }
-        guard !isRegistered, view.state.cluster != nil else { return }
-        let isKnown = view.state.node(start.node.number) != nil
-        try await propose(isKnown ? .renewNode(start.node) : .registerNode(start.node))
+        guard changedEntry != nil, view.state.cluster != nil else { return }
+        // An entry made from old rows would drop endpoints that were assigned since.
+        try await cluster.confirm(Self.group)
+        guard let entry = changedEntry else { return }
+        try await propose(view.state.node(entry.number) == nil ? .registerNode(entry) : .renewNode(entry))
     }
 
-    // MARK: The leader's part
-
-    /// Puts each node's present incarnation into the directory's group in the role of the one before. A new incarnation
-    /// votes only after it has registered its key: until then its incarnation may be given to another disk, and it must
-    /// not have voted.
     private func reconcileMembers() async throws(KMSError) {
-        guard let status = cluster.publishedStatus(of: Self.group), status.isLeader, view.state.cluster != nil else {
-            return
-        }
-        _ = try await cluster.reconcileMembers(
-            of: Self.group, with: { Self.plan(for: $0, in: view.state) },
-            refused: { observe("the directory did not admit a change of its members") })
-    }
-
-    /// Members whose node the directory does not know yet stay as they are.
-    static func plan(for members: Membership, in state: DirectoryState) -> MembershipPlan {
-        let present = { (replica: ReplicaID) -> ReplicaID? in
-            guard let node = state.node(replica.node) else { return replica }
-            return node.isRemoved ? nil : ReplicaID(node.replica)
-        }
-        let voters = Set(members.voters.compactMap(present)).sorted()
-        let learners = Set(members.learners.compactMap(present)).subtracting(voters).sorted()
-        let waiting = voters.filter { replica in state.node(replica: replica.rawValue)?.sealingKey.isEmpty ?? false }
-        return MembershipPlan(voters: voters, learners: learners, waiting: waiting)
+        guard cluster.publishedStatus(of: Self.group)?.isLeader == true, view.state.cluster != nil,
+            let status = await cluster.statuses().first(where: { $0.group == Self.group })
+        else { return }
+        let plan = MembershipPlan(directory: view.state, members: status.membership)
+        try await cluster.take(plan.next(from: status), in: Self.group)
     }
 
     /// Proposes a directory command and returns its outcome; a refusal is thrown.

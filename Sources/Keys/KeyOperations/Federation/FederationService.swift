@@ -5,7 +5,6 @@ package import KeyModel
 import KeyReplication
 package import Peering
 import Raft
-import Topology
 
 /// The use cases of the cluster itself: what it is, what it should be, who leads, who leaves and who comes back.
 package final class FederationService: Sendable {
@@ -79,6 +78,16 @@ package final class FederationService: Sendable {
             ?? "replica-\(ReplicaID(replica).node).\(ReplicaID(replica).incarnation)"
     }
 
+    /// The nodes to which clients go for a group. During a change these are the former holders, and the new ones that
+    /// this node sees voting.
+    package func holders(of group: DirectoryGroup, among conditions: [GroupCondition]) -> [String] {
+        let state = directory
+        let voters = conditions.first { $0.id == group.id }?.members.filter(\.isVoter).map(\.node) ?? []
+        let former = group.previous.compactMap { state.node(ReplicaID($0).node)?.name }
+        let wanted = group.replicas.compactMap { state.node(replica: $0)?.name }
+        return former + wanted.filter { group.isSettled || voters.contains($0) && !former.contains($0) }
+    }
+
     /// Epoch keys in this node's own store, by placement.
     package func heldEpochs() -> [(placement: String, epochs: [UInt32])] {
         var result: [(placement: String, epochs: [UInt32])] = []
@@ -116,65 +125,6 @@ package final class FederationService: Sendable {
             AccessRequest(principal: context.principal, action: .readCluster, target: .cluster),
             by: service.directory.policies
         ).isAllowed
-    }
-
-    // MARK: What should be
-
-    /// Compares a topology with the directory and, unless it is a rehearsal, brings the directory to it. Idempotent.
-    /// `policyProblem` says what is wrong with the text of a policy.
-    package func apply(
-        topology text: String, isRehearsal: Bool, in context: RequestContext,
-        policyProblem: @escaping @Sendable (String) -> String? = { _ in nil }
-    ) async throws(KMSError) -> TopologySteps {
-        try await service.audited(.applyTopology, in: context) { record in
-            try self.authorize(.applyTopology, in: context, record: &record)
-            let topology: FederationTopology
-            do {
-                topology = try FederationTopology.parse(text, source: "topology")
-            } catch {
-                throw KMSError(.invalidRequest, "\(error)")
-            }
-            _ = try? await self.service.cluster.barrier(DirectoryController.group, timeout: .seconds(2))
-            if !isRehearsal { await self.beginWithCommonLevel(in: context) }
-            var steps = try TopologySteps(from: self.directory, members: await self.members(), to: topology)
-            steps.checkPolicies(policyProblem)
-            record.effect = isRehearsal ? "rehearsal" : "\(steps.lines.count) changes"
-            guard !isRehearsal else { return steps }
-            guard steps.obstacles.isEmpty else {
-                throw KMSError(
-                    .invalidKeyState,
-                    "nothing was changed, for this cannot be made so: \(steps.obstacles.joined(separator: "; "))")
-            }
-            for step in steps.commands {
-                _ = try await self.controller.propose(step, principal: context.principal, deadline: context.deadline)
-            }
-            for placement in steps.newPlacements { try await self.createGroup(of: placement, in: context) }
-            return steps
-        }
-    }
-
-    /// Gives a new placement its group, on the nodes that the topology names.
-    private func createGroup(of placement: TopologySteps.NewPlacement, in context: RequestContext)
-        async throws(KMSError)
-    {
-        for _ in 0..<5 {
-            let state = directory
-            guard state.groups(of: placement.name).isEmpty, let next = service.directory.nextGroup else { return }
-            let replicas = placement.nodes.compactMap { state.node(named: $0)?.replica }
-            guard replicas.count == placement.nodes.count else {
-                throw KMSError(
-                    .invalidKeyState,
-                    "not all nodes of placement \(placement.name) have joined yet; apply again when they have")
-            }
-            do throws(KMSError) {
-                let group = DirectoryGroup(id: next, placement: placement.name, replicas: replicas)
-                _ = try await controller.propose(
-                    .putGroup(group), principal: context.principal, deadline: context.deadline)
-                return
-            } catch {
-                guard error.code == .generationConflict || error.code == .alreadyExists else { throw error }
-            }
-        }
     }
 
     // MARK: Leading, leaving, coming back

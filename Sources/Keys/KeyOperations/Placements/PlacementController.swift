@@ -1,15 +1,23 @@
+import Audit
 import Cluster
 package import KeyModel
 import KeyReplication
 import Raft
+import Storage
 
-/// Makes this node's groups what the directory says they should be: creates replicas, ties a new group to its
-/// placement, and as a leader brings members in and out, one group at a time, learner first.
+/// Makes this node's groups what the directory says they should be: creates and wipes replicas, and takes the
+/// steps of the groups that it leads.
 package final class PlacementController: Sendable {
     private let service: KeyService
+    private let didWipe: @Sendable (PlacementName) -> Void
     private let observe: @Sendable (String) -> Void
 
-    package init(service: KeyService, observe: @escaping @Sendable (String) -> Void) {
+    package init(
+        service: KeyService, didWipe: @escaping @Sendable (PlacementName) -> Void = { _ in },
+        observe: @escaping @Sendable (String) -> Void
+    ) {
+        self.didWipe = didWipe
+        GroupReport.serve(at: service)
         self.service = service
         self.observe = observe
         service.cluster.guardGroups(by: PlacementGuard(directory: service.directory, region: service.region.name))
@@ -19,23 +27,31 @@ package final class PlacementController: Sendable {
 
     /// Works until cancelled.
     package func run() async {
-        await repeatUntilCancelled(every: .milliseconds(200), observe: observe, step: reconcile)
+        await repeatUntilCancelled(every: .milliseconds(200), step: reconcile)
     }
 
-    /// Compares every group with the directory, and takes one step towards it.
-    package func reconcile() async throws(KMSError) {
-        let state = service.directory.state
-        for group in state.groups {
-            guard let placement = state.placement(group.placement) else { continue }
-            let preference = Self.preference(of: placement, replicas: group.replicas, in: state)
-            if group.replicas.contains(own), service.placements[group.placement] == nil {
-                try await createReplica(group, placement: placement, preference: preference, in: state)
+    /// Compares every group with the directory and moves it towards it. One that fails holds no other one up.
+    package func reconcile() async {
+        for id in service.directory.state.groups.map(\.id) {
+            do {
+                try await reconcile(group: id)
+            } catch {
+                observe("\(error)")
             }
-            guard let runtime = service.placements[group.placement] else { continue }
-            service.cluster.preferLeaders(preference.map { ReplicaID($0) }, of: runtime.group)
-            guard runtime.status.isLeader else { continue }
-            try await lead(runtime, group: group, placement: placement, in: state)
         }
+    }
+
+    private func reconcile(group id: UInt64) async throws(KMSError) {
+        let state = service.directory.state
+        guard let group = state.group(id), let placement = state.placement(group.placement) else { return }
+        if mustWipe(group) != nil { return try await wipeReplica(of: id) }
+        let preference = Self.preference(of: placement, replicas: group.replicas, in: state)
+        if group.replicas.contains(own), service.placements[group.placement] == nil {
+            try await createReplica(group, placement: placement, preference: preference, in: state)
+        }
+        guard let runtime = service.placements[group.placement] else { return }
+        service.cluster.preferLeaders(preference.map { ReplicaID($0) }, of: runtime.group)
+        try await lead(runtime, group: group, in: state)
     }
 
     /// Fourth lock: a node makes no replica of a group that its own certified region does not allow, whatever it is
@@ -73,51 +89,66 @@ package final class PlacementController: Sendable {
         }
     }
 
-    // MARK: The leader's part
-
-    private func lead(
-        _ runtime: PlacementRuntime, group: DirectoryGroup, placement: Placement, in state: DirectoryState
-    )
+    /// Proposals follow each other at once; a change of members needs time to take effect.
+    private func lead(_ runtime: PlacementRuntime, group: DirectoryGroup, in state: DirectoryState)
         async throws(KMSError)
     {
-        let holders = group.replicas.compactMap { Self.holder($0, in: state) }
-        guard holders.count == group.replicas.count, holders.allSatisfy({ !$0.sealingKey.isEmpty }) else { return }
-        guard let record = runtime.view.placement else {
-            return try await propose(
-                .initialize(placement: placement, regions: state.regions, holders: holders), at: runtime)
-        }
-        if record.placement.version < placement.version {
-            try await propose(.updatePlacement(placement, regions: state.regions), at: runtime)
-        }
-        if let level = state.cluster?.featureLevel, runtime.view.featureLevel < level {
-            // Every node of the directory, so every holder, was asked before the directory's level rose.
-            try await propose(.raiseFeatureLevel(level), at: runtime)
-        }
-        for holder in holders where !runtime.view.holders.contains(where: { $0.replica == holder.replica }) {
-            try await propose(.admitHolder(holder), at: runtime)
-        }
-        try await changeMembers(of: runtime, to: group.replicas.map { ReplicaID($0) }.sorted())
-    }
-
-    /// One step towards the wanted members; former holders are removed when all wanted members are there.
-    private func changeMembers(of runtime: PlacementRuntime, to wanted: [ReplicaID]) async throws(KMSError) {
-        let isDone = try await service.cluster.reconcileMembers(
-            of: runtime.group, with: { _ in MembershipPlan(voters: wanted) },
-            refused: { observe("the group of placement \(runtime.name) did not admit a change of members") })
-        guard isDone else { return }
-        for holder in runtime.view.holders where !wanted.contains(ReplicaID(holder.replica)) {
-            try await propose(.removeHolder(replica: holder.replica), at: runtime)
+        var last: LeaderStep?
+        while runtime.status.isLeader,
+            let status = await service.cluster.statuses().first(where: { $0.group == runtime.group }),
+            let step = LeaderStep(for: group, in: state, view: runtime.view, status: status), step != last
+        {
+            last = step
+            switch step {
+            case .propose(let body): _ = try await service.propose(body, at: runtime, for: "placement")
+            case .changeMembers(let change): return try await service.cluster.take(change, in: runtime.group)
+            case .tellDirectory(let body): return try await service.proposeToDirectory(body)
+            }
         }
     }
 
-    private static func holder(_ replica: UInt64, in state: DirectoryState) -> Holder? {
-        guard let node = state.node(replica: replica), let region = state.region(named: node.region) else { return nil }
-        return Holder(
-            replica: replica, node: node.name, region: node.region, jurisdictions: region.jurisdictions,
-            sealingKey: node.sealingKey)
+    // MARK: Leaving
+
+    private func mustWipe(_ group: DirectoryGroup) -> Departure? {
+        group.departure(of: service.cluster.replica.node).flatMap {
+            [.released, .abandoned].contains($0.state) ? $0 : nil
+        }
     }
 
-    private func propose(_ body: KeyCommand.Body, at runtime: PlacementRuntime) async throws(KMSError) {
-        _ = try await service.propose(body, at: runtime, for: "placement")
+    /// Removes rows, log and epoch keys, and says so when they have left the files. Each part may be repeated.
+    private func wipeReplica(of id: UInt64) async throws(KMSError) {
+        try await service.cluster.confirm(DirectoryController.group)
+        guard let group = service.directory.state.group(id), let departure = mustWipe(group) else { return }
+        if let runtime = service.placements[group.placement] {
+            try await checkDispensable(runtime, of: group)
+            service.placements.remove(runtime.name)
+            runtime.release()
+        }
+        do {
+            try service.materials.wipe(group.placement)
+            if service.cluster.publishedStatus(of: GroupID(id)) != nil {
+                try await service.cluster.removeGroup(GroupID(id))
+            }
+        } catch {
+            throw KMSError(
+                .internalError, "the replica of placement \(group.placement) could not be wiped", cause: error)
+        }
+        guard await service.cluster.inspect({ $0.isSwept && (try? $0.log(of: GroupID(id))) == nil }) else { return }
+        try await service.audited(.manageNodes, in: service.ownContext) { record in
+            record.decision = .allow
+            record.placement = group.placement.rawValue
+            record.effect = "replica and epoch keys wiped"
+        }
+        try await service.proposeToDirectory(.confirmWipe(group: id, node: departure.node, version: departure.version))
+        didWipe(group.placement)
+    }
+
+    /// Nodes of every jurisdiction write to the directory, so its word alone destroys no key: the group itself must
+    /// confirm that it works without this replica.
+    private func checkDispensable(_ runtime: PlacementRuntime, of group: DirectoryGroup) async throws(KMSError) {
+        if group.replicas.isEmpty, runtime.view.keyCount == 0 { return }
+        guard await GroupReport.ask(about: group, from: service)?.needsCaller == false else {
+            throw KMSError(.invalidKeyState, "placement \(runtime.name) has not confirmed that this replica may go")
+        }
     }
 }

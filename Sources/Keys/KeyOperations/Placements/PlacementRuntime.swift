@@ -10,6 +10,7 @@ package final class PlacementRuntime: Sendable {
     package let group: GroupID
     package let view: KeyView
     package let status: PublishedGroupStatus
+    private let isHeld = Mutex(true)
 
     package init(name: PlacementName, group: GroupID, view: KeyView, status: PublishedGroupStatus) {
         self.name = name
@@ -17,6 +18,16 @@ package final class PlacementRuntime: Sendable {
         self.view = view
         self.status = status
     }
+
+    /// Runs what stores material of the placement, unless the node has let go of it: nothing may follow the wipe.
+    func whileHeld<Value: Sendable>(_ store: () throws -> Value) throws -> Value {
+        try isHeld.withLock { isHeld in
+            guard isHeld else { throw KMSError(.stale, "this node holds placement \(name) no longer") }
+            return try store()
+        }
+    }
+
+    func release() { isHeld.withLock { $0 = false } }
 
     /// How long ago the rows were confirmed, in nanoseconds; nil if never or if the replica stopped.
     package func age(now: UInt64) -> UInt64? {

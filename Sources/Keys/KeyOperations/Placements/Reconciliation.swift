@@ -27,22 +27,28 @@ func repeatUntilCancelled(every pause: @autoclosure () -> Duration, step: () asy
 }
 
 extension ClusterNode {
-    /// Takes the next step from the members that a group has to those that `plan` wants. True when all is as it should
-    /// be. `refused` is called when the group does not admit the step.
-    func reconcileMembers(
-        of group: GroupID, with plan: (Membership) -> MembershipPlan, refused: () -> Void
-    ) async throws(KMSError) -> Bool {
-        let statuses = await statuses()
-        guard let status = statuses.first(where: { $0.group == group }),
-            let changes = plan(status.membership).next(from: status)
-        else { return false }
-        guard !changes.isEmpty else { return true }
-        do {
-            let change = MembershipChange(changes: changes)
-            if try await !changeMembership(change, of: group, timeout: .seconds(5)) { refused() }
+    /// Takes a step of a change of members, as the group's leader.
+    func take(_ step: MembershipPlan.Step, in group: GroupID) async throws(KMSError) {
+        do throws(ClusterError) {
+            switch step {
+            case .done, .wait: break
+            // Any of them, because one may refuse to lead.
+            case .handOver(let successors): try await transferLeadership(of: group, to: successors.randomElement())
+            case .change(let changes):
+                guard try await changeMembership(MembershipChange(changes: changes), of: group, timeout: .seconds(5))
+                else { throw .refused("group \(group.rawValue) did not admit a change of its members") }
+            }
         } catch {
             throw KeyService.kmsError(error, wasProposed: true)
         }
-        return false
+    }
+
+    /// Waits until this node has all that the group has committed.
+    func confirm(_ group: GroupID) async throws(KMSError) {
+        do {
+            _ = try await barrier(group, timeout: .seconds(2))
+        } catch {
+            throw KeyService.kmsError(error, wasProposed: false)
+        }
     }
 }

@@ -46,6 +46,18 @@ extension KeyService {
             DirectoryCommand(body, header: header), on: cluster, deadline: context.deadline)
     }
 
+    /// Proposes a command of the directory for the node itself.
+    func proposeToDirectory(_ body: DirectoryCommand.Body) async throws(KMSError) {
+        _ = try await proposeToDirectory(body, in: ownContext)
+    }
+
+    /// For what the node does of its own accord.
+    var ownContext: RequestContext {
+        RequestContext(
+            requestID: "", principal: "node/\(node)", source: "", door: "node", receivedAt: monotonicNow(),
+            deadline: .now + .seconds(5), token: nil)
+    }
+
     /// As `propose`, for payloads of any group.
     static func submit(
         _ payload: [UInt8], to group: GroupID, of cluster: ClusterNode, deadline: ContinuousClock.Instant

@@ -55,6 +55,12 @@ package final class KeyService: Sendable {
             throw KMSError(.stale, "node \(node) has not joined placement \(name) yet")
         }
         guard state.placement(name) != nil else { throw KMSError(.keyNotFound, "there is no placement \(name)") }
+        // Clients that have not heard of a move yet must go on to the other holders.
+        guard state.groups(of: name).allSatisfy({ $0.departure(of: cluster.replica.node) == nil }) else {
+            throw KMSError(
+                .stale, "node \(node) holds placement \(name) no longer",
+                cause: AllowedEndpoints(endpoints: endpoints(of: name)))
+        }
         throw KMSError(
             .sovereigntyViolation, "keys of placement \(name) are not served by node \(node) in region \(region.name)",
             cause: AllowedEndpoints(endpoints: endpoints(of: name)))

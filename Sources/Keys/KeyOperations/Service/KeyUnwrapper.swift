@@ -83,6 +83,8 @@ package final class KeyUnwrapper: Sendable {
                 epoch: epoch.rawValue)
             let secret = SharedSecret(try hierarchy.unwrap(record.wrapped.bytes, under: wrapping.bytes, scope: scope))
             tenants.withLock { tenants in
+                // The placement may have been wiped since the key was opened.
+                guard epochs.get(placement: runtime.name.rawValue, epoch: epoch.rawValue) != nil else { return }
                 if tenants.count >= Self.tenantLimit { tenants.removeAll() }
                 tenants[slot] = secret
             }
@@ -128,6 +130,16 @@ package final class KeyUnwrapper: Sendable {
     private func epochKey(_ epoch: EpochNumber, at runtime: PlacementRuntime) throws(KMSError) -> SharedSecret {
         if let key = epochs.get(placement: runtime.name.rawValue, epoch: epoch.rawValue) { return key }
         throw KMSError(.sealed, "this node has not received epoch key \(epoch) of placement \(runtime.name) yet")
+    }
+
+    /// Removes a placement's epoch keys from disk and memory, and all that was opened with them.
+    func wipe(_ placement: PlacementName) throws(CryptoError) {
+        let held = epochs.list().filter { $0.id.placement == placement.rawValue }
+        guard !held.isEmpty else { return }
+        for listing in held { _ = try epochs.remove(placement: placement.rawValue, epoch: listing.id.epoch) }
+        tenants.withLock { $0 = $0.filter { $0.key.placement != placement } }
+        // Versions are cached without their placement; those of others are opened again.
+        versions.invalidateAll()
     }
 
     /// Forgets the opened versions of a key, for example when it was disabled.

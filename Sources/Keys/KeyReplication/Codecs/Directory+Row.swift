@@ -1,6 +1,6 @@
-import SwiftProtobuf
 import FoundationEssentials
 package import KeyModel
+import SwiftProtobuf
 
 extension DirectoryNode: StoredRow {
     package init(_ proto: ProtoNodeRow) throws(CodecError) {
@@ -29,7 +29,9 @@ extension DirectoryNode: StoredRow {
     }
 }
 
-func nodeNumber(_ stored: UInt32) throws(CodecError) -> UInt16 { try required(UInt16(exactly: stored), "a node's number") }
+func nodeNumber(_ stored: UInt32) throws(CodecError) -> UInt16 {
+    try required(UInt16(exactly: stored), "a node's number")
+}
 
 extension EndpointPair: StoredRow {
     package init(_ proto: ProtoEndpointsRow) { self.init(peer: proto.peer, api: proto.api) }

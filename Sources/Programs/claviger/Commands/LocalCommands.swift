@@ -27,8 +27,11 @@ struct LocalCommand: ParsableCommand {
 
         func run() async throws {
             let federation = try local.federation()
-            try daemon.start(only, of: federation)
-            if apply, only.isEmpty { try await LocalApply(federation: federation).run() }
+            if apply, only.isEmpty {
+                try await LocalApply(federation: federation, daemon: daemon).run()
+            } else {
+                try daemon.start(only, of: federation)
+            }
             try local.show(federation)
         }
     }
@@ -167,6 +170,16 @@ struct DaemonOptions: ParsableArguments {
         try FileLock.hold(federation.layout.lockPath) { () throws(LocatedError) in
             try federation.prepare()
             try federation.start(nodes, daemon: path, timeout: .seconds(timeout), progress: Console.progress)
+        }
+    }
+
+    /// Starts those of some prepared nodes that do not run, and does not wait for them.
+    func launch(_ nodes: [FederationTopology.Node], of federation: LocalFederation) throws {
+        let path = LocalLayout.absolute(try path())
+        try FileLock.hold(federation.layout.lockPath) { () throws(LocatedError) in
+            for node in nodes where federation.process(of: node).pid() == nil {
+                Console.progress("\(node.name): started, pid \(try federation.launch(node, daemon: path).pid)")
+            }
         }
     }
 

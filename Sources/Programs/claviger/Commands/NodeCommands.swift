@@ -1,10 +1,38 @@
 import ArgumentParser
 import ClientAPI
+import ProgramSupport
 
 /// `claviger node`
 struct NodeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "node", abstract: "Takes nodes out of service and back.", subcommands: [Drain.self, Rejoin.self])
+        commandName: "node", abstract: "Adds and removes nodes, and takes them out of service and back.",
+        subcommands: [Remove.self, Replace.self, Drain.self, Rejoin.self])
+
+    struct Remove: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "remove",
+            abstract: "Moves the replicas and the vote of a node to others, has it wipe its keys, and removes it.")
+
+        @OptionGroup var removal: RemovalOptions
+
+        func run() async throws { try await removal.run(successor: "") }
+    }
+
+    struct Replace: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "replace", abstract: "Removes a node, and gives all that it holds to one other node.")
+
+        @OptionGroup var removal: RemovalOptions
+
+        @Option(name: .customLong("with"), help: ArgumentHelp("The node that takes over.", valueName: "name"))
+        var successor: String
+
+        func validate() throws {
+            guard !successor.isEmpty else { throw ValidationError("--with: the name is empty") }
+        }
+
+        func run() async throws { try await removal.run(successor: successor) }
+    }
 
     struct Drain: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
@@ -41,6 +69,27 @@ struct NodeOptions: ParsableArguments {
                 throw CommandFailure("there is no node '\(name)'; there are \(names.joined(separator: ", "))")
             }
             return try await call(client)
+        }
+    }
+}
+
+/// The node that leaves.
+struct RemovalOptions: ParsableArguments {
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var change: ChangeOptions
+
+    @Flag(help: "Shows the steps and changes nothing.")
+    var dryRun = false
+
+    func run(successor: String) async throws {
+        try await node.federation.reconfigure { client in
+            func call(dryRun: Bool) async throws -> FederationChange.Answer {
+                try await client.removeNode(node.name, successor: successor, dryRun: dryRun, abandoning: change.abandon)
+            }
+            let (plan, output) = (FederationChange(try await call(dryRun: true)), node.federation.output)
+            guard !dryRun else { return try plan.show(on: output) }
+            try await plan.carryOut(within: change.wait, on: output) { try await call(dryRun: false) }
+            if output.format == .table { try Console.say("take node \(node.name) out of the topology file") }
         }
     }
 }

@@ -54,13 +54,16 @@ struct PlacementCommand: ParsableCommand {
         private struct Result: Encodable {
             let verdict: PlacementVerdict
             let isClean: Bool
+            let formerHolders: [FormerHolder]
         }
 
         func run() async throws {
             let survey = try await federation.survey()
             let verdict = PlacementVerdict(survey.evidence)
             let isClean = verdict.isClean(allowingGaps: allowUnreachable)
-            try federation.output.item(Result(verdict: verdict, isClean: isClean), text: verdict.text(survey))
+            try federation.output.item(
+                Result(verdict: verdict, isClean: isClean, formerHolders: FormerHolder.all(in: survey)),
+                text: verdict.text(survey))
             guard isClean else { throw ExitCode(1) }
         }
     }
@@ -110,6 +113,31 @@ struct PlacementRow: Encodable {
     }
 }
 
+/// A node that held a placement, and what became of its replica.
+private struct FormerHolder: Encodable {
+    enum State: String, Encodable { case wiping, wiped, abandoned }
+
+    let placement: String
+    let node: String
+    let state: State
+
+    static func all(in survey: FederationSurvey) -> [FormerHolder] {
+        survey.federation.placements.flatMap { placement in
+            [(State.wiping, placement.wiping), (.wiped, placement.wiped), (.abandoned, placement.abandoned)]
+                .flatMap { state, nodes in nodes.map { FormerHolder(placement: placement.name, node: $0, state: state) }
+                }
+        }
+    }
+
+    var text: String {
+        switch state {
+        case .wiping: "\(placement): \(node) has left, and has not confirmed its wipe yet"
+        case .wiped: "\(placement): \(node) has left, and confirmed its wipe"
+        case .abandoned: "\(placement): \(node) was abandoned without a wipe: its disk may still hold keys"
+        }
+    }
+}
+
 extension PlacementVerdict {
     private static let columns: [Column<Row>] = [
         Column("placement") { $0.placement }, Column("node") { $0.node }, Column("region") { $0.region },
@@ -132,6 +160,7 @@ extension PlacementVerdict {
             lines.append(
                 "\(placement.name) [\(place)]: nothing at \(others.isEmpty ? "-" : others.joined(separator: ", "))")
         }
+        lines += FormerHolder.all(in: survey).map(\.text)
         let finding = violations.isEmpty ? "everything seen is inside its placement" : "\(violations.count) violations"
         lines.append("\(nodes.count - gaps.count) of \(nodes.count) nodes answered; \(finding)")
         return lines.joined(separator: "\n")

@@ -1,7 +1,6 @@
 import ArgumentParser
 import ClientAPI
 import Files
-import ProgramSupport
 import Topology
 
 /// `claviger topology`
@@ -18,9 +17,7 @@ struct TopologyCommand: ParsableCommand {
 
         func run() async throws {
             let file = try topology.read()
-            let change = try await topology.federation.use { try await file.plan($0) }
-            try topology.federation.output.item(change, text: change.text)
-            try change.checkObstacles()
+            try await topology.federation.reconfigure { try await file.plan($0).show(on: topology.federation.output) }
         }
     }
 
@@ -29,19 +26,17 @@ struct TopologyCommand: ParsableCommand {
             commandName: "apply", abstract: "Shows what a topology file changes and changes it. Repeating it is safe.")
 
         @OptionGroup var topology: TopologyOptions
+        @OptionGroup var change: ChangeOptions
 
         func run() async throws {
             let file = try topology.read()
-            let output = topology.federation.output
-            try await topology.federation.use { client in
-                var change = try await file.plan(client)
-                // Shown before anything happens, so that a person knows what was under way if the change fails.
-                if output.format == .table { try Console.say(change.text) }
-                try change.checkObstacles()
-                _ = try await client.applyTopology(file.text, dryRun: false)
-                try await InitialPolicies(client: client, topology: file.topology).store()
-                change.applied = true
-                if output.format == .json || !change.diff.isEmpty { try output.item(change, text: "applied") }
+            try await topology.federation.reconfigure { client in
+                let plan = try await file.plan(client, abandoning: change.abandon)
+                try await plan.carryOut(within: change.wait, on: topology.federation.output) {
+                    try await client.applyTopology(file.text, dryRun: false, repeats: true, abandoning: change.abandon)
+                } finally: {
+                    try await InitialPolicies(client: client, topology: file.topology).store()
+                }
             }
         }
     }
@@ -68,27 +63,9 @@ private struct TopologyFile {
     let topology: FederationTopology
 
     /// Asks what the file would change.
-    func plan(_ client: FailoverClient) async throws -> TopologyChange {
-        let plan = try await client.applyTopology(text, dryRun: true)
+    func plan(_ client: FailoverClient, abandoning: [String] = []) async throws -> FederationChange {
+        let plan = try await client.applyTopology(text, dryRun: true, repeats: true, abandoning: abandoning)
         let policies = try await InitialPolicies(client: client, topology: topology).plan()
-        return TopologyChange(file: path, diff: plan.diff + policies, obstacles: plan.obstacles)
-    }
-}
-
-/// What `plan` and `apply` print.
-private struct TopologyChange: Encodable {
-    let file: String
-    let diff: [String]
-    /// What of it cannot be made so, with the reasons.
-    let obstacles: [String]
-    var applied = false
-
-    var text: String { diff.isEmpty ? "the federation is as \(file) says" : diff.joined(separator: "\n") }
-
-    /// Throws where the file asks for what cannot be made so; the text has said what and why.
-    func checkObstacles() throws(CommandFailure) {
-        guard !obstacles.isEmpty else { return }
-        let many = obstacles.count == 1 ? "one difference" : "\(obstacles.count) differences"
-        throw CommandFailure("\(file) cannot be applied: \(many) above cannot be made so, and nothing was changed")
+        return FederationChange(plan, file: path, policies: policies)
     }
 }

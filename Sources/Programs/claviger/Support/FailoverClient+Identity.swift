@@ -10,7 +10,7 @@ extension FailoverClient {
     /// A client that shows an identity, and accepts nodes of the same trust domain.
     static func connect(
         to endpoints: [ClientEndpoint], as identity: IdentityDirectory, preferredRegions: [String] = [],
-        timeout: TimeAmount = .seconds(10), asksOthers: Bool = true
+        timeout: TimeAmount = .seconds(10), attemptTimeout: TimeAmount? = nil, asksOthers: Bool = true
     ) async throws -> FailoverClient {
         guard identity.isComplete else {
             throw CommandFailure(
@@ -23,6 +23,7 @@ extension FailoverClient {
             var configuration = try ClientConfiguration(
                 endpoints: endpoints, identityDirectory: identity.path, preferredRegions: preferredRegions)
             configuration.trustDomain = own.trustDomain
+            if let attemptTimeout { configuration.attemptTimeout = attemptTimeout }
             configuration.asksOthers = asksOthers
             return try await FailoverClient(configuration, defaultTimeout: timeout)
         } catch let error as TransportError {

@@ -34,6 +34,11 @@ struct FederationOptions: ParsableArguments {
         try await client().use(body)
     }
 
+    /// Runs the body with a client for a `FederationChange`.
+    func reconfigure(_ body: (FailoverClient) async throws -> Void) async throws {
+        try await client(attemptTimeout: FederationChange.attemptTimeout).use(body)
+    }
+
     /// Asks every node for its state.
     func survey() async throws -> FederationSurvey { try await use { try await FederationSurvey.take($0) } }
 
@@ -44,7 +49,7 @@ struct FederationOptions: ParsableArguments {
     }
 
     /// A client that asks the regions given first. The caller closes it.
-    func client(preferredRegions: [String] = []) async throws -> FailoverClient {
+    func client(preferredRegions: [String] = [], attemptTimeout: TimeAmount? = nil) async throws -> FailoverClient {
         let (endpoints, identity) = try given()
         let layout = try LocalLayout(named: directory)
         guard !only || endpoints.count == 1 else { throw ValidationError("--only needs one --endpoint") }
@@ -55,7 +60,7 @@ struct FederationOptions: ParsableArguments {
         return try await FailoverClient.connect(
             to: endpoints.isEmpty ? try FederationTopology.load(from: layout.topologyPath).endpoints : endpoints,
             as: identity ?? layout.identity(named: "admin"), preferredRegions: preferredRegions,
-            timeout: .seconds(Int64(timeout)), asksOthers: !only)
+            timeout: .seconds(Int64(timeout)), attemptTimeout: attemptTimeout, asksOthers: !only)
     }
 
     /// What the command line names, then the environment. `--dir` names a whole federation, so that no variable changes

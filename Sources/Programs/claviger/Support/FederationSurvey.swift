@@ -79,7 +79,9 @@ extension FederationSurvey {
                 FederationTopology.Region(name: $0.name, cloud: $0.cloud, jurisdictions: $0.jurisdictions)
             },
             rules: federation.placements.map {
-                PlacementEvidence.Rule(placement: $0.name, jurisdictions: $0.jurisdictions, holders: $0.holders)
+                PlacementEvidence.Rule(
+                    placement: $0.name, jurisdictions: $0.jurisdictions, holders: $0.holders,
+                    former: $0.wiping + $0.wiped + $0.abandoned)
             },
             nodes: federation.nodes.map { node in
                 PlacementEvidence.Node(

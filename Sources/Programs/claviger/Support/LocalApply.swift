@@ -5,48 +5,111 @@ import NIOCore
 import ProgramSupport
 import Topology
 
-/// Applies the topology of a local federation to it, and waits until every placement can serve keys.
+/// Makes a local federation what its topology says, and waits until every placement can serve keys.
 struct LocalApply {
     let federation: LocalFederation
-    var patience = Duration.seconds(60)
+    let daemon: DaemonOptions
+    private var patience: Duration { .seconds(max(60, daemon.timeout)) }
 
-    /// Throws when that takes longer than `patience`, and says what is missing.
+    /// Throws when a part takes longer than `patience`, and says what is missing.
     func run() async throws {
         let topology = federation.topology
+        let text = try TextFile.read(federation.topologyPath, limit: FederationTopology.fileLimit)
+        let former = try formerFederation()
+        if let former { try resume(former) } else { try daemon.start([], of: federation) }
+        // Without names, so that the client follows nodes that move.
+        let seeds = former.map {
+            ($0.topology.endpoints + topology.endpoints).map { ClientEndpoint(host: $0.host, port: $0.port) }
+        }
         let client = try await FailoverClient.connect(
-            to: topology.endpoints, as: federation.layout.identity(named: "admin"))
+            to: seeds ?? topology.endpoints, as: federation.layout.identity(named: "admin"),
+            attemptTimeout: FederationChange.attemptTimeout)
         try await client.use { client in
-            try await apply(client)
+            let change = try await plan(text, client)
+            if let former { try startNewNodes(after: former) }
+            try await apply(change, text, client)
+            if let former { try finish(after: former) }
+            try PrivateFile.write(text, to: federation.layout.appliedTopologyPath, replacing: true)
             try await wait(client)
             try await InitialPolicies(client: client, topology: topology).store()
         }
     }
 
-    private func apply(_ client: FailoverClient) async throws {
-        let text = try TextFile.read(federation.topologyPath, limit: FederationTopology.fileLimit)
+    // MARK: Nodes that come, move and go
+
+    /// The federation as it was last applied, if it had other nodes.
+    private func formerFederation() throws -> LocalFederation? {
+        let path = federation.layout.appliedTopologyPath
+        guard TextFile.exists(path) else { return nil }
+        let former = try LocalFederation(topologyPath: path, layout: federation.layout)
+        let isChanged =
+            former.topology.clusterID == federation.topology.clusterID
+            && former.topology.nodes != federation.topology.nodes
+        return isChanged ? former : nil
+    }
+
+    /// Starts the former nodes that do not run. Those that leave are needed too: for the quorum, and for their wipes.
+    private func resume(_ former: LocalFederation) throws {
+        let stopped = former.topology.nodes.filter { former.process(of: $0).pid() == nil }
+        let staying = stopped.compactMap { federation.topology.node(named: $0.name) }
+        try daemon.launch(stopped.filter { federation.topology.node(named: $0.name) == nil }, of: former)
+        // A change that was interrupted may have given votes to new nodes already.
+        let begun = federation.topology.nodes.filter {
+            former.topology.node(named: $0.name) == nil && TextFile.exists(federation.layout.node($0.name).logPath)
+        }
+        try daemon.launch(staying + begun, of: federation)
+    }
+
+    /// Starts new nodes, and one after the other restarts those whose settings are read at the start only.
+    private func startNewNodes(after former: LocalFederation) throws {
+        try FileLock.hold(federation.layout.lockPath, federation.prepare)
+        for node in federation.topology.nodes {
+            guard let old = former.topology.node(named: node.name) else {
+                try daemon.launch([node], of: federation)
+                continue
+            }
+            guard
+                (old.host, old.listen, old.listenPorts, old.metricsPort) != (
+                    node.host, node.listen, node.listenPorts, node.metricsPort
+                )
+            else { continue }
+            _ = LocalProcess.stop([federation.process(of: node)])
+            try daemon.start([node.name], of: federation)
+        }
+    }
+
+    private func finish(after former: LocalFederation) throws {
+        let removed = former.topology.nodes.filter { federation.topology.node(named: $0.name) == nil }
+        _ = LocalProcess.stop(removed.map(former.process(of:)))
+        try daemon.start([], of: federation)
+    }
+
+    // MARK: The directory
+
+    private func plan(_ text: String, _ client: FailoverClient) async throws -> FederationChange {
+        var plan = FederationChange.Answer()
         let began = ContinuousClock.now
         try await until("the directory takes the topology") {
-            do {
-                // Nodes that have just started may still have to say where they listen; what stays will not go.
-                let obstacles = try await client.applyTopology(text, dryRun: true, timeout: .seconds(10)).obstacles
-                guard obstacles.isEmpty else {
-                    let reasons = obstacles.joined(separator: "; ")
-                    guard ContinuousClock.now < began + .seconds(5) else {
-                        throw CommandFailure("\(federation.topologyPath) cannot be applied: \(reasons)")
-                    }
-                    return reasons
-                }
-                let answer = try await client.applyTopology(text, dryRun: false, timeout: .seconds(10))
-                Console.progress("topology applied: \(answer.diff.count) changes")
-                return nil
-            } catch let error as ClientError where Self.isFinal(error.code) {
-                throw error
-            } catch let failure as CommandFailure {
-                throw failure
-            } catch {
-                return "\(error)"
+            plan = try await client.applyTopology(text, dryRun: true, repeats: true)
+            guard !plan.obstacles.isEmpty else { return nil }
+            // Nodes that have just started may still have to say where they listen; what stays will not go.
+            let reasons = plan.obstacles.joined(separator: "; ")
+            guard ContinuousClock.now < began + .seconds(5) else {
+                throw CommandFailure("\(federation.topologyPath) cannot be applied: \(reasons)")
             }
+            return reasons
         }
+        return FederationChange(plan)
+    }
+
+    private func apply(_ change: FederationChange, _ text: String, _ client: FailoverClient) async throws {
+        try await until("the directory takes the topology") {
+            try await change.follow(
+                within: patience, call: { try await client.applyTopology(text, dryRun: false, repeats: true) },
+                progress: Console.progress)
+            return nil
+        }
+        Console.progress("topology applied: \(change.diff.count) changes")
     }
 
     private func wait(_ client: FailoverClient) async throws {
@@ -92,7 +155,11 @@ struct LocalApply {
         let deadline = ContinuousClock.now + patience
         var missing: String? = ""
         repeat {
-            missing = try await body()
+            do {
+                missing = try await body()
+            } catch let error as ClientError where !Self.isFinal(error.code) {
+                missing = error.description
+            }
             guard missing != nil else { return }
             try await Task.sleep(for: .milliseconds(200))
         } while ContinuousClock.now < deadline

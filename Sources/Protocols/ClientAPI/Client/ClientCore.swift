@@ -111,7 +111,7 @@ final class ClientCore {
             let answer = try? Claviger_V1_DescribeFederationResponse(serializedBytes: Array(message.readableBytesView)),
             !answer.nodes.isEmpty
         {
-            adopt(FederationMap(answer, configured: configuration.endpoints))
+            adopt(FederationMap(answer, configured: configuration.endpoints, after: map))
         }
         let resumed = waiting
         waiting = []
@@ -123,8 +123,9 @@ final class ClientCore {
         isLearned = true
         let kept = Set(new.nodes).union(configuration.endpoints)
         for (endpoint, link) in links where !kept.contains(endpoint) {
-            link.close()
             links[endpoint] = nil
+            // Attempts that are under way there get their answer first.
+            eventLoop.assumeIsolated().scheduleTask(in: configuration.attemptTimeout * 2) { link.close() }
         }
         for endpoint in new.nodes { _ = try? link(to: endpoint) }
     }

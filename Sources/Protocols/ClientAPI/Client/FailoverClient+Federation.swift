@@ -11,16 +11,31 @@ extension FailoverClient {
             timeout: timeout)
     }
 
-    /// Changes the federation to `topology`, or with `dryRun` only says what would change.
+    /// Changes the federation to `topology`, or with `dryRun` only says what would change. A caller that `repeats`
+    /// the call until no step is left may change nodes, voters and replicas too.
     package func applyTopology(
-        _ topology: String, dryRun: Bool, timeout: TimeAmount? = nil
+        _ topology: String, dryRun: Bool, repeats: Bool = false, abandoning: [String] = [], timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_ApplyTopologyResponse {
         var request = Claviger_V1_ApplyTopologyRequest()
         request.topology = topology
+        request.repeats = repeats
+        request.abandon = abandoning
         request.dryRun = dryRun
         request.idempotencyKey = Data(Self.newIdempotencyKey())
         return try await send(
             FederationMethod.applyTopology, request, route: .anywhere, mayHedge: dryRun, timeout: timeout)
+    }
+
+    /// Takes the next steps of a node's removal, and says which are left.
+    package func removeNode(
+        _ node: String, successor: String = "", dryRun: Bool, abandoning: [String] = []
+    ) async throws(ClientError) -> Claviger_V1_ApplyTopologyResponse {
+        var request = Claviger_V1_RemoveNodeRequest()
+        request.node = node
+        request.successor = successor
+        request.dryRun = dryRun
+        request.abandon = abandoning
+        return try await send(FederationMethod.removeNode, request, route: .anywhere, mayHedge: dryRun, timeout: nil)
     }
 
     /// Switches on what the programs of all nodes know, or with `dryRun` only asks them.

@@ -28,6 +28,7 @@ package enum KeyMethod {
 package enum FederationMethod {
     package static let describe = "/claviger.v1.FederationService/Describe"
     package static let applyTopology = "/claviger.v1.FederationService/ApplyTopology"
+    package static let removeNode = "/claviger.v1.FederationService/RemoveNode"
     package static let inventory = "/claviger.v1.FederationService/Inventory"
     package static let nodeStatus = "/claviger.v1.FederationService/NodeStatus"
     package static let transferLeadership = "/claviger.v1.FederationService/TransferLeadership"
@@ -38,6 +39,6 @@ package enum FederationMethod {
 
     package static let all = [
         describe, applyTopology, inventory, nodeStatus, transferLeadership, drainNode, rejoinNode,
-        isolateNode, upgradeCluster,
+        isolateNode, upgradeCluster, removeNode,
     ]
 }

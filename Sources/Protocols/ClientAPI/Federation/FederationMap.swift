@@ -9,16 +9,23 @@ struct FederationMap: Sendable {
     private(set) var nodes: [ClientEndpoint]
     private(set) var placements: [String: Holders] = [:]
 
+    /// What each node said of itself when this client first heard of it.
+    private var firstAdvertised: [String: ClientEndpoint] = [:]
+
     init(configured: [ClientEndpoint]) { nodes = configured }
 
-    init(_ answer: Claviger_V1_DescribeFederationResponse, configured: [ClientEndpoint]) {
+    init(_ answer: Claviger_V1_DescribeFederationResponse, configured: [ClientEndpoint], after former: FederationMap) {
         var byName: [String: ClientEndpoint] = [:]
         for node in answer.nodes where (1...65_535).contains(node.api.port) && !node.api.host.isEmpty {
             byName[node.name] = ClientEndpoint(
                 host: node.api.host, port: Int(node.api.port), region: node.region, node: node.name)
         }
-        // A configured endpoint is how this client reaches the node, so it replaces what the node says of itself.
-        for endpoint in configured where !endpoint.node.isEmpty && byName[endpoint.node] != nil {
+        let first = byName.mapValues { former.firstAdvertised[$0.node] ?? $0 }
+        let unmoved = Set(byName.keys.filter { byName[$0] == first[$0] })
+        firstAdvertised = first
+        // A configured endpoint is how this client reaches the node, so it replaces what the node says of itself, until
+        // the node moves.
+        for endpoint in configured where !endpoint.node.isEmpty && unmoved.contains(endpoint.node) {
             byName[endpoint.node]?.host = endpoint.host
             byName[endpoint.node]?.port = endpoint.port
         }

@@ -163,6 +163,14 @@ package nonisolated struct Claviger_V1_Placement: Sendable {
 
   package var maximumStalenessMilliseconds: UInt64 = 0
 
+  /// Nodes that held it: those that still have to wipe their replica, those that have confirmed it, and those that were
+  /// given up without.
+  package var wiping: [String] = []
+
+  package var wiped: [String] = []
+
+  package var abandoned: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -254,6 +262,46 @@ package nonisolated struct Claviger_V1_ApplyTopologyRequest: Sendable {
 
   package var consistencyToken: Data = Data()
 
+  /// The caller repeats the call until no step is left. Without it nodes, voters and replicas do not change.
+  package var repeats: Bool = false
+
+  /// Nodes that are gone for good: their wipes are not waited for.
+  package var abandon: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Claviger_V1_RemoveNodeRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var node: String = String()
+
+  /// The node that takes over; empty: whichever suits each placement best.
+  package var successor: String = String()
+
+  package var dryRun: Bool = false
+
+  package var abandon: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Claviger_V1_TopologyStep: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var text: String = String()
+
+  /// The nodes do it by themselves; later steps wait for it.
+  package var waits: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -270,6 +318,9 @@ package nonisolated struct Claviger_V1_ApplyTopologyResponse: Sendable {
 
   /// What of the difference cannot be made so, and why. While there is any, nothing is changed.
   package var obstacles: [String] = []
+
+  /// What is left to do, in order.
+  package var steps: [Claviger_V1_TopologyStep] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -662,7 +713,7 @@ nonisolated extension Claviger_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Placement"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}jurisdictions\0\u{1}holders\0\u{1}leader\0\u{3}preferred_region\0\u{1}replicas\0\u{1}group\0\u{3}maximum_staleness_milliseconds\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}jurisdictions\0\u{1}holders\0\u{1}leader\0\u{3}preferred_region\0\u{1}replicas\0\u{1}group\0\u{3}maximum_staleness_milliseconds\0\u{1}wiping\0\u{1}wiped\0\u{1}abandoned\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -678,6 +729,9 @@ nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobu
       case 6: try { try decoder.decodeSingularUInt32Field(value: &self.replicas) }()
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.group) }()
       case 8: try { try decoder.decodeSingularUInt64Field(value: &self.maximumStalenessMilliseconds) }()
+      case 9: try { try decoder.decodeRepeatedStringField(value: &self.wiping) }()
+      case 10: try { try decoder.decodeRepeatedStringField(value: &self.wiped) }()
+      case 11: try { try decoder.decodeRepeatedStringField(value: &self.abandoned) }()
       default: break
       }
     }
@@ -708,6 +762,15 @@ nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobu
     if self.maximumStalenessMilliseconds != 0 {
       try visitor.visitSingularUInt64Field(value: self.maximumStalenessMilliseconds, fieldNumber: 8)
     }
+    if !self.wiping.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.wiping, fieldNumber: 9)
+    }
+    if !self.wiped.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.wiped, fieldNumber: 10)
+    }
+    if !self.abandoned.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.abandoned, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -720,6 +783,9 @@ nonisolated extension Claviger_V1_Placement: SwiftProtobuf.Message, SwiftProtobu
     if lhs.replicas != rhs.replicas {return false}
     if lhs.group != rhs.group {return false}
     if lhs.maximumStalenessMilliseconds != rhs.maximumStalenessMilliseconds {return false}
+    if lhs.wiping != rhs.wiping {return false}
+    if lhs.wiped != rhs.wiped {return false}
+    if lhs.abandoned != rhs.abandoned {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -897,7 +963,7 @@ nonisolated extension Claviger_V1_DescribeFederationResponse: SwiftProtobuf.Mess
 
 nonisolated extension Claviger_V1_ApplyTopologyRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ApplyTopologyRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}topology\0\u{3}dry_run\0\u{3}idempotency_key\0\u{3}consistency_token\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}topology\0\u{3}dry_run\0\u{3}idempotency_key\0\u{3}consistency_token\0\u{1}repeats\0\u{1}abandon\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -909,6 +975,8 @@ nonisolated extension Claviger_V1_ApplyTopologyRequest: SwiftProtobuf.Message, S
       case 2: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
       case 3: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
       case 4: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.repeats) }()
+      case 6: try { try decoder.decodeRepeatedStringField(value: &self.abandon) }()
       default: break
       }
     }
@@ -927,6 +995,12 @@ nonisolated extension Claviger_V1_ApplyTopologyRequest: SwiftProtobuf.Message, S
     if !self.consistencyToken.isEmpty {
       try visitor.visitSingularBytesField(value: self.consistencyToken, fieldNumber: 4)
     }
+    if self.repeats != false {
+      try visitor.visitSingularBoolField(value: self.repeats, fieldNumber: 5)
+    }
+    if !self.abandon.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.abandon, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -935,6 +1009,88 @@ nonisolated extension Claviger_V1_ApplyTopologyRequest: SwiftProtobuf.Message, S
     if lhs.dryRun != rhs.dryRun {return false}
     if lhs.idempotencyKey != rhs.idempotencyKey {return false}
     if lhs.consistencyToken != rhs.consistencyToken {return false}
+    if lhs.repeats != rhs.repeats {return false}
+    if lhs.abandon != rhs.abandon {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_RemoveNodeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RemoveNodeRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}successor\0\u{3}dry_run\0\u{1}abandon\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.node) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.successor) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.abandon) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.node.isEmpty {
+      try visitor.visitSingularStringField(value: self.node, fieldNumber: 1)
+    }
+    if !self.successor.isEmpty {
+      try visitor.visitSingularStringField(value: self.successor, fieldNumber: 2)
+    }
+    if self.dryRun != false {
+      try visitor.visitSingularBoolField(value: self.dryRun, fieldNumber: 3)
+    }
+    if !self.abandon.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.abandon, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_RemoveNodeRequest, rhs: Claviger_V1_RemoveNodeRequest) -> Bool {
+    if lhs.node != rhs.node {return false}
+    if lhs.successor != rhs.successor {return false}
+    if lhs.dryRun != rhs.dryRun {return false}
+    if lhs.abandon != rhs.abandon {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_TopologyStep: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".TopologyStep"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}text\0\u{1}waits\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.text) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.waits) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.text.isEmpty {
+      try visitor.visitSingularStringField(value: self.text, fieldNumber: 1)
+    }
+    if self.waits != false {
+      try visitor.visitSingularBoolField(value: self.waits, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_TopologyStep, rhs: Claviger_V1_TopologyStep) -> Bool {
+    if lhs.text != rhs.text {return false}
+    if lhs.waits != rhs.waits {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -942,7 +1098,7 @@ nonisolated extension Claviger_V1_ApplyTopologyRequest: SwiftProtobuf.Message, S
 
 nonisolated extension Claviger_V1_ApplyTopologyResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ApplyTopologyResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}diff\0\u{3}consistency_token\0\u{1}obstacles\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}diff\0\u{3}consistency_token\0\u{1}obstacles\0\u{1}steps\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -953,6 +1109,7 @@ nonisolated extension Claviger_V1_ApplyTopologyResponse: SwiftProtobuf.Message, 
       case 1: try { try decoder.decodeRepeatedStringField(value: &self.diff) }()
       case 2: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.obstacles) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.steps) }()
       default: break
       }
     }
@@ -968,6 +1125,9 @@ nonisolated extension Claviger_V1_ApplyTopologyResponse: SwiftProtobuf.Message, 
     if !self.obstacles.isEmpty {
       try visitor.visitRepeatedStringField(value: self.obstacles, fieldNumber: 3)
     }
+    if !self.steps.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.steps, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -975,6 +1135,7 @@ nonisolated extension Claviger_V1_ApplyTopologyResponse: SwiftProtobuf.Message, 
     if lhs.diff != rhs.diff {return false}
     if lhs.consistencyToken != rhs.consistencyToken {return false}
     if lhs.obstacles != rhs.obstacles {return false}
+    if lhs.steps != rhs.steps {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -11,6 +11,7 @@ package struct FederationHandler: AsyncUnaryService {
     private enum Method: String, CaseIterable {
         case describe = "Describe"
         case applyTopology = "ApplyTopology"
+        case removeNode = "RemoveNode"
         case inventory = "Inventory"
         case nodeStatus = "NodeStatus"
         case transferLeadership = "TransferLeadership"
@@ -56,6 +57,12 @@ package struct FederationHandler: AsyncUnaryService {
             try federation.requireDirectory()
             return try encode(await describe(withGroups: federation.mayReadCluster(context)))
         case .applyTopology: return try encode(await apply(call))
+        case .removeNode:
+            let request: Claviger_V1_RemoveNodeRequest = try decode(call)
+            let steps = try await federation.remove(
+                node: request.node, successor: request.successor, isRehearsal: request.dryRun,
+                abandoning: request.abandon, in: call.context())
+            return try encode(steps.message)
         case .inventory:
             try federation.authorizeRead(in: call.context())
             return try encode(await inventory())
@@ -115,7 +122,13 @@ package struct FederationHandler: AsyncUnaryService {
             message.maximumStalenessMilliseconds = UInt64(max(0, placement.maxStaleness))
             if let group = state.groups(of: placement.name).first {
                 message.group = group.id
-                message.holders = group.replicas.compactMap { state.node(replica: $0)?.name }
+                message.holders = federation.holders(of: group, among: groups)
+                let former = { (wanted: Departure.State) in
+                    group.departures.filter { $0.state == wanted }.compactMap { state.node($0.node)?.name }
+                }
+                (message.wiping, message.wiped, message.abandoned) = (
+                    former(.released), former(.wiped), former(.abandoned)
+                )
                 message.leader = groups.first { $0.id == group.id }?.leader ?? federation.foreignLeader(of: group.id)
             }
             return message
@@ -141,9 +154,10 @@ package struct FederationHandler: AsyncUnaryService {
 
     private func apply(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_ApplyTopologyResponse {
         let request: Claviger_V1_ApplyTopologyRequest = try decode(call)
-        var reply = Claviger_V1_ApplyTopologyResponse()
         let steps = try await federation.apply(
-            topology: request.topology, isRehearsal: request.dryRun, in: call.context(token: request.consistencyToken),
+            topology: request.topology, isRehearsal: request.dryRun, repeats: request.repeats,
+            abandoning: request.abandon,
+            in: call.context(token: request.consistencyToken),
             policyProblem: { text in
                 do throws(KMSError) {
                     _ = try PolicyDocument.parse(text, name: "topology")
@@ -152,9 +166,7 @@ package struct FederationHandler: AsyncUnaryService {
                     return error.message
                 }
             })
-        reply.diff = steps.lines
-        reply.obstacles = steps.obstacles
-        return reply
+        return steps.message
     }
 
     private func inventory() async -> Claviger_V1_InventoryResponse {
@@ -191,6 +203,21 @@ package struct FederationHandler: AsyncUnaryService {
         guard let place = try? HostPort(parsing: text) else { return message }
         message.host = place.host
         message.port = UInt32(place.port)
+        return message
+    }
+}
+
+extension TopologySteps {
+    fileprivate var message: Claviger_V1_ApplyTopologyResponse {
+        var message = Claviger_V1_ApplyTopologyResponse()
+        message.diff = lines
+        message.obstacles = obstacles
+        message.steps = steps.map { step in
+            var row = Claviger_V1_TopologyStep()
+            row.text = step.text
+            row.waits = step.action == .wait
+            return row
+        }
         return message
     }
 }

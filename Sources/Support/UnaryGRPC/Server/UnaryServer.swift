@@ -75,7 +75,12 @@ package final class UnaryServer: Sendable {
         -> SocketAddress
     {
         try replaceCredentials(credentials)
-        return try await bound(.tcp(HostPort(host: host, port: port))) {
+        return try await listen(host: host, port: port)
+    }
+
+    /// Listens at one more address, with the credentials in force.
+    package func listen(host: String, port: Int) async throws(TransportError) -> SocketAddress {
+        try await bound(.tcp(HostPort(host: host, port: port))) {
             try await self.bootstrap { channel in try self.acceptTLS(channel) }
                 .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
                 .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)

@@ -90,6 +90,9 @@ struct OperatorCommand: Sendable {
         return ending
     }
 
+    /// Whether its output so far has these words.
+    func hasSaid(_ words: String) throws -> Bool { try TextFile.read(outputPath, limit: 1 << 20).contains(words) }
+
     /// Returns whether it still ran.
     func send(_ signal: Int32) -> Bool { process.send(signal) }
 

@@ -1,0 +1,154 @@
+import Addressing
+import Cluster
+package import KeyModel
+import KeyReplication
+package import Peering
+import Raft
+import Sovereignty
+import Synchronization
+
+extension PeerService {
+    /// Asks a node where the others are, and whether the federation has been founded without the one that asks.
+    package static let addressBook = PeerService(rawValue: 22)
+}
+
+/// Keeps the network's list of peers up to date: by the directory, and where that is silent or behind by this node's
+/// topology file and by what peers say. So a node finds a leader that joined or moved while it was away.
+package final class AddressBook: Sendable {
+    /// What a peer says. It only adds addresses to try: who answers there is told by the certificate.
+    package struct Hint: Hashable, Sendable {
+        /// Whether the directory's members may be others than a topology file names. A node with an empty disk then
+        /// waits for a snapshot instead of founding the group.
+        package var isFounded: Bool
+        package var peers: [PeerAddress]
+
+        package init(isFounded: Bool, peers: [PeerAddress]) {
+            self.isFounded = isFounded
+            self.peers = peers
+        }
+    }
+
+    private let service: KeyService
+    private let configured: [PeerAddress]
+    private let update: @Sendable ([PeerAddress]) -> Void
+    private let hinted = Mutex<[PeerAddress]>([])
+
+    /// `configured` are the peers of the topology file; `update` gives the network another list.
+    package init(service: KeyService, configured: [PeerAddress], update: @escaping @Sendable ([PeerAddress]) -> Void) {
+        self.service = service
+        self.configured = configured
+        self.update = update
+        update(peers)
+        service.cluster.network.serve(.addressBook) { [weak service] peer, _ in
+            guard let service else { throw KMSError(.overloaded, "the node is shutting down") }
+            let state = service.directory.state
+            if state.canReconfigure { return Hint(isFounded: true, peers: Self.registered(in: state)).encoded }
+            let own = await service.cluster.statuses().first { $0.group == DirectoryController.group }
+            return Hint(isFounded: own?.membership.contains(peer.replica) == false, peers: []).encoded
+        }
+    }
+
+    private var peers: [PeerAddress] {
+        Self.merge(service.directory.state, with: hinted.withLock { $0 }, configured: configured)
+            .filter { $0.number != service.cluster.replica.node && $0.name != service.node }
+    }
+
+    /// Works until cancelled.
+    package func run() async {
+        async let asking: Void = repeatUntilCancelled(every: .seconds(1)) {
+            let age = self.service.cluster.freshness(of: DirectoryController.group)
+            if let age, age < .seconds(3) { self.hinted.withLock { $0 = [] } } else { _ = await self.askPeers() }
+        }
+        var known: [PeerAddress] = []
+        await repeatUntilCancelled(every: .milliseconds(250)) {
+            let present = peers
+            if present != known { update(present) }
+            known = present
+        }
+        await asking
+    }
+
+    /// The hints of all connected peers that answer.
+    package func askPeers() async -> [Hint] {
+        let network = service.cluster.network
+        let hints = await withTaskGroup(of: Hint?.self) { tasks in
+            for peer in service.cluster.diskAcceptance.accepted where network.isConnected(to: peer) {
+                tasks.addTask {
+                    do {
+                        return try Hint(
+                            decoding: await network.call(.addressBook, on: peer, body: [1], timeout: .seconds(2)))
+                    } catch PeeringError.refused where network.isConnected(to: peer) {
+                        // A program without this service knows no other members than the founders.
+                        return Hint(isFounded: false, peers: [])
+                    } catch {
+                        return nil
+                    }
+                }
+            }
+            var hints: [Hint] = []
+            for await hint in tasks { if let hint { hints.append(hint) } }
+            return hints
+        }
+        let peers = Set(hints.flatMap(\.peers)).sorted { ($0.number, $0.host, $0.port) < ($1.number, $1.host, $1.port) }
+        if !peers.isEmpty { hinted.withLock { $0 = peers } }
+        return hints
+    }
+
+    private static func registered(in state: DirectoryState) -> [PeerAddress] {
+        state.nodes.compactMap { node in
+            guard !node.isRemoved, let place = try? HostPort(parsing: node.peerEndpoint) else { return nil }
+            return PeerAddress(
+                name: node.name, region: node.region, number: node.number, host: place.host, port: place.port)
+        }
+    }
+
+    /// One entry for each node. The first source that knows it says who it is; later ones add where else it may be.
+    package static func merge(_ state: DirectoryState, with hinted: [PeerAddress], configured: [PeerAddress])
+        -> [PeerAddress]
+    {
+        var peers = state.canReconfigure ? registered(in: state) : []
+        for peer in configured + hinted where state.node(peer.number)?.isRemoved != true {
+            guard let place = peers.firstIndex(where: { $0.number == peer.number || $0.name == peer.name }) else {
+                peers.append(peer)
+                continue
+            }
+            let (known, address) = (peers[place], HostPort(host: peer.host, port: peer.port))
+            guard known.name == peer.name, known.number == peer.number, known.alternatives.count < 3,
+                !(known.alternatives + [HostPort(host: known.host, port: known.port)]).contains(address)
+            else { continue }
+            peers[place].alternatives.append(address)
+        }
+        return peers
+    }
+}
+
+extension AddressBook.Hint {
+    package var encoded: [UInt8] {
+        var body = PeerBodyWriter(numbers: [isFounded ? 1 : 0, UInt64(peers.count)])
+        for peer in peers {
+            body.number(UInt64(peer.number))
+            for text in [peer.name, peer.region, "\(HostPort(host: peer.host, port: peer.port))"] {
+                body.field(text.utf8)
+            }
+        }
+        return body.bytes
+    }
+
+    package init(decoding bytes: [UInt8]) throws(KMSError) {
+        var reader = try PeerBodyReader(bytes)
+        self.init(isFounded: try reader.number() != 0, peers: [])
+        let count = try reader.number()
+        guard count <= 1024 else { throw PeerBodyReader.malformed }
+        for _ in 0..<count {
+            let number = UInt16(exactly: try reader.number())
+            let (name, region, text) = (
+                try reader.text(limit: 63), try reader.text(limit: 63), try reader.text(limit: 300)
+            )
+            guard let number, number > 0, NameRules.isName(name), NameRules.isName(region),
+                let place = try? HostPort(parsing: text), HostPort.isHost(place.host)
+            else { throw PeerBodyReader.malformed }
+            peers.append(PeerAddress(name: name, region: region, number: number, host: place.host, port: place.port))
+        }
+        try reader.finish()
+    }
+}

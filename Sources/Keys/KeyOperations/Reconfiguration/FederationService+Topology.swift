@@ -1,0 +1,113 @@
+import Audit
+import Cluster
+package import KeyModel
+import KeyReplication
+import Topology
+
+/// Changes of the federation. Each returns the steps that are left; all of them for a rehearsal.
+extension FederationService {
+    /// Brings the federation as near to a topology as it can be without waiting. `policyProblem` says what is wrong
+    /// with the text of a policy.
+    package func apply(
+        topology text: String, isRehearsal: Bool, repeats: Bool = false, abandoning: [String] = [],
+        in context: RequestContext, policyProblem: @escaping @Sendable (String) -> String? = { _ in nil }
+    ) async throws(KMSError) -> TopologySteps {
+        try await service.audited(.applyTopology, in: context) { record in
+            try self.authorize(.applyTopology, in: context, record: &record)
+            let topology: FederationTopology
+            do {
+                topology = try FederationTopology.parse(text, source: "topology")
+            } catch {
+                throw KMSError(.invalidRequest, "\(error)")
+            }
+            try await self.confirmDirectory(isNeeded: repeats && !isRehearsal)
+            if !isRehearsal { await self.beginWithCommonLevel(in: context) }
+            let caller = TopologySteps.Caller(principal: context.principal, repeats: repeats, abandoned: abandoning)
+            let plan = try await self.plan {
+                try TopologySteps(from: $0, to: topology, for: caller, policyProblem: policyProblem)
+            }
+            record.effect = isRehearsal ? "rehearsal" : "\(plan.lines.count) changes"
+            guard !isRehearsal else { return plan }
+            return try await self.carryOut(plan, in: context)
+        }
+    }
+
+    /// Takes the next steps of a node's removal. An empty `successor` leaves the choice to the federation.
+    package func remove(
+        node: String, successor: String, isRehearsal: Bool, abandoning: [String], in context: RequestContext
+    ) async throws(KMSError) -> TopologySteps {
+        try await service.audited(.applyTopology, in: context) { record in
+            // It moves replicas, which is more than `manageNodes` was ever given for.
+            try self.authorize(.applyTopology, in: context, record: &record)
+            try await self.confirmDirectory(isNeeded: !isRehearsal)
+            let caller = TopologySteps.Caller(principal: context.principal, repeats: true, abandoned: abandoning)
+            let plan = try await self.plan {
+                try TopologySteps(from: $0, removing: node, successor: successor.isEmpty ? nil : successor, for: caller)
+            }
+            record.effect = isRehearsal ? "rehearsal" : "removal of node \(node)"
+            return isRehearsal ? plan : try await self.carryOut(plan, in: context)
+        }
+    }
+
+    /// A plan may be shown from old rows while the directory has no quorum, but nothing moves by them.
+    private func confirmDirectory(isNeeded: Bool) async throws(KMSError) {
+        do {
+            try await service.cluster.confirm(DirectoryController.group)
+        } catch {
+            if isNeeded { throw error }
+        }
+    }
+
+    /// Plans once to learn which groups must be asked, and again with their answers.
+    private func plan(_ make: (TopologySteps.Observation) throws -> TopologySteps) async throws -> TopologySteps {
+        var seen = TopologySteps.Observation(state: directory, members: await members())
+        seen.unreachable = seen.state.nodes.filter { !isReachable($0) }.map(\.number)
+        let groups = try make(seen).groupsToAsk
+        seen.reports = await withTaskGroup(of: (UInt64, GroupReport?).self) { tasks in
+            for group in groups {
+                tasks.addTask { (group.id, await GroupReport.ask(about: group, from: self.service)) }
+            }
+            var reports: [UInt64: GroupReport] = [:]
+            for await (id, report) in tasks { reports[id] = report }
+            return reports
+        }
+        return try make(seen)
+    }
+
+    private func carryOut(_ plan: TopologySteps, in context: RequestContext) async throws(KMSError) -> TopologySteps {
+        guard plan.obstacles.isEmpty else {
+            throw KMSError(
+                .invalidKeyState,
+                "nothing was changed, for this cannot be made so: \(plan.obstacles.joined(separator: "; "))")
+        }
+        var rest = plan
+        for step in plan.steps {
+            switch step.action {
+            case .propose(let body): _ = try await service.proposeToDirectory(body, in: context)
+            case .createGroup(let name, let replicas): try await createGroup(of: name, on: replicas, in: context)
+            case .close(let group): _ = await GroupReport.ask(about: group, closing: true, from: service)
+            case .wait:
+                guard plan.caller.repeats || rest.steps.allSatisfy({ $0.action == .wait }) else {
+                    throw KMSError(.invalidKeyState, "not all is done yet: \(step.text), and apply again")
+                }
+                return rest
+            }
+            rest.steps.removeFirst()
+        }
+        return rest
+    }
+
+    /// Gives a new placement its group. Another caller may take the next id first.
+    private func createGroup(of name: PlacementName, on replicas: [UInt64], in context: RequestContext)
+        async throws(KMSError)
+    {
+        while case let state = directory, state.groups(of: name).isEmpty, let next = state.cluster?.nextGroup {
+            do throws(KMSError) {
+                let group = DirectoryGroup(id: next, placement: name, replicas: replicas)
+                _ = try await service.proposeToDirectory(.putGroup(group), in: context)
+            } catch {
+                guard error.code == .generationConflict || error.code == .alreadyExists else { throw error }
+            }
+        }
+    }
+}

@@ -1,0 +1,69 @@
+import Cluster
+import KeyModel
+import KeyReplication
+package import Peering
+import Raft
+
+extension PeerService {
+    /// Asks a holder for a `GroupReport`, and optionally to close the placement first.
+    package static let groupReport = PeerService(rawValue: 21)
+}
+
+/// What a holder tells other nodes of a working group, confirmed by a quorum. It names no key and no tenant.
+package struct GroupReport: Hashable, Sendable {
+    package var hasKeys: Bool
+    /// Whether the group counts the node that asked among its holders.
+    package var needsCaller: Bool
+
+    package init(hasKeys: Bool, needsCaller: Bool = false) {
+        self.hasKeys = hasKeys
+        self.needsCaller = needsCaller
+    }
+
+    /// The first report of a holder inside the placement; nil if none gives one.
+    static func ask(about group: DirectoryGroup, closing: Bool = false, from service: KeyService) async -> GroupReport?
+    {
+        let state = service.directory.state
+        guard let placement = state.placement(group.placement) else { return nil }
+        let body = PeerBodyWriter(group.placement, numbers: [group.id, closing ? 1 : 0]).bytes
+        let (own, network) = (service.cluster.replica, service.cluster.network)
+        // In any order, so that a silent holder does not stand first at every try.
+        for holder in Set(group.previous + group.replicas).shuffled().compactMap(state.node(replica:))
+        where SovereigntyLocks.receive.permits(region: holder.region, placement: placement, in: state) {
+            let replica = ReplicaID(holder.replica)
+            guard replica == own || network.isConnected(to: replica) else { continue }
+            let bytes =
+                if replica == own {
+                    try? await answer(body, to: own, at: service)
+                } else {
+                    try? await network.call(.groupReport, on: replica, body: body, timeout: .seconds(2))
+                }
+            guard let bytes, var reader = try? PeerBodyReader(bytes), let hasKeys = try? reader.number(),
+                let needsCaller = try? reader.number()
+            else { continue }
+            return GroupReport(hasKeys: hasKeys != 0, needsCaller: needsCaller != 0)
+        }
+        return nil
+    }
+
+    static func serve(at service: KeyService) {
+        service.cluster.network.serve(.groupReport) { [weak service] peer, body in
+            guard let service else { throw KMSError(.overloaded, "the node is shutting down") }
+            return try await answer(body, to: peer.replica, at: service)
+        }
+    }
+
+    private static func answer(_ bytes: [UInt8], to caller: ReplicaID, at service: KeyService) async throws -> [UInt8] {
+        var reader = try PeerBodyReader(bytes)
+        let name = try PlacementName(try reader.text(limit: 64))
+        let (group, isClosing) = (GroupID(try reader.number()), try reader.number() != 0)
+        try reader.finish()
+        guard let runtime = service.placements[name], runtime.group == group,
+            runtime.view.epochStatus.current != nil, runtime.view.featureLevel >= FeatureLevel.reconfiguration
+        else { throw KMSError(.stale, "placement \(name) does not work on this node") }
+        if isClosing, runtime.view.keyCount == 0 { _ = try await service.propose(.close, at: runtime, for: "close") }
+        try await service.cluster.confirm(group)
+        let facts = [runtime.view.keyCount > 0, runtime.view.holder(caller.rawValue) != nil]
+        return PeerBodyWriter(numbers: facts.map { $0 ? 1 : 0 }).bytes
+    }
+}

@@ -1,0 +1,84 @@
+package import KeyModel
+import Sovereignty
+
+/// The steps that take one node out of the federation, without a file.
+extension TopologySteps {
+    /// Its replicas and its vote go to `successor`, or else each to the node that suits best. There are no steps for a
+    /// node that was removed before.
+    package init(from seen: Observation, removing name: String, successor: String?, for caller: Caller) throws(KMSError)
+    {
+        try self.init(seen, for: caller)
+        guard let node = state.node(named: name) else {
+            guard state.nodes.contains(where: { $0.name == name }) else {
+                throw KMSError(.keyNotFound, "there is no node \(name)")
+            }
+            return
+        }
+        var candidates = state.nodes.filter { !$0.isRemoved && $0.number != node.number }
+        if let successor {
+            candidates.removeAll { $0.name != successor }
+            guard !candidates.isEmpty else {
+                throw KMSError(
+                    .keyNotFound, "there is no other node \(successor): add it to the topology and apply that")
+            }
+        } else {
+            candidates.removeAll { !$0.hasJoined || seen.unreachable.contains($0.number) }
+        }
+        remove([node])
+        handOnVote(of: node, to: candidates, mayShrink: successor == nil)
+        for group in state.groups where group.involves(node.number) { handOn(group, of: node, to: candidates) }
+    }
+
+    private func count(_ nodes: [UInt16], in region: String) -> Int { nodes.count { state.node($0)?.region == region } }
+
+    /// The candidate in the region with the fewest of `others`; then one in the same region as the node that leaves,
+    /// then the one that holds least.
+    private func best(of candidates: [DirectoryNode], for node: DirectoryNode, beside others: [UInt16]) -> UInt16? {
+        let rank = { (candidate: DirectoryNode) in
+            (
+                count(others, in: candidate.region), candidate.region == node.region ? 0 : 1,
+                state.groups.count { $0.nodes.contains(candidate.number) }
+            )
+        }
+        return candidates.filter { !others.contains($0.number) }.min { rank($0) < rank($1) }?.number
+    }
+
+    private mutating func handOnVote(of node: DirectoryNode, to candidates: [DirectoryNode], mayShrink: Bool) {
+        let others = voters.filter { $0 != node.number }
+        guard others != voters else { return setVoters(voters) }
+        let spread = candidates.filter { $0.region == node.region || count(others, in: $0.region) == 0 }
+        if let heir = best(of: spread, for: node, beside: others) {
+            setVoters(others + [heir])
+        } else if mayShrink, others.count > 3 {
+            let surplus = others.last(where: seen.unreachable.contains) ?? others.last
+            setVoters(others.filter { $0 != surplus })
+        } else {
+            refuse("directory.voters: \(node.name)", "its vote needs a node that has none, in a region without a voter")
+        }
+    }
+
+    private mutating func handOn(_ group: DirectoryGroup, of node: DirectoryNode, to candidates: [DirectoryNode]) {
+        let others = group.nodes.filter { $0 != node.number }
+        guard others != group.nodes, let placement = state.placement(group.placement) else {
+            return move(group, to: others)
+        }
+        let servesPlaintext = { [state] (name: String?) in
+            name.flatMap(state.region(named:)).map(placement.permitsPlaintext(region:)) ?? false
+        }
+        let isServed = others.contains { servesPlaintext(state.node($0)?.region) }
+        let limit = placement.survive == .region ? PlacementLimits.replicasInOneRegion(of: placement.replicas) : .max
+        let suitable = candidates.filter { candidate in
+            state.region(named: candidate.region).map(placement.permits(region:)) == true
+                && (placement.regions.isEmpty || placement.regions.contains(candidate.region))
+                && count(others, in: candidate.region) < limit && (isServed || servesPlaintext(candidate.region))
+        }
+        guard let heir = best(of: suitable, for: node, beside: others) else {
+            let places = placement.regions.isEmpty ? placement.allowedJurisdictions : placement.regions
+            return refuse(
+                "placements.\(placement.name) replica at \(node.name)",
+                "it needs a node in \(Self.list(places)) that has none, so that the placement survives the loss of a "
+                    + placement.survive.rawValue)
+        }
+        move(group, to: others + [heir])
+    }
+}

@@ -1,0 +1,245 @@
+package import KeyModel
+package import Raft
+
+/// The way from a federation as it is to what an operator wants: the differences, the steps in order, and what cannot
+/// be done. No plan is stored. Each call makes it anew and takes the steps up to the first wait, so a change that was
+/// interrupted anywhere goes on when it is asked for again.
+package struct TopologySteps: Sendable {
+    /// One thing to do or to wait for.
+    package struct Step: Hashable, Sendable {
+        package var text: String
+        package var action: Action
+        var phase: Phase
+    }
+
+    /// What a step does.
+    package enum Action: Hashable, Sendable {
+        case propose(DirectoryCommand.Body)
+        case createGroup(PlacementName, replicas: [UInt64])
+        case close(DirectoryGroup)
+        /// The nodes do it by themselves.
+        case wait
+    }
+
+    /// The order of steps.
+    enum Phase: Comparable { case prepare, awaitNodes, move, awaitMoves, wipe, finish }
+
+    /// What the directory's group knows beside its rows.
+    package struct Members: Sendable {
+        /// Numbers of the nodes in the group, registered or not.
+        package var numbers: [UInt16]
+        /// Those that vote. A voter that came back without its disk is among them: its former incarnation stays a voter
+        /// until the new one is.
+        package var voters: [UInt16]
+
+        package init(numbers: [UInt16], voters: [UInt16]) {
+            self.numbers = numbers
+            self.voters = voters
+        }
+
+        package init(of membership: Membership) {
+            self.init(numbers: membership.replicas.map(\.node), voters: membership.allVoters.map(\.node))
+        }
+    }
+
+    /// The federation as one node sees it.
+    package struct Observation: Sendable {
+        package var state: DirectoryState
+        package var members: Members
+        /// Numbers of the nodes that are not connected.
+        package var unreachable: [UInt16] = []
+        /// By group, for those of `groupsToAsk` that answered.
+        package var reports: [UInt64: GroupReport] = [:]
+
+        package init(state: DirectoryState, members: Members) {
+            self.state = state
+            self.members = members
+        }
+    }
+
+    /// Who asks, and how.
+    package struct Caller: Sendable {
+        package var principal: String
+        /// Whether it repeats its call until no step is left. Others may not begin what takes more than one.
+        package var repeats: Bool
+        /// Nodes whose wipes are not waited for.
+        package var abandoned: [String]
+
+        package init(principal: String, repeats: Bool, abandoned: [String] = []) {
+            self.principal = principal
+            self.repeats = repeats
+            self.abandoned = abandoned
+        }
+    }
+
+    /// Every difference with both values; those that cannot be made so begin with `!` and end with the reason.
+    package internal(set) var lines: [String] = []
+    /// The latter alone. While there is one, nothing may be changed.
+    package private(set) var obstacles: [String] = []
+    package internal(set) var steps: [Step] = []
+    /// The groups on whose reports the steps depend.
+    private(set) var groupsToAsk: [DirectoryGroup] = []
+    let seen: Observation
+    let caller: Caller
+    let cluster: ClusterRecord
+    /// The nodes that the steps announce.
+    var announced: [DirectoryNode] = []
+
+    init(_ seen: Observation, for caller: Caller) throws(KMSError) {
+        guard let cluster = seen.state.cluster else {
+            throw KMSError(.noLeader, "the directory has not been started yet")
+        }
+        self.seen = seen
+        self.caller = caller
+        self.cluster = cluster
+    }
+
+    var state: DirectoryState { seen.state }
+
+    /// The voters that the directory has, or is on its way to.
+    var voters: [UInt16] { cluster.voters.isEmpty ? Set(seen.members.voters).sorted() : cluster.voters }
+
+    // MARK: Writing down
+
+    static func list(_ texts: [String]) -> String { "[\(texts.joined(separator: ", "))]" }
+
+    func name(_ number: UInt16) -> String {
+        (state.node(number) ?? announced.first { $0.number == number })?.name ?? "node \(number)"
+    }
+
+    func names(_ numbers: [UInt16]) -> String { numbers.sorted().map(name).joined(separator: ", ") }
+
+    func replica(_ number: UInt16) -> UInt64 { state.node(number)?.replica ?? ReplicaID(node: number).rawValue }
+
+    mutating func add(_ phase: Phase, _ text: String, _ action: Action = .wait) {
+        let step = Step(text: text, action: action, phase: phase)
+        guard !steps.contains(step) else { return }
+        steps.insert(step, at: steps.firstIndex { $0.phase > phase } ?? steps.count)
+    }
+
+    mutating func refuse(_ difference: String, _ reason: String) {
+        lines.append("! \(difference); \(reason)")
+        obstacles.append("\(difference); \(reason)")
+    }
+
+    mutating func refuse(_ path: String, _ old: String, _ new: String, _ reason: String) {
+        if old != new { refuse("\(path): \(old) -> \(new)", reason) }
+    }
+
+    mutating func change(_ path: String, _ old: String, _ new: String) -> Bool {
+        if old != new { lines.append("~ \(path): \(old) -> \(new)") }
+        return old != new
+    }
+
+    /// Notes a difference in nodes, voters or replicas, or refuses it where those cannot change.
+    mutating func reconfigure(_ sign: Character, _ difference: String) -> Bool {
+        do throws(KMSError) {
+            try FeatureLevel.require(FeatureLevel.reconfiguration, inForce: cluster.featureLevel)
+            guard caller.repeats else { throw KMSError(.unsupported, "this takes `claviger` of version 0.2 or later") }
+        } catch {
+            refuse(difference, error.message)
+            return false
+        }
+        lines.append("\(sign) \(difference)")
+        return true
+    }
+
+    // MARK: Steps
+
+    mutating func awaitNodes(_ numbers: [UInt16]) {
+        for number in numbers where state.node(number)?.hasJoined != true || seen.unreachable.contains(number) {
+            add(.awaitNodes, "wait until node \(name(number)) runs and has joined")
+        }
+    }
+
+    private mutating func report(of group: DirectoryGroup) -> GroupReport? {
+        groupsToAsk.append(group)
+        if seen.reports[group.id] == nil {
+            add(.awaitNodes, "wait until a majority of placement \(group.placement) answers")
+        }
+        return seen.reports[group.id]
+    }
+
+    /// Brings a group to these nodes, from wherever it stands on its way.
+    mutating func move(_ group: DirectoryGroup, to nodes: [UInt16]) {
+        let (placement, present) = (group.placement, group.nodes)
+        if Set(nodes) != Set(present) {
+            let difference = "placements.\(placement) replicas at: [\(names(present))] -> [\(names(nodes))]"
+            guard reconfigure("~", difference) else { return }
+            awaitNodes(nodes.filter { !present.contains($0) })
+            for node in nodes where [.released, .abandoned].contains(group.departure(of: node)?.state) {
+                add(.awaitNodes, "wait until node \(name(node)) has wiped its former replica of placement \(placement)")
+            }
+            _ = report(of: group)
+            add(
+                .move, "assign placement \(placement) to \(names(nodes))",
+                .propose(.setGroupReplicas(id: group.id, replicas: nodes.map(replica))))
+        }
+        let held = group.isSettled ? present : group.previous.map { ReplicaID($0).node }
+        let joining = nodes.filter { !held.contains($0) }
+        let leaving = (present + group.departures.filter { $0.state == .leaving }.map(\.node)).filter {
+            !nodes.contains($0)
+        }
+        if !joining.isEmpty {
+            add(.awaitMoves, "placement \(placement): copy rows and epoch keys to \(names(joining)), as learners")
+        }
+        if !(joining + leaving).isEmpty {
+            add(.awaitMoves, "placement \(placement): change the voters to \(names(nodes))")
+        }
+        awaitWipes(of: group, staying: nodes)
+    }
+
+    private mutating func awaitWipes(of group: DirectoryGroup, staying: [UInt16]) {
+        for node in state.nodes where group.involves(node.number) && !staying.contains(node.number) {
+            if caller.abandoned.contains(node.name) {
+                let text = "abandon node \(node.name): its disk may still hold keys, so destroy it"
+                add(.wipe, text, .propose(.abandonNode(number: node.number)))
+            } else {
+                let hint = seen.unreachable.contains(node.number) ? " (it does not answer; see --abandon)" : ""
+                add(.wipe, "placement \(group.placement): wipe the replica at \(node.name)\(hint)")
+            }
+        }
+    }
+
+    mutating func remove(_ placement: PlacementName) {
+        let group = state.groups(of: placement).first
+        if let group, !group.replicas.isEmpty, report(of: group)?.hasKeys == true {
+            return refuse("placements.\(placement): missing in the file", "it has keys, which would be lost")
+        }
+        guard reconfigure("-", "placement \(placement)") else { return }
+        guard let group else {
+            return add(.move, "remove placement \(placement)", .propose(.removePlacement(placement, group: 0)))
+        }
+        if !group.replicas.isEmpty {
+            add(.move, "close placement \(placement) if it has no key", .close(group))
+            add(.awaitMoves, "placement \(placement): release all replicas")
+        }
+        awaitWipes(of: group, staying: [])
+    }
+
+    mutating func setVoters(_ wanted: [UInt16]) {
+        let isNew = Set(wanted) != Set(voters)
+        if isNew {
+            guard reconfigure("~", "directory.voters: [\(names(voters))] -> [\(names(wanted))]") else { return }
+            awaitNodes(wanted.filter { !voters.contains($0) || state.node($0) == nil })
+            add(.move, "assign the directory's votes to \(names(wanted))", .propose(.setVoters(wanted)))
+        }
+        guard isNew || Set(wanted) != Set(seen.members.voters) else { return }
+        add(.awaitMoves, "directory: change the voters to \(names(wanted))")
+    }
+
+    /// Removes nodes once they hold nothing. Only those may be abandoned, and only while they cannot wipe themselves.
+    mutating func remove(_ nodes: [DirectoryNode]) {
+        for node in nodes where reconfigure("-", "node \(node.name)") {
+            add(.finish, "remove node \(node.name)", .propose(.removeNode(number: node.number)))
+        }
+        for name in caller.abandoned {
+            if let node = nodes.first(where: { $0.name == name }) {
+                guard !seen.unreachable.contains(node.number) else { continue }
+                refuse("--abandon \(name)", "the node answers, so it can wipe its replicas")
+            } else if state.node(named: name) != nil || !state.nodes.contains(where: { $0.name == name }) {
+                refuse("--abandon \(name)", "no node of this name is being removed")
+            }
+        }
+    }
+}

@@ -1,0 +1,111 @@
+import ArgumentParser
+import ClientAPI
+import NIOCore
+import ProgramSupport
+
+/// How long a change of the federation is waited for, and for whom not.
+struct ChangeOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("How long all steps together may take.", valueName: "seconds"))
+    var wait = 600
+
+    @Option(
+        help: ArgumentHelp("A node that is gone for good: it is removed without wiping its keys.", valueName: "node"))
+    var abandon: [String] = []
+
+    func validate() throws {
+        guard (0...86_400).contains(wait) else { throw ValidationError("--wait: \(wait) is not from 0 to 86400") }
+    }
+}
+
+/// A change that takes steps: shows them, and asks for the next ones until none is left.
+struct FederationChange: Encodable {
+    typealias Answer = Claviger_V1_ApplyTopologyResponse
+
+    /// One call may need several rounds of consensus between continents.
+    static let attemptTimeout = TimeAmount.seconds(3)
+
+    /// The topology; nil for a change without one.
+    let file: String?
+    let diff: [String]
+    /// What of it cannot be made so, with the reasons.
+    let obstacles: [String]
+    /// In order. Empty where all is done at once.
+    let steps: [String]
+    private(set) var applied = false
+
+    init(_ plan: Answer, file: String? = nil, policies: [String] = []) {
+        self.file = file
+        diff = plan.diff + policies
+        obstacles = plan.obstacles
+        steps = obstacles.isEmpty && plan.steps.contains(where: \.waits) ? plan.steps.map(\.text) : []
+    }
+
+    private var isEmpty: Bool { diff.isEmpty && steps.isEmpty }
+
+    private var text: String {
+        guard !isEmpty else { return file.map { "the federation is as \($0) says" } ?? "nothing is left to do" }
+        let numbered = steps.enumerated().map { "  \($0.offset + 1). \($0.element)" }
+        return (diff + (steps.isEmpty ? [] : ["steps:"] + numbered)).joined(separator: "\n")
+    }
+
+    /// Prints the plan, and throws if it cannot be carried out.
+    func show(on output: Output) throws {
+        try output.item(self, text: text)
+        try checkObstacles()
+    }
+
+    /// Prints the plan first, so that a person knows what was under way if the change fails; then each step that is done.
+    func carryOut(
+        within seconds: Int, on output: Output, call: () async throws -> Answer, finally: () async throws -> Void = {}
+    ) async throws {
+        let say = { (line: String) in if output.format == .table { try Console.say(line) } }
+        try say(text)
+        try checkObstacles()
+        try await follow(within: .seconds(seconds), call: call, progress: say)
+        try await finally()
+        var done = self
+        done.applied = true
+        if output.format == .json || !isEmpty { try output.item(done, text: "applied") }
+    }
+
+    /// Repeats the call until no step is left.
+    func follow(within time: Duration, call: () async throws -> Answer, progress: (String) throws -> Void) async throws
+    {
+        let began = ContinuousClock.now
+        var left = steps
+        var awaited: String?
+        while true {
+            var trouble = ""
+            do {
+                let rest = try await call().steps.map(\.text)
+                for step in left where !rest.contains(step) { try progress("done: \(step)") }
+                left = rest
+                guard let next = left.first else { return }
+                if next != awaited { try progress("now:  \(next)") }
+                awaited = next
+            } catch let error as ClientError where !left.isEmpty && Self.isTemporary(error.code) {
+                trouble = " (\(error))"
+            }
+            guard .now < began + time else {
+                throw CommandFailure(
+                    "not done after \(time.components.seconds) s, at the step: \(left.first ?? "")\(trouble). "
+                        + "Moves that have begun go on; repeat the command for the rest")
+            }
+            // Every call leaves an audit record, so a long wait asks less often.
+            try await Task.sleep(for: min(.seconds(2), .milliseconds(200) + (.now - began) / 20))
+        }
+    }
+
+    /// Whether an error can come of leaders and nodes that change.
+    private static func isTemporary(_ code: ClientError.Code) -> Bool {
+        [.noLeader, .outcomeUnknown, .stale, .unreachable, .deadlineExceeded, .overloaded, .generationConflict]
+            .contains(code)
+    }
+
+    private func checkObstacles() throws(CommandFailure) {
+        guard !obstacles.isEmpty else { return }
+        let many = obstacles.count == 1 ? "one difference" : "\(obstacles.count) differences"
+        throw CommandFailure(
+            "\(file ?? "the change") cannot be applied: \(many) above cannot be made so, and nothing was changed")
+    }
+}

@@ -1,0 +1,73 @@
+import Cluster
+import Glibc
+import KeyModel
+import KeyOperations
+import KeyReplication
+import Logging
+import Raft
+import Telemetry
+import Topology
+
+/// How a node enters its federation, as a founder, a newcomer or the next incarnation, and how it leaves.
+struct NodeMembership: Sendable {
+    let node: Node
+    let logger: Logger
+
+    /// Ends the process in order once the directory has removed this node, which it does after the node's last wipe.
+    func watchRemoval() async {
+        repeat {
+            guard (try? await Task.sleep(for: .milliseconds(500))) != nil else { return }
+        } while node.directory.state.node(node.settings.node.number)?.isRemoved != true
+        logger.notice("this node was removed from the federation: keep its audit files, and remove the rest")
+        kill(getpid(), SIGTERM)
+    }
+
+    /// A fresh disk makes its replica of the directory only after enough others have accepted it: had this node been
+    /// here before and lost its disk, at least one of them would know and turn it away.
+    ///
+    /// True if the node has been given another incarnation, under which the process begins anew.
+    func joinDirectory() async -> Bool {
+        guard node.cluster.publishedStatus(of: DirectoryController.group) == nil else { return false }
+        let topology = node.settings.topology
+        let founding = Node.directoryMembership(topology)
+        var isFounder = node.cluster.replica.incarnation == 1
+        let others = topology.nodes.count - 1
+        let voters = founding.voters.count
+        let needed = min(others, voters - (voters / 2 + 1) + 1)
+        let disk = node.cluster.diskAcceptance
+        let began = ContinuousClock.now
+        while !Task.isCancelled {
+            if let offer = disk.offer(madeBy: needed) { return keep(RejoinIdentity(offer)) }
+            if disk.refusal == nil, disk.accepted.count >= needed {
+                let hints = isFounder ? await node.controllers.addresses.askPeers() : []
+                if hints.contains(where: \.isFounded) { isFounder = false }
+                // New nodes accept each other. So all get a moment to say that the federation is there already.
+                let isHeard = hints.count >= (.now < began + .seconds(2) ? others : needed)
+                if !isFounder || isHeard && !disk.isUnknown(as: node.settings.node.name) { break }
+            }
+            try? await Task.sleep(for: .milliseconds(50))
+        }
+        guard !Task.isCancelled else { return false }
+        do {
+            _ = try await node.cluster.createGroup(
+                GroupSpecification(
+                    group: DirectoryController.group, membership: isFounder ? founding : Membership(),
+                    label: Array("directory".utf8)), machine: DirectoryReplica(view: node.directory))
+        } catch {
+            logger.critical("the directory's replica could not be made", metadata: [LogKey.errorReason: "\(error)"])
+        }
+        return false
+    }
+
+    /// Writes down the incarnation that the directory gives. The next start of this process makes room for it.
+    private func keep(_ identity: RejoinIdentity) -> Bool {
+        do {
+            try identity.write(node.settings)
+        } catch {
+            logger.critical("the next incarnation cannot be written down", metadata: [LogKey.errorReason: "\(error)"])
+            return false
+        }
+        logger.notice("coming back as the next incarnation", metadata: ["incarnation": "\(identity.incarnation)"])
+        return true
+    }
+}
