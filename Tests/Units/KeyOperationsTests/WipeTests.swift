@@ -39,7 +39,7 @@ extension Operations {
                 try await federation.outsider.directoryController.propose(.removePlacement(federation.eu, group: 2))
                 for node in federation.holders {
                     try await eventually("the order has come") { node.keys.directory.state.group(2)?.replicas == [] }
-                    await node.placementController.reconcile()
+                    #expect(await refusal { try await node.placementController.reconcile() }?.code == .invalidKeyState)
                     #expect(node.hasEpochKey)
                     #expect(await refusal { try await node.encrypt([7]) } == nil)
                 }

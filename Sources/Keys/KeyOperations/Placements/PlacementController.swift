@@ -4,12 +4,15 @@ package import KeyModel
 import KeyReplication
 import Raft
 import Storage
+import Synchronization
 
 /// Makes this node's groups what the directory says they should be: creates and wipes replicas, and takes the
 /// steps of the groups that it leads.
 package final class PlacementController: Sendable {
     private let service: KeyService
     private let didWipe: @Sendable (PlacementName) -> Void
+    /// By group: the departure whose wipe has its audit record, so that a confirmation which fails adds no second one.
+    private let recorded = Mutex<[UInt64: Departure]>([:])
     private let observe: @Sendable (String) -> Void
 
     package init(
@@ -27,18 +30,20 @@ package final class PlacementController: Sendable {
 
     /// Works until cancelled.
     package func run() async {
-        await repeatUntilCancelled(every: .milliseconds(200), step: reconcile)
+        await repeatUntilCancelled(every: .milliseconds(200), observe: observe, step: reconcile)
     }
 
     /// Compares every group with the directory and moves it towards it. One that fails holds no other one up.
-    package func reconcile() async {
+    package func reconcile() async throws(KMSError) {
+        var failure: KMSError?
         for id in service.directory.state.groups.map(\.id) {
             do {
                 try await reconcile(group: id)
             } catch {
-                observe("\(error)")
+                failure = error
             }
         }
+        if let failure { throw failure }
     }
 
     private func reconcile(group id: UInt64) async throws(KMSError) {
@@ -134,10 +139,13 @@ package final class PlacementController: Sendable {
                 .internalError, "the replica of placement \(group.placement) could not be wiped", cause: error)
         }
         guard await service.cluster.inspect({ $0.isSwept && (try? $0.log(of: GroupID(id))) == nil }) else { return }
-        try await service.audited(.manageNodes, in: service.ownContext) { record in
-            record.decision = .allow
-            record.placement = group.placement.rawValue
-            record.effect = "replica and epoch keys wiped"
+        if recorded.withLock({ $0[id] != departure }) {
+            try await service.audited(.manageNodes, in: service.ownContext) { record in
+                record.decision = .allow
+                record.placement = group.placement.rawValue
+                record.effect = "replica and epoch keys wiped"
+            }
+            recorded.withLock { $0[id] = departure }
         }
         try await service.proposeToDirectory(.confirmWipe(group: id, node: departure.node, version: departure.version))
         didWipe(group.placement)
