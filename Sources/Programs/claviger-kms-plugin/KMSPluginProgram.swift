@@ -42,5 +42,14 @@ struct KMSPluginProgram: AsyncParsableCommand {
 private struct PluginProcess: Service {
     let runtime: PluginRuntime
 
-    func run() async throws { try await cancelWhenGracefulShutdown { try await runtime.run() } }
+    func run() async throws {
+        ServiceManager.notify(.status("waiting for the key to be proved"))
+        try await withGracefulShutdownHandler {
+            try await cancelWhenGracefulShutdown {
+                try await runtime.run { ServiceManager.notify(.ready, .status("serving")) }
+            }
+        } onGracefulShutdown: {
+            ServiceManager.notify(.stopping)
+        }
+    }
 }

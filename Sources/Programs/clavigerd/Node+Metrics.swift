@@ -1,5 +1,6 @@
 import Audit
 import Cluster
+import Files
 import KeyOperations
 import NodeEndpoints
 import Peering
@@ -12,6 +13,10 @@ extension Node {
     /// Gauges that are read when somebody scrapes.
     func registerMetrics() {
         ProcessMetrics.register(in: metrics, version: Self.version, node: settings.node.name)
+        let descriptors = Double(settings.descriptors.limit)
+        metrics.observe(MetricName.descriptorLimit, help: "File descriptors that the process may have.") {
+            [MetricSample(descriptors)]
+        }
         let cluster = cluster
         let perGroup: (@escaping @Sendable (PublishedGroupStatus) -> Double) -> @Sendable () -> [MetricSample] = {
             value in { cluster.publishedStatuses.map { MetricSample(value($0), ["group": "\($0.group.rawValue)"]) } }
@@ -50,6 +55,15 @@ extension Node {
         metrics.observe(MetricName.certificateDays, help: "Days until this node's certificate expires.") {
             [MetricSample(Double(identity.daysLeft))]
         }
+    }
+
+    /// What `claviger doctor` is told of this machine.
+    static func hostState(_ settings: NodeSettings, _ cluster: ClusterNode) -> HostState {
+        var state = HostState(storePath: settings.storePath, auditPath: settings.auditPath)
+        // The store's own figure knows of quotas.
+        if let space = cluster.space { state.store?.free = space.free }
+        state.openDescriptors = ProcessMetrics.openDescriptors().map { UInt64($0) }
+        return state
     }
 
     /// What an operator does about a node that its peers turn away.

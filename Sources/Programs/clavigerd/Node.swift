@@ -70,7 +70,7 @@ final class Node: Sendable {
         let refusals = RefusalLog(logger: logger)
         let end = CertificateEnd(credentials)
         server = Self.server(
-            settings.descriptors.server, keys: keys, federation: federation, metrics: metrics, loops: loops,
+            settings, keys: keys, federation: federation, metrics: metrics, loops: loops,
             drainFlag: drainFlag, certificateEnd: end, onRefusal: { refusals.tell($0) })
         identityReloader = IdentityReloader(IdentityWatch(material, of: expected, summary: summary), logger: logger) {
             [network, server] material in
@@ -91,7 +91,7 @@ final class Node: Sendable {
     }
 
     private static func server(
-        _ configuration: UnaryServerConfiguration, keys: KeyService, federation: FederationService,
+        _ settings: NodeSettings, keys: KeyService, federation: FederationService,
         metrics: MetricsRegistry, loops: any EventLoopGroup, drainFlag: Latch, certificateEnd: CertificateEnd,
         onRefusal: @escaping @Sendable (ConnectionFailure) -> Void
     ) -> UnaryServer {
@@ -106,8 +106,9 @@ final class Node: Sendable {
                 AsyncUnaryAdapter(
                     FederationHandler(
                         federation: federation, metrics: operations, version: version, startedAt: wallClock(),
-                        isDraining: { drainFlag.isSet }, certificateEnds: { certificateEnd.milliseconds })),
-            ], configuration: configuration, group: loops, onRefusal: onRefusal)
+                        isDraining: { drainFlag.isSet }, certificateEnds: { certificateEnd.milliseconds },
+                        host: { hostState(settings, keys.cluster) })),
+            ], configuration: settings.descriptors.server, group: loops, onRefusal: onRefusal)
     }
 
     private static func isolation(of cluster: ClusterNode, logger: Logger) -> NodeIsolation {

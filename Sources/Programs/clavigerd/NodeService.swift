@@ -10,6 +10,7 @@ import NIOCore
 import NIOPosix
 import NodeEndpoints
 import Peering
+import ProgramSupport
 import Raft
 import ServiceLifecycle
 import Telemetry
@@ -34,13 +35,15 @@ struct NodeService: Service {
         logger.notice(
             "node started",
             metadata: [LogKey.nodeID: "\(node.settings.node.name)", LogKey.region: "\(node.settings.node.region)"])
+        // Open ports count, not a quorum: the first node of a federation has to start without the others.
+        ServiceManager.notify(.ready)
 
         let ending = await withTaskGroup(of: Ending?.self) { group -> Ending? in
             group.addTask { await work() }
             let policies = PolicyLog(placements: node.placements, directory: node.directory, logger: logger)
             let watches: [@Sendable () async -> Void] = [
                 { await watchRefusals() }, { await node.identityReloader.run() }, { await node.isolation.run() },
-                { await policies.run() },
+                { await policies.run() }, { await reportReadiness() },
             ]
             for run in watches {
                 group.addTask {
@@ -121,11 +124,25 @@ struct NodeService: Service {
         }
     }
 
+    /// Keeps the line of `systemctl status` at what `/readyz` says.
+    private func reportReadiness() async {
+        var said: [String]?
+        while !Task.isCancelled {
+            let reasons = node.readiness().reasons
+            if reasons != said {
+                ServiceManager.notify(.status(reasons.isEmpty ? "ready" : reasons.joined(separator: "; ")))
+            }
+            said = reasons
+            try? await Task.sleep(for: .seconds(1))
+        }
+    }
+
     /// Leadership goes first, then the server closes to new calls and let running ones finish.
     private func leave() async {
         node.drainFlag.set()
         node.isolation.close()
         logger.notice("draining")
+        ServiceManager.notify(.stopping)
         await node.cluster.drain(timeout: .seconds(5))
         await node.server.shutdown()
     }

@@ -58,6 +58,11 @@ struct FederationOptions: ParsableArguments {
             timeout: .seconds(Int64(timeout)), asksOthers: !only)
     }
 
+    /// The identity that calls are made with.
+    func identity() throws -> IdentityDirectory {
+        try given().identity ?? LocalLayout(named: directory).identity(named: "admin")
+    }
+
     /// What the command line names, then the environment. `--dir` names a whole federation, so that no variable changes
     /// a part of it.
     private func given() throws -> (endpoints: [ClientEndpoint], identity: IdentityDirectory?) {

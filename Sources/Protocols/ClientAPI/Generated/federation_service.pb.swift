@@ -331,37 +331,160 @@ package nonisolated struct Claviger_V1_NodeStatusRequest: Sendable {
   package init() {}
 }
 
-package nonisolated struct Claviger_V1_NodeStatusResponse: Sendable {
+package nonisolated struct Claviger_V1_Disk: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var node: String = String()
+  package var freeBytes: UInt64 = 0
 
-  package var region: String = String()
-
-  package var version: String = String()
-
-  package var isSealed: Bool = false
-
-  package var isDraining: Bool = false
-
-  package var started: Int64 = 0
-
-  package var groups: [Claviger_V1_Group] = []
-
-  /// How long the node is still out of service for a drill, rounded up; 0: it is in service.
-  package var isolatedSeconds: UInt32 = 0
-
-  /// The highest feature level that the node's program knows; 0 from programs that know the first only.
-  package var highestFeatureLevel: UInt32 = 0
-
-  /// When the node's certificate runs out, in milliseconds since 1970.
-  package var certificateEnds: Int64 = 0
+  package var totalBytes: UInt64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+}
+
+/// What a node sees of its machine. What the kernel does not say is absent.
+package nonisolated struct Claviger_V1_Host: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The time of the answer, in milliseconds since 1970.
+  package var clock: Int64 = 0
+
+  package var store: Claviger_V1_Disk {
+    get {_store ?? Claviger_V1_Disk()}
+    set {_store = newValue}
+  }
+  /// Returns true if `store` has been explicitly set.
+  package var hasStore: Bool {self._store != nil}
+  /// Clears the value of `store`. Subsequent reads from it will return its default value.
+  package mutating func clearStore() {self._store = nil}
+
+  package var audit: Claviger_V1_Disk {
+    get {_audit ?? Claviger_V1_Disk()}
+    set {_audit = newValue}
+  }
+  /// Returns true if `audit` has been explicitly set.
+  package var hasAudit: Bool {self._audit != nil}
+  /// Clears the value of `audit`. Subsequent reads from it will return its default value.
+  package mutating func clearAudit() {self._audit = nil}
+
+  package var isAuditBesideStore: Bool = false
+
+  package var descriptorLimit: UInt64 {
+    get {_descriptorLimit ?? 0}
+    set {_descriptorLimit = newValue}
+  }
+  /// Returns true if `descriptorLimit` has been explicitly set.
+  package var hasDescriptorLimit: Bool {self._descriptorLimit != nil}
+  /// Clears the value of `descriptorLimit`. Subsequent reads from it will return its default value.
+  package mutating func clearDescriptorLimit() {self._descriptorLimit = nil}
+
+  package var openDescriptors: UInt64 {
+    get {_openDescriptors ?? 0}
+    set {_openDescriptors = newValue}
+  }
+  /// Returns true if `openDescriptors` has been explicitly set.
+  package var hasOpenDescriptors: Bool {self._openDescriptors != nil}
+  /// Clears the value of `openDescriptors`. Subsequent reads from it will return its default value.
+  package mutating func clearOpenDescriptors() {self._openDescriptors = nil}
+
+  package var lockLimitBytes: UInt64 {
+    get {_lockLimitBytes ?? 0}
+    set {_lockLimitBytes = newValue}
+  }
+  /// Returns true if `lockLimitBytes` has been explicitly set.
+  package var hasLockLimitBytes: Bool {self._lockLimitBytes != nil}
+  /// Clears the value of `lockLimitBytes`. Subsequent reads from it will return its default value.
+  package mutating func clearLockLimitBytes() {self._lockLimitBytes = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _store: Claviger_V1_Disk? = nil
+  fileprivate var _audit: Claviger_V1_Disk? = nil
+  fileprivate var _descriptorLimit: UInt64? = nil
+  fileprivate var _openDescriptors: UInt64? = nil
+  fileprivate var _lockLimitBytes: UInt64? = nil
+}
+
+package nonisolated struct Claviger_V1_NodeStatusResponse: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var node: String {
+    get {_storage._node}
+    set {_uniqueStorage()._node = newValue}
+  }
+
+  package var region: String {
+    get {_storage._region}
+    set {_uniqueStorage()._region = newValue}
+  }
+
+  package var version: String {
+    get {_storage._version}
+    set {_uniqueStorage()._version = newValue}
+  }
+
+  package var isSealed: Bool {
+    get {_storage._isSealed}
+    set {_uniqueStorage()._isSealed = newValue}
+  }
+
+  package var isDraining: Bool {
+    get {_storage._isDraining}
+    set {_uniqueStorage()._isDraining = newValue}
+  }
+
+  package var started: Int64 {
+    get {_storage._started}
+    set {_uniqueStorage()._started = newValue}
+  }
+
+  package var groups: [Claviger_V1_Group] {
+    get {_storage._groups}
+    set {_uniqueStorage()._groups = newValue}
+  }
+
+  /// How long the node is still out of service for a drill, rounded up; 0: it is in service.
+  package var isolatedSeconds: UInt32 {
+    get {_storage._isolatedSeconds}
+    set {_uniqueStorage()._isolatedSeconds = newValue}
+  }
+
+  /// The highest feature level that the node's program knows; 0 from programs that know the first only.
+  package var highestFeatureLevel: UInt32 {
+    get {_storage._highestFeatureLevel}
+    set {_uniqueStorage()._highestFeatureLevel = newValue}
+  }
+
+  /// When the node's certificate runs out, in milliseconds since 1970.
+  package var certificateEnds: Int64 {
+    get {_storage._certificateEnds}
+    set {_uniqueStorage()._certificateEnds = newValue}
+  }
+
+  /// Absent from version 0.1.
+  package var host: Claviger_V1_Host {
+    get {_storage._host ?? Claviger_V1_Host()}
+    set {_uniqueStorage()._host = newValue}
+  }
+  /// Returns true if `host` has been explicitly set.
+  package var hasHost: Bool {_storage._host != nil}
+  /// Clears the value of `host`. Subsequent reads from it will return its default value.
+  package mutating func clearHost() {_uniqueStorage()._host = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Claviger_V1_TransferLeadershipRequest: Sendable {
@@ -1103,9 +1226,9 @@ nonisolated extension Claviger_V1_NodeStatusRequest: SwiftProtobuf.Message, Swif
   }
 }
 
-nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".NodeStatusResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}region\0\u{1}version\0\u{3}is_sealed\0\u{3}is_draining\0\u{1}started\0\u{1}groups\0\u{3}isolated_seconds\0\u{3}highest_feature_level\0\u{3}certificate_ends\0")
+nonisolated extension Claviger_V1_Disk: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".Disk"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}free_bytes\0\u{3}total_bytes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1113,66 +1236,230 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.node) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.region) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.version) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.isSealed) }()
-      case 5: try { try decoder.decodeSingularBoolField(value: &self.isDraining) }()
-      case 6: try { try decoder.decodeSingularInt64Field(value: &self.started) }()
-      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.groups) }()
-      case 8: try { try decoder.decodeSingularUInt32Field(value: &self.isolatedSeconds) }()
-      case 9: try { try decoder.decodeSingularUInt32Field(value: &self.highestFeatureLevel) }()
-      case 10: try { try decoder.decodeSingularInt64Field(value: &self.certificateEnds) }()
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.freeBytes) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.totalBytes) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if !self.node.isEmpty {
-      try visitor.visitSingularStringField(value: self.node, fieldNumber: 1)
+    if self.freeBytes != 0 {
+      try visitor.visitSingularUInt64Field(value: self.freeBytes, fieldNumber: 1)
     }
-    if !self.region.isEmpty {
-      try visitor.visitSingularStringField(value: self.region, fieldNumber: 2)
+    if self.totalBytes != 0 {
+      try visitor.visitSingularUInt64Field(value: self.totalBytes, fieldNumber: 2)
     }
-    if !self.version.isEmpty {
-      try visitor.visitSingularStringField(value: self.version, fieldNumber: 3)
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_Disk, rhs: Claviger_V1_Disk) -> Bool {
+    if lhs.freeBytes != rhs.freeBytes {return false}
+    if lhs.totalBytes != rhs.totalBytes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_Host: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".Host"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}clock\0\u{1}store\0\u{1}audit\0\u{3}is_audit_beside_store\0\u{3}descriptor_limit\0\u{3}open_descriptors\0\u{3}lock_limit_bytes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.clock) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._store) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._audit) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.isAuditBesideStore) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self._descriptorLimit) }()
+      case 6: try { try decoder.decodeSingularUInt64Field(value: &self._openDescriptors) }()
+      case 7: try { try decoder.decodeSingularUInt64Field(value: &self._lockLimitBytes) }()
+      default: break
+      }
     }
-    if self.isSealed != false {
-      try visitor.visitSingularBoolField(value: self.isSealed, fieldNumber: 4)
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.clock != 0 {
+      try visitor.visitSingularInt64Field(value: self.clock, fieldNumber: 1)
     }
-    if self.isDraining != false {
-      try visitor.visitSingularBoolField(value: self.isDraining, fieldNumber: 5)
+    try { if let v = self._store {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._audit {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if self.isAuditBesideStore != false {
+      try visitor.visitSingularBoolField(value: self.isAuditBesideStore, fieldNumber: 4)
     }
-    if self.started != 0 {
-      try visitor.visitSingularInt64Field(value: self.started, fieldNumber: 6)
+    try { if let v = self._descriptorLimit {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 5)
+    } }()
+    try { if let v = self._openDescriptors {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._lockLimitBytes {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 7)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_Host, rhs: Claviger_V1_Host) -> Bool {
+    if lhs.clock != rhs.clock {return false}
+    if lhs._store != rhs._store {return false}
+    if lhs._audit != rhs._audit {return false}
+    if lhs.isAuditBesideStore != rhs.isAuditBesideStore {return false}
+    if lhs._descriptorLimit != rhs._descriptorLimit {return false}
+    if lhs._openDescriptors != rhs._openDescriptors {return false}
+    if lhs._lockLimitBytes != rhs._lockLimitBytes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".NodeStatusResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}region\0\u{1}version\0\u{3}is_sealed\0\u{3}is_draining\0\u{1}started\0\u{1}groups\0\u{3}isolated_seconds\0\u{3}highest_feature_level\0\u{3}certificate_ends\0\u{2}2host\0")
+
+  fileprivate class _StorageClass {
+    var _node: String = String()
+    var _region: String = String()
+    var _version: String = String()
+    var _isSealed: Bool = false
+    var _isDraining: Bool = false
+    var _started: Int64 = 0
+    var _groups: [Claviger_V1_Group] = []
+    var _isolatedSeconds: UInt32 = 0
+    var _highestFeatureLevel: UInt32 = 0
+    var _certificateEnds: Int64 = 0
+    var _host: Claviger_V1_Host? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _node = source._node
+      _region = source._region
+      _version = source._version
+      _isSealed = source._isSealed
+      _isDraining = source._isDraining
+      _started = source._started
+      _groups = source._groups
+      _isolatedSeconds = source._isolatedSeconds
+      _highestFeatureLevel = source._highestFeatureLevel
+      _certificateEnds = source._certificateEnds
+      _host = source._host
     }
-    if !self.groups.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.groups, fieldNumber: 7)
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
     }
-    if self.isolatedSeconds != 0 {
-      try visitor.visitSingularUInt32Field(value: self.isolatedSeconds, fieldNumber: 8)
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._node) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._region) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._version) }()
+        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._isSealed) }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._isDraining) }()
+        case 6: try { try decoder.decodeSingularInt64Field(value: &_storage._started) }()
+        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._groups) }()
+        case 8: try { try decoder.decodeSingularUInt32Field(value: &_storage._isolatedSeconds) }()
+        case 9: try { try decoder.decodeSingularUInt32Field(value: &_storage._highestFeatureLevel) }()
+        case 10: try { try decoder.decodeSingularInt64Field(value: &_storage._certificateEnds) }()
+        case 60: try { try decoder.decodeSingularMessageField(value: &_storage._host) }()
+        default: break
+        }
+      }
     }
-    if self.highestFeatureLevel != 0 {
-      try visitor.visitSingularUInt32Field(value: self.highestFeatureLevel, fieldNumber: 9)
-    }
-    if self.certificateEnds != 0 {
-      try visitor.visitSingularInt64Field(value: self.certificateEnds, fieldNumber: 10)
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._node.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._node, fieldNumber: 1)
+      }
+      if !_storage._region.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._region, fieldNumber: 2)
+      }
+      if !_storage._version.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._version, fieldNumber: 3)
+      }
+      if _storage._isSealed != false {
+        try visitor.visitSingularBoolField(value: _storage._isSealed, fieldNumber: 4)
+      }
+      if _storage._isDraining != false {
+        try visitor.visitSingularBoolField(value: _storage._isDraining, fieldNumber: 5)
+      }
+      if _storage._started != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._started, fieldNumber: 6)
+      }
+      if !_storage._groups.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._groups, fieldNumber: 7)
+      }
+      if _storage._isolatedSeconds != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._isolatedSeconds, fieldNumber: 8)
+      }
+      if _storage._highestFeatureLevel != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._highestFeatureLevel, fieldNumber: 9)
+      }
+      if _storage._certificateEnds != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._certificateEnds, fieldNumber: 10)
+      }
+      try { if let v = _storage._host {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 60)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_NodeStatusResponse, rhs: Claviger_V1_NodeStatusResponse) -> Bool {
-    if lhs.node != rhs.node {return false}
-    if lhs.region != rhs.region {return false}
-    if lhs.version != rhs.version {return false}
-    if lhs.isSealed != rhs.isSealed {return false}
-    if lhs.isDraining != rhs.isDraining {return false}
-    if lhs.started != rhs.started {return false}
-    if lhs.groups != rhs.groups {return false}
-    if lhs.isolatedSeconds != rhs.isolatedSeconds {return false}
-    if lhs.highestFeatureLevel != rhs.highestFeatureLevel {return false}
-    if lhs.certificateEnds != rhs.certificateEnds {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._node != rhs_storage._node {return false}
+        if _storage._region != rhs_storage._region {return false}
+        if _storage._version != rhs_storage._version {return false}
+        if _storage._isSealed != rhs_storage._isSealed {return false}
+        if _storage._isDraining != rhs_storage._isDraining {return false}
+        if _storage._started != rhs_storage._started {return false}
+        if _storage._groups != rhs_storage._groups {return false}
+        if _storage._isolatedSeconds != rhs_storage._isolatedSeconds {return false}
+        if _storage._highestFeatureLevel != rhs_storage._highestFeatureLevel {return false}
+        if _storage._certificateEnds != rhs_storage._certificateEnds {return false}
+        if _storage._host != rhs_storage._host {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

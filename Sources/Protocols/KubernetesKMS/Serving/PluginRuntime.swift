@@ -14,7 +14,9 @@ package struct PluginRuntime: Sendable {
 
     /// Runs until its task is cancelled, and waits as long for a federation that does not answer. Throws if the
     /// identity cannot be read or the socket cannot be made or kept.
-    package func run() async throws(TransportError) {
+    ///
+    /// - Parameter onServing: called once, when the socket takes calls.
+    package func run(onServing: @Sendable () -> Void = {}) async throws(TransportError) {
         let access = try await FederationAccess(configuration, logger: logger)
         var timing = PluginTiming()
         timing.refresh = configuration.statusRefresh
@@ -32,6 +34,7 @@ package struct PluginRuntime: Sendable {
             do throws(CancellationError) { try await plugin.prepare() } catch { return nil }
             do throws(TransportError) { try await server.listen(configuration.socket) } catch { return error }
             logger.notice("serving", metadata: [LogKey.path: "\(configuration.socket.path)"])
+            onServing()
             group.addTask {
                 await plugin.run()
                 return nil

@@ -1,8 +1,10 @@
 import ClientAPI
+import Files
 import KeyModel
 import KeyOperations
 import NIOCore
 import SwiftProtobuf
+import Telemetry
 import UnaryGRPC
 
 /// Decodes a call's message. Throws `invalidRequest`.
@@ -71,5 +73,19 @@ extension Written<KeyModel.Key> {
         message.key = value.message
         message.consistencyToken = .init(token.encoded)
         return message
+    }
+}
+
+extension Claviger_V1_Host {
+    /// With the time of this moment.
+    init(_ state: HostState) {
+        self.init()
+        clock = Telemetry.Timestamp.now().nanoseconds / 1_000_000
+        if let disk = state.store { (store.freeBytes, store.totalBytes) = (disk.free, disk.total) }
+        if let disk = state.audit { (audit.freeBytes, audit.totalBytes) = (disk.free, disk.total) }
+        isAuditBesideStore = state.isAuditBesideStore
+        if let limit = state.descriptorLimit { descriptorLimit = limit }
+        if let count = state.openDescriptors { openDescriptors = count }
+        if let limit = state.lockLimit { lockLimitBytes = limit }
     }
 }

@@ -1,6 +1,7 @@
 import Addressing
 import Bytes
 import ClientAPI
+package import Files
 import KeyModel
 package import KeyOperations
 package import NIOCore
@@ -29,11 +30,13 @@ package struct FederationHandler: AsyncUnaryService {
     private let startedAt: Int64
     private let isDraining: @Sendable () -> Bool
     private let certificateEnds: @Sendable () -> Int64
+    private let host: @Sendable () -> HostState
 
     /// - Parameter certificateEnds: when the node's certificate runs out, in milliseconds since 1970.
     package init(
         federation: FederationService, metrics: OperationMetrics, version: String, startedAt: Int64,
-        isDraining: @escaping @Sendable () -> Bool, certificateEnds: @escaping @Sendable () -> Int64 = { 0 }
+        isDraining: @escaping @Sendable () -> Bool, certificateEnds: @escaping @Sendable () -> Int64 = { 0 },
+        host: @escaping @Sendable () -> HostState = { HostState() }
     ) {
         self.federation = federation
         self.metrics = metrics
@@ -41,6 +44,7 @@ package struct FederationHandler: AsyncUnaryService {
         self.startedAt = startedAt
         self.isDraining = isDraining
         self.certificateEnds = certificateEnds
+        self.host = host
     }
 
     package func handle(_ call: UnaryCall) async throws -> ByteBuffer {
@@ -182,6 +186,7 @@ package struct FederationHandler: AsyncUnaryService {
         reply.started = startedAt
         reply.highestFeatureLevel = FeatureLevel.highest
         reply.certificateEnds = certificateEnds()
+        reply.host = Claviger_V1_Host(host())
         reply.groups = await federation.groups().map(\.message)
         return reply
     }

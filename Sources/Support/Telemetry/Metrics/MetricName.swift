@@ -55,6 +55,8 @@ package enum MetricName {
     package static let residentMemory = "process_resident_memory_bytes"
     /// Open file descriptors, under the name that Prometheus clients share.
     package static let openDescriptors = "process_open_fds"
+    /// The most that may be open, under the name that Prometheus clients share.
+    package static let descriptorLimit = "process_max_fds"
     /// Start of the process since 1970, under the name that Prometheus clients share.
     package static let startTime = "process_start_time_seconds"
 }

@@ -1,0 +1,185 @@
+import ArgumentParser
+import ClientAPI
+import Files
+import FoundationEssentials
+import Identity
+import NIOCore
+import Verification
+
+/// `claviger doctor`
+struct DoctorCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "doctor", abstract: "Checks a federation or this machine, and says what to do.",
+        discussion: """
+            Asks every node for its clock, disks, certificate, limits and replicas, and works out what the loss of \
+            each region would do now. Changes nothing. Exits with 1 if a finding is a failure.
+            """)
+
+    @OptionGroup var options: FederationOptions
+
+    @Flag(help: "Calls no node: checks this machine's disks, this shell's limits, and the node's --identity.")
+    var host = false
+
+    @Option(help: ArgumentHelp("With --host: the node's data; /var/lib/claviger if absent.", valueName: "dir"))
+    var data: String?
+
+    @Option(help: ArgumentHelp("Fails unless this region can go now; repeated for several.", valueName: "region"))
+    var without: [String] = []
+
+    @Flag(help: "Exits with 1 for warnings, too.")
+    var strict = false
+
+    func validate() throws {
+        guard host || data == nil else { throw ValidationError("--data needs --host") }
+        guard !host || without.isEmpty else { throw ValidationError("--without asks nodes, and --host asks none") }
+        guard !options.only else { throw ValidationError("--only: majorities cannot be judged by one node's answer") }
+    }
+
+    func run() async throws {
+        var diagnosis = Diagnosis()
+        if host { examineHost(&diagnosis) } else { try await examineFederation(&diagnosis) }
+        try options.output.item(["findings": diagnosis.findings], text: Self.text(diagnosis))
+        if diagnosis.count(.failure) > 0 || strict && diagnosis.count(.warning) > 0 { throw ExitCode(1) }
+    }
+
+    private func examineHost(_ diagnosis: inout Diagnosis) {
+        let data = data ?? "/var/lib/claviger"
+        if !TextFile.exists(data) {
+            diagnosis.add(.warning, .disk, data, "there is no such directory", advice: "name the node's with --data")
+        }
+        diagnosis.examine(HostState(storePath: "\(data)/store", auditPath: "\(data)/audit"), of: "this host")
+        examine(IdentityDirectory(options.global.identity ?? "\(data)/identity"), &diagnosis)
+    }
+
+    private func examineFederation(_ diagnosis: inout Diagnosis) async throws {
+        examine(try options.identity(), &diagnosis)
+        let health: FederationHealth
+        do {
+            health = try await options.use { try await ask($0) }
+        } catch  where error is ClientError || error is CommandFailure || error is LocatedError {
+            return diagnosis.add(
+                .failure, .node, "federation", "\(error)",
+                advice: "name a running node and an operator's identity, or run 'claviger doctor --host' at a node")
+        }
+        diagnosis.examine(health, without: without, now: Date().milliseconds)
+    }
+
+    private func ask(_ client: FailoverClient) async throws -> FederationHealth {
+        let survey = try await FederationSurvey.take(client)
+        // A caller without the right to ask learns nothing, which must not read as an outage of every node.
+        if survey.federation.groups.isEmpty { _ = try survey.answers[survey.federation.answeredBy]?.get() }
+        guard !survey.federation.nodes.isEmpty else {
+            throw CommandFailure("the directory has no nodes yet: start its voters, and apply the topology")
+        }
+        if let unknown = without.first(where: { survey.region(named: $0) == nil }) {
+            let known = survey.federation.regions.map(\.name).joined(separator: ", ")
+            throw ValidationError("--without: there is no region '\(unknown)'; known are \(known)")
+        }
+        var health = FederationHealth(survey)
+        // Clocks are read by calls of their own, on connections that are open by now.
+        for (index, node) in survey.federation.nodes.enumerated() where health.nodes[index].host != nil {
+            let asked = Date().milliseconds
+            let status = try? await client.nodeStatus(node: node.name, timeout: .seconds(3))
+            guard let status, status.hasHost else { continue }
+            health.nodes[index].clock = .init(status.host.clock, asked: asked, answered: Date().milliseconds)
+        }
+        return health
+    }
+
+    private func examine(_ identity: IdentityDirectory, _ diagnosis: inout Diagnosis) {
+        let now = Date().milliseconds
+        do throws(LocatedError) {
+            let material = try IdentityMaterial(reading: identity)
+            guard let name = try identity.summary().identity else {
+                throw LocatedError(identity.certificatePath, "the certificate has no SPIFFE ID")
+            }
+            let end = try material.check(expecting: name).notAfter.milliseconds
+            diagnosis.examine(certificateEnd: end, of: "own identity", now: now)
+            let authorities =
+                try CertificateFile.all(material.authorities, path: identity.authorityPath)
+                + CertificateFile.all(material.certificates, path: identity.certificatePath).dropFirst()
+            if let first = authorities.map({ CertificateSummary($0).notAfter.milliseconds }).min() {
+                diagnosis.examine(certificateEnd: first, isAuthority: true, of: "own identity", now: now)
+            }
+        } catch {
+            diagnosis.add(
+                .failure, .certificate, "own identity", "\(error)",
+                advice: "check --identity and this host's clock; 'claviger ca issue' or 'node join' makes a new one")
+        }
+        if let mode = PrivateFile.permissions(of: identity.keyPath), mode & 0o007 != 0 {
+            diagnosis.add(
+                .warning, .certificate, "own identity", "the private key's file is open to every user",
+                advice: "chmod o= \(identity.keyPath)")
+        }
+    }
+
+    /// All findings by check, then each advice once, the most urgent first.
+    private static func text(_ diagnosis: Diagnosis) -> String {
+        let findings = Diagnosis.Check.allCases.flatMap { check in diagnosis.findings.filter { $0.check == check } }
+        let rows = findings.map { [$0.severity.rawValue, $0.check.rawValue, $0.subject, $0.text] }
+        var steps: [String] = []
+        for severity in Diagnosis.Severity.allCases.reversed() {
+            let alike = findings.filter { $0.severity == severity }
+            for advice in alike.compactMap(\.advice) {
+                let subjects = alike.filter { $0.advice == advice }.map(\.subject).joined(separator: ", ")
+                let step = "  \(severity.rawValue) (\(subjects)): \(advice)"
+                if !steps.contains(step) { steps.append(step) }
+            }
+        }
+        let table = Output.table(["result", "check", "of", "finding"], rows)
+        return ([table, "", steps.isEmpty ? "Nothing to do." : "What to do:"] + steps).joined(separator: "\n")
+    }
+}
+
+extension FederationHealth {
+    fileprivate init(_ survey: FederationSurvey) {
+        let status = ClusterStatus(survey)
+        var groups = status.groups.map { row in
+            let voters = row.replicas.filter(\.isVoter).map(\.node)
+            let working = voters.filter { node in
+                let replica = survey.answer(of: node)?.status.groups.first { $0.id == row.group }
+                return replica.map { $0.stopped.isEmpty && !$0.leader.isEmpty } ?? false
+            }
+            return Group(row.name, voters: voters, working: Set(working))
+        }
+        // A placement whose holders are all silent is known to the directory alone.
+        for placement in survey.federation.placements
+        where !status.groups.contains(where: { $0.group == placement.group }) {
+            groups.append(Group(placement.name, voters: placement.holders, working: []))
+        }
+        self.init(
+            nodes: status.nodes.map { Node($0, survey.answer(of: $0.node)?.status) }, groups: groups,
+            featureLevel: max(1, survey.federation.groups.first { $0.placement.isEmpty }?.featureLevel ?? 1))
+    }
+}
+
+extension FederationHealth.Node {
+    fileprivate init(_ row: ClusterStatus.NodeRow, _ status: Claviger_V1_NodeStatusResponse?) {
+        self.init(row.node, region: row.region, cloud: row.cloud ?? "")
+        guard let status else {
+            condition = .silent(row.problem ?? "it does not answer")
+            return
+        }
+        if row.health != .good { condition = .impaired(row.problem ?? "it is \(row.health.rawValue)") }
+        version = status.version
+        highestLevel = max(1, status.highestFeatureLevel)
+        certificateEnds = status.certificateEnds > 0 ? status.certificateEnds : nil
+        host = status.hasHost ? HostState(status.host) : nil
+    }
+}
+
+extension HostState {
+    fileprivate init(_ host: Claviger_V1_Host) {
+        self.init()
+        if host.hasStore { store = Disk(free: host.store.freeBytes, total: host.store.totalBytes) }
+        if host.hasAudit { audit = Disk(free: host.audit.freeBytes, total: host.audit.totalBytes) }
+        isAuditBesideStore = host.isAuditBesideStore
+        if host.hasDescriptorLimit { descriptorLimit = host.descriptorLimit }
+        if host.hasOpenDescriptors { openDescriptors = host.openDescriptors }
+        if host.hasLockLimitBytes { lockLimit = host.lockLimitBytes }
+    }
+}
+
+extension Date {
+    fileprivate var milliseconds: Int64 { Int64(timeIntervalSince1970 * 1000) }
+}

@@ -1,0 +1,128 @@
+import FederationHarness
+import Files
+import Foundation
+import Glibc
+import LocalDeployment
+import TestSupport
+import Testing
+import Topology
+
+/// What watches over nodes: the doctor, alert rules and dashboard, and the service manager.
+@Suite(.serialized, .enabled(if: Programs.areBuilt, Programs.absence), .timeLimit(.minutes(3)))
+struct OperatingTests {
+    @Test("The doctor sees every host, and what a dead node does to the margins")
+    func doctor() async throws {
+        try await TestFederation.run(of: TestFederation.holders) { federation, _ in
+            try await expect(
+                ["ok quorum eu", "ok loss region eu-west", "ok clock eu-north", "note disk eu-central"], of: federation)
+            try await expect(
+                ["failure loss eu-west + eu-north"], from: ["--without", "eu-west", "--without", "eu-north"],
+                of: federation)
+            let unknown = try await OperatorCommand.run(["doctor", "--without", "mars"], in: federation)
+            #expect(unknown.code == 2 && unknown.text.contains("no region 'mars'"), "\(unknown)")
+
+            let home = federation.files("eu-north").path
+            let host = ["--host", "--data", "\(home)/data", "--identity"]
+            try await expect(["ok certificate own identity"], from: host + ["\(home)/identity"], of: federation)
+            try await expect(["failure certificate own identity"], from: host + [home], of: federation)
+
+            try await RunningFederation(federation.federation, daemon: Programs.daemon).stop(["eu-north"])
+            try await expect(
+                [
+                    "failure node eu-north", "warning quorum eu", "warning loss region eu-west",
+                    "ok loss region eu-north",
+                ],
+                of: federation)
+        }
+    }
+
+    @Test("The doctor judges released nodes by what they tell", .enabled(if: Release.arePresent, Release.absence))
+    func released() async throws {
+        let programs = try await #require(Release.all.first).programs()
+        try await TestFederation.run(of: TestFederation.holders, programs: programs) { federation, _ in
+            try await expect(["ok quorum eu", "ok quorum directory", "note version eu-west"], of: federation)
+        }
+    }
+
+    private func expect(_ wanted: Set<String>, from arguments: [String] = [], of federation: TestFederation)
+        async throws
+    {
+        try await eventually("the doctor finds \(wanted)") {
+            let ending = try await OperatorCommand.run(["doctor", "--output", "json"] + arguments, in: federation)
+            let findings = try ending.decoded([String: [[String: String]]].self)["findings"] ?? []
+            #expect(ending.code == (findings.contains { $0["severity"] == "failure" } ? 1 : 0))
+            let found = findings.map { row in
+                ["severity", "check", "subject"].compactMap { row[$0] }.joined(separator: " ")
+            }
+            guard wanted.isSubset(of: found) else { throw TestFailure("\(found)") }
+            return true
+        }
+    }
+
+    @Test("Alert rules and dashboard name only metrics, labels and values that a node exports")
+    func monitoring() async throws {
+        try await TestFederation.run(of: TestFederation.holders) { federation, _ in
+            let node = try federation.node("eu-west")
+            let text = try #require(LoopbackProbe.text(host: node.host, port: node.metricsPort, path: "/metrics"))
+            let series = Dictionary(grouping: text.split(separator: "\n")) { $0.prefix { $0 != "{" && $0 != " " } }
+            let wrong = #"sum by (tenant) (claviger_errors_total{code=~"stale|odd"}) / claviger_none"#
+            #expect(unknown(in: wrong, series) == [#"code="odd""#, "claviger_none", "tenant"])
+            for name in ["alerts.yaml", "dashboard.json"] {
+                let file = try TextFile.read("\(Programs.root)/monitoring/\(name)", limit: 1 << 20)
+                let queries = file.replacing(#"\""#, with: "\"").split(
+                    separator: /\bexpr\b"?:/.wordBoundaryKind(.simple))
+                #expect(queries.count > 10)
+                #expect(queries.flatMap { unknown(in: String($0), series) } == [], "\(name)")
+            }
+        }
+    }
+
+    /// The names, label values and grouping labels of a query that none of these series has.
+    private func unknown(in query: String, _ series: [Substring: [Substring]]) -> [String] {
+        let scraped: Set<Substring> = ["job", "instance"]
+        var missing: [String] = []
+        var used: [Substring] = []
+        for selector in query.matches(of: /((?:claviger|process)_\w+)(?:\{([^}]*)\})?/) {
+            let lines = series[selector.1] ?? []
+            if lines.isEmpty { missing.append(String(selector.1)) }
+            used += lines
+            for label in (selector.2 ?? "").matches(of: /(\w+)[=!~]+"([^"]*)"/) where !scraped.contains(label.1) {
+                let pairs = label.2.split(separator: "|").map { "\(label.1)=\"\($0)\"" }
+                missing += pairs.filter { pair in !lines.contains { $0.contains(pair) } }
+            }
+        }
+        let grouping = query.matches(of: /(?:by|on) \(([^)]*)\)/).flatMap { $0.1.split(separator: ", ") }
+        for label in grouping where !scraped.contains(label) && !used.contains(where: { $0.contains("\(label)=") }) {
+            missing.append(String(label))
+        }
+        return missing
+    }
+
+    @Test(
+        "A node tells its service manager that it runs, why it is not ready, and that it stops", arguments: ["", "@"])
+    func notifications(prefix: String) async throws {
+        try await SoleNode.run { sole in
+            let path = "\(sole.files.path)/notify"
+            let manager = socket(
+                AF_UNIX, Int32(SOCK_DGRAM.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue), 0)
+            defer { close(manager) }
+            let family = withUnsafeBytes(of: sa_family_t(AF_UNIX)) { Array($0) }
+            let address: [UInt8] = family + prefix.map { _ in 0 } + Array(path.utf8)
+            let bound = address.withUnsafeBytes {
+                bind(manager, $0.baseAddress?.assumingMemoryBound(to: sockaddr.self), socklen_t($0.count))
+            }
+            try #require(bound == 0)
+            let process = try DetachedProcess.spawn(
+                Programs.daemon, arguments: sole.files.daemonArguments(topologyPath: sole.federation.topologyPath),
+                environment: ["NOTIFY_SOCKET": prefix + path], log: "\(path).log")
+            defer { process.send(SIGKILL) }
+            for message in ["READY=1", "STATUS=the node is not registered", "STOPPING=1"] {
+                if message == "STOPPING=1" { process.send(SIGTERM) }
+                try await eventually("the manager is told \(message)") {
+                    var bytes = [UInt8](repeating: 0, count: 4096)
+                    return recv(manager, &bytes, 4096, 0) > 0 && bytes.starts(with: message.utf8)
+                }
+            }
+        }
+    }
+}
