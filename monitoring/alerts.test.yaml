@@ -1,0 +1,160 @@
+# For `promtool test rules`: each alert is silent in a first hour that is just well, and fires in the second.
+rule_files: [alerts.yaml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="claviger"}', values: 1x59 0x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerNodeDown"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerNodeDown",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="claviger"}', values: 1x59 0x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerNoNodes"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerNoNodes",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'process_start_time_seconds{job="claviger"}', values: 1x50 2 3x7 4+1x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerNodeRestarting"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerNodeRestarting",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_group_leader{job="claviger"}', values: 2x59 0x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerNoLeader"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerNoLeader",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_group_freshness_seconds{job="claviger"}', values: 30x59 31x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerReplicaStale"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerReplicaStale",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_group_halted{job="claviger"}', values: 0x59 1x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerReplicaStopped"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerReplicaStopped",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_group_term{job="claviger"}', values: 1x50 7x8 8+1x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerFrequentElections"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerFrequentElections",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_operations_total{job="claviger"}', values: 0+100x150}
+      - {series: 'claviger_errors_total{job="claviger",code="keyNotFound"}', values: 0+50x150}
+      - {series: 'claviger_errors_total{job="claviger",code="stale"}', values: 0x59 2+2x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerCallsFailing"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerCallsFailing",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_errors_total{job="claviger",code="corruption"}', values: 0x110 1x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerCorruption"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerCorruption",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_audit_commit_duration_seconds_bucket{job="claviger",le="0.1"}', values: 0+9x59 531x90}
+      - {series: 'claviger_audit_commit_duration_seconds_bucket{job="claviger",le="0.2"}', values: 0+9x150}
+      - {series: 'claviger_audit_commit_duration_seconds_bucket{job="claviger",le="+Inf"}', values: 0+9x150}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerAuditSlow"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerAuditSlow",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_audit_refused_records_total{job="claviger"}', values: 0x59 1+1x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerAuditRefusing"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerAuditRefusing",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_audit_free_bytes{job="claviger"}', values: 9000000000x59 9000000000-30000000x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerAuditDiskFilling"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerAuditDiskFilling",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_storage_free_bytes{job="claviger"}', values: 2147483648x59 2147483647x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerStoreDiskLow"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerStoreDiskLow",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_storage_space_level{job="claviger"}', values: 0x59 1x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerStoreDiskFull"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerStoreDiskFull",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_certificate_renewal_failures{job="claviger"}', values: 0x59 1x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerRenewalFailing"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerRenewalFailing",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_certificate_days_left{job="claviger"}', values: 7x59 6x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerCertificateEnding"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerCertificateEnding",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_authority_days_left{job="claviger"}', values: 90x59 89x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerAuthorityEnding"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerAuthorityEnding",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'process_open_fds{job="claviger"}', values: 80x59 81x90}
+      - {series: 'process_max_fds{job="claviger"}', values: 100x150}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerDescriptorsShort"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerDescriptorsShort",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'process_resident_memory_bytes{job="claviger"}', values: 3221225472x59 3221225473x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerMemoryHigh"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerMemoryHigh",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]

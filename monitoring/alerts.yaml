@@ -1,0 +1,173 @@
+# Prometheus alert rules for nodes that are scraped as the job `claviger`. The runbook is docs/operating.md.
+groups:
+  - name: claviger
+    rules:
+      - alert: ClavigerNodeDown
+        expr: up{job="claviger"} == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer"
+          reason: A restart takes seconds. After two minutes its groups are a voter short for some other cause.
+          action: Run claviger doctor, and stop no other node.
+
+      - alert: ClavigerNoNodes
+        expr: absent(up{job="claviger"} == 1)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node answers"
+          reason: Every other rule needs a node's metrics.
+          action: Look at the nodes, and whether their scrape job is called claviger.
+
+      - alert: ClavigerNodeRestarting
+        expr: changes(process_start_time_seconds{job="claviger"}[15m]) > 2
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} starts again and again"
+          reason: An upgrade and its way back are two starts. A node ends when its store or audit log fails.
+          action: Read journalctl -u clavigerd.
+
+      - alert: ClavigerNoLeader
+        expr: max by (job, group) (claviger_group_leader) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Group {{ $labels.group }} has no leader"
+          reason: Elections take a second or two. Writes fail now, and Encrypt and Decrypt after maxStaleness.
+          action: Bring a majority of its voters back; claviger doctor names them.
+
+      - alert: ClavigerReplicaStale
+        expr: claviger_group_freshness_seconds > 30
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is cut off from group {{ $labels.group }}"
+          reason: A quorum confirms twice a second. At 60 s, the usual maxStaleness, the replica refuses calls.
+          action: Look at the network between the peer ports.
+
+      - alert: ClavigerReplicaStopped
+        expr: claviger_group_halted == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Group {{ $labels.group }} has stopped on {{ $labels.instance }}"
+          reason: A replica stops on damage or on a feature level that it does not know, and does not recover.
+          action: claviger cluster status says why; upgrade the node, or treat it as a lost disk.
+
+      - alert: ClavigerFrequentElections
+        expr: max by (job, group) (delta(claviger_group_term[15m])) > 10
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} keeps electing"
+          reason: A rolling restart of five nodes takes fewer than ten terms. Each election holds writes up.
+          action: Look for packet loss and slow disks, or raise timing.election.
+
+      - alert: ClavigerCallsFailing
+        expr: >-
+          sum by (job, instance) (rate(claviger_errors_total{
+          code=~"overloaded|noLeader|sealed|auditUnavailable|stale|outcomeUnknown|deadlineExceeded|internalError"}[5m]))
+          / sum by (job, instance) (rate(claviger_operations_total[5m])) > 0.01
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} fails more than 1% of its calls"
+          reason: Mistakes of callers do not count, and the errors of one failover are gone within five minutes.
+          action: See the codes on the dashboard, and run claviger doctor.
+
+      - alert: ClavigerCorruption
+        expr: increase(claviger_errors_total{code="corruption"}[15m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has read damaged data"
+          reason: Once is too often for key material.
+          action: Read its log, and treat it as a lost disk.
+
+      - alert: ClavigerAuditSlow
+        expr: histogram_quantile(0.99, rate(claviger_audit_commit_duration_seconds_bucket[5m])) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The audit disk of {{ $labels.instance }} is slow"
+          reason: Every reply waits for this commit, which a sound disk makes in a few milliseconds.
+          action: Give the audit log a faster disk of its own.
+
+      - alert: ClavigerAuditRefusing
+        expr: increase(claviger_audit_refused_records_total[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write audit records"
+          reason: A call without its record fails, Encrypt and Decrypt included.
+          action: Look at the space and the errors of its audit disk.
+
+      - alert: ClavigerAuditDiskFilling
+        expr: claviger_audit_free_bytes < 2 * 2^30 or predict_linear(claviger_audit_free_bytes[6h], 86400) < 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The audit disk of {{ $labels.instance }} is filling up"
+          reason: Nothing removes audit files. There is room for less than two more, or for less than a day.
+          action: Move audit files away.
+
+      - alert: ClavigerStoreDiskLow
+        expr: claviger_storage_free_bytes < 2 * 2^30
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The store of {{ $labels.instance }} has less than 2 GiB left"
+          reason: Compactions need twice the room of what they merge, and pause without it.
+          action: Enlarge the disk.
+
+      - alert: ClavigerStoreDiskFull
+        expr: claviger_storage_space_level > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses writes for want of space"
+          reason: At level 2 it takes no entries either, and its groups are a replica short.
+          action: Free space now; the node recovers by itself.
+
+      - alert: ClavigerRenewalFailing
+        expr: claviger_certificate_renewal_failures > 0
+        for: 45m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} gets nothing from its signer"
+          reason: A signer may be away for a reboot. While it is, no certificate is renewed.
+          action: Read the logs of node and signer.
+
+      - alert: ClavigerCertificateEnding
+        expr: claviger_certificate_days_left < 7
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} ends within a week"
+          reason: Nodes that joined together end together. Lower this for terms of less than a month.
+          action: Run claviger ca renew there.
+
+      - alert: ClavigerAuthorityEnding
+        expr: min by (job) (claviger_authority_days_left) < 90
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "An authority ends within 90 days"
+          reason: A rollover has to reach every node, plugin and caller.
+          action: Roll the authority over.
+
+      - alert: ClavigerDescriptorsShort
+        expr: process_open_fds{job="claviger"} / process_max_fds > 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses more than 80% of its descriptors"
+          reason: Connections are refused before the limit, so that files can still be opened.
+          action: Raise LimitNOFILE.
+
+      - alert: ClavigerMemoryHigh
+        expr: process_resident_memory_bytes{job="claviger"} > 3 * 2^30
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses more than 3 GiB"
+          reason: The unit and the chart end a node at 4 GiB.
+          action: Raise MemoryMax, and this threshold with it.
