@@ -29,6 +29,8 @@ STORY ?=
 RUNS ?= 1
 REPORT ?= chaos-report
 LAYERS ?=
+DIST ?= .build/dist
+ROOT ?= /var/tmp/claviger-debian-12
 
 # Test targets that start programs. They run apart: the runner's watch over exit tests takes the first dead child of any kind
 # for its own and waits for ever behind one that is not.
@@ -39,10 +41,10 @@ FEDERATIONS := ^IntegrationTests\.
 TIMED := ^(FederationHarnessTests|KubernetesKMSTests|PeeringTests|UnaryGRPCTests|NodeEndpointsTests|AdversaryTests|AuditTests)\.
 
 .PHONY: help deps deps-protos deps-interop deps-chaos build test demo up down status conformance sim mutants fuzz bench chaos check fmt lint
-.PHONY: protos tidy clean
+.PHONY: protos tidy clean programs package test-package test-kubernetes test-monitoring
 
 help: ## this list
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
+	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 18
 
 deps: ## install the Debian packages that are missing
 	@$(call install,$(PACKAGES))
@@ -73,12 +75,40 @@ else
 	$(SWIFT_TEST) --no-parallel --filter '$(FEDERATIONS)'
 endif
 
-# What the demo runs.
-DEMO := claviger claviger-demo clavigerd claviger-kms-plugin
+# What the demo runs, and what is shipped.
+SHIPPED := claviger claviger-demo clavigerd claviger-kms-plugin
 
-demo: deps ## a six-region federation that loses a region and nothing else
-	@for program in $(DEMO); do $(SWIFT_BUILD) --product $$program; done
+programs: deps
+	@for program in $(SHIPPED); do $(SWIFT_BUILD) --product $$program; done
+
+demo: programs ## a six-region federation that loses a region and nothing else
 	$(BIN)/claviger demo
+
+package: programs ## Debian packages and an OCI image, into DIST
+	@$(call install,dpkg-dev python3)
+	packaging/build $(BIN) $(DIST)
+
+test-package: ## as root: install what is in DIST on bare Debian machines by docs/operating.md, and run the demo there
+	@$(call install,debootstrap iproute2 openssh-client procps skopeo umoci)
+	packaging/test-image $(DIST)
+	packaging/test-install $(DIST) $(ROOT)
+
+VALIDATOR := .build/validator
+
+$(VALIDATOR)/bin/kubernetes-validate:
+	@$(call install,python3-venv)
+	python3 -m venv $(VALIDATOR)
+	$(VALIDATOR)/bin/pip install --quiet kubernetes-validate==1.37.0
+
+test-kubernetes: $(VALIDATOR)/bin/kubernetes-validate ## check chart and manifests against the API's schemas; needs helm
+	@PATH="$(abspath $(VALIDATOR))/bin:$$PATH" packaging/test-kubernetes
+
+test-monitoring: ## check and test the alert rules, and parse the dashboard's queries; needs promtool
+	@$(call install,jq)
+	promtool check rules monitoring/alerts.yaml
+	promtool test rules monitoring/alerts.test.yaml
+	jq '{groups: [{name: "dashboard", rules: [.panels[] | .id as $$id | .targets[] | {record: "p\($$id)\(.refId)", expr}]}]}' \
+		monitoring/dashboard.json | sed 's/$$__rate_interval/5m/g' | promtool check rules /dev/stdin
 
 up: build ## start the local federation
 	$(BIN)/claviger local up --topology $(TOPOLOGY)

@@ -13,9 +13,13 @@ spec:
   terminationGracePeriodSeconds: 15
   containers:
     - name: plugin
-      image: registry.example/claviger/claviger-kms-plugin:1
+      image: registry.example/claviger:0.2.0
+      command: [claviger-kms-plugin]
       args: [--config, /etc/claviger/plugin.yaml]
       securityContext:
+        # The files and the directory of the host belong to root.
+        runAsUser: 0
+        runAsGroup: 0
         readOnlyRootFilesystem: true
         allowPrivilegeEscalation: false
         seccompProfile: {type: RuntimeDefault}

@@ -2,6 +2,7 @@
 socket: /run/claviger/kms.sock
 socketMode: 0660
 # The user and group that kube-apiserver runs as; both are 0 where it is a static pod of kubeadm.
+# Leave both out under the systemd unit of the package, which may not give files away.
 socketOwner: 0
 socketGroup: 0
 allowedUIDs: [0]

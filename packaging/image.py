@@ -1,0 +1,95 @@
+#!/usr/bin/env python3
+"""image.py OUT VERSION ARCHITECTURE COPYRIGHT PROGRAM...: an OCI image of the programs and the libraries they load."""
+import gzip
+import hashlib
+import io
+import json
+import os
+import re
+import subprocess
+import sys
+import tarfile
+import time
+from pathlib import Path
+
+USER = 65532
+DATA = Path("var/lib/claviger")
+EPOCH = int(os.environ["SOURCE_DATE_EPOCH"])
+
+
+def run(*command):
+    return subprocess.check_output(command, text=True)
+
+
+def archive(files, folders=()):
+    """A tar file that depends on nothing but names and contents."""
+    entries = {Path(name): data for name, data in files.items()} | dict.fromkeys(folders)
+    entries |= {parent: None for name in entries for parent in name.parents[:-1]}
+    buffer = io.BytesIO()
+    with tarfile.open(fileobj=buffer, mode="w") as tar:
+        for name, data in sorted(entries.items()):
+            entry = tarfile.TarInfo(str(name))
+            entry.type = tarfile.DIRTYPE if data is None else tarfile.REGTYPE
+            entry.mode = 0o755 if data is None or data.startswith(b"\x7fELF") else 0o644
+            entry.size, entry.mtime = len(data or b""), EPOCH
+            if name == DATA:
+                entry.uid, entry.gid, entry.mode = USER, USER, 0o700
+            tar.addfile(entry, io.BytesIO(data or b""))
+    return buffer.getvalue()
+
+
+def base(programs):
+    """The libraries, with their licences and with the package records that vulnerability scanners read."""
+    libraries = set(re.findall(r"(/\S+) \(0x", run("ldd", *programs)))
+    files = {path[1:]: Path(path).read_bytes() for path in [*libraries, "/etc/os-release", "/etc/debian_version"]}
+    owners = run("dpkg-query", "--search", *("*" + path.removeprefix("/usr") for path in libraries))
+    for package in set(re.findall(r"^(\S+): /", owners, re.MULTILINE)):
+        name = package.split(":")[0]
+        files[f"var/lib/dpkg/status.d/{name}"] = run("dpkg-query", "--status", package).encode()
+        files[f"usr/share/doc/{name}/copyright"] = Path(f"/usr/share/doc/{name}/copyright").read_bytes()
+    files |= {str(path)[1:]: path.read_bytes() for path in Path("/usr/share/common-licenses").iterdir()}
+    files["etc/passwd"] = f"root:x:0:0::/:/sbin/nologin\nclaviger:x:{USER}:{USER}::/{DATA}:/sbin/nologin\n".encode()
+    files["etc/group"] = f"root:x:0:\nclaviger:x:{USER}:\n".encode()
+    files["etc/nsswitch.conf"] = b"hosts: files dns\n"
+    return files
+
+
+def digest(data):
+    return "sha256:" + hashlib.sha256(data).hexdigest()
+
+
+def main(out, version, architecture, notice, *programs):
+    layout = {"oci-layout": b'{"imageLayoutVersion": "1.0.0"}'}
+
+    def blob(kind, data):
+        layout["blobs/" + digest(data).replace(":", "/")] = data
+        return {"mediaType": f"application/vnd.oci.image.{kind}", "digest": digest(data), "size": len(data)}
+
+    own = {f"usr/bin/{Path(path).name}": Path(path).read_bytes() for path in programs}
+    own["usr/share/doc/claviger/copyright"] = Path(notice).read_bytes()
+    layers = [archive(base(programs), [DATA]), archive(own)]
+    platform = {"os": "linux", "architecture": architecture}
+    labels = {"title": "Claviger", "version": version, "licenses": "Apache-2.0"}
+    configuration = platform | {
+        "created": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(EPOCH)),
+        "rootfs": {"type": "layers", "diff_ids": [digest(layer) for layer in layers]},
+        "config": {
+            "User": f"{USER}:{USER}",
+            "Env": ["PATH=/usr/bin"],
+            "Cmd": ["claviger", "--help"],
+            "Labels": {f"org.opencontainers.image.{key}": value for key, value in labels.items()},
+        },
+    }
+    manifest = {
+        "schemaVersion": 2,
+        "mediaType": "application/vnd.oci.image.manifest.v1+json",
+        "config": blob("config.v1+json", json.dumps(configuration).encode()),
+        "layers": [blob("layer.v1.tar+gzip", gzip.compress(layer, 1, mtime=0)) for layer in layers],
+    }
+    entry = blob("manifest.v1+json", json.dumps(manifest).encode())
+    entry |= {"platform": platform, "annotations": {"org.opencontainers.image.ref.name": version}}
+    layout["index.json"] = json.dumps({"schemaVersion": 2, "manifests": [entry]}).encode()
+    Path(out).write_bytes(archive(layout))
+
+
+main(*sys.argv[1:])

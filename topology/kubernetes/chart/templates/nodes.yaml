@@ -1,0 +1,133 @@
+{{- range .Values.nodes }}
+{{- $name := printf "%s-%s" $.Release.Name .name }}
+{{- if gt (len $name) 52 }}{{ fail (printf "%s: a StatefulSet's name has 52 characters at most" $name) }}{{ end }}
+{{- $labels := printf "{%s, claviger/node: %q}" (include "claviger.nodeLabels" $) .name }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $name }}
+  labels: {{ $labels }}
+  annotations: {{ toJson $.Values.service.annotations }}
+spec:
+  type: {{ $.Values.service.type }}
+  # A node becomes ready only after its peers have reached it.
+  publishNotReadyAddresses: true
+  selector: {{ $labels }}
+  ports:
+    - {name: peer, port: {{ $.Values.ports.peer }}}
+    - {name: api, port: {{ $.Values.ports.api }}}
+---
+# One for each node: a node has its own region and Secret, and any one of them may be removed.
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  labels: {{ $labels }}
+spec:
+  replicas: 1
+  serviceName: {{ $name }}
+  # A new image would restart all nodes at once. Delete their pods one after the other.
+  updateStrategy: {type: OnDelete}
+  selector:
+    matchLabels: {{ $labels }}
+  template:
+    metadata:
+      labels: {{ $labels }}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 60
+      imagePullSecrets: {{ toJson $.Values.image.pullSecrets }}
+      tolerations: {{ toJson (.tolerations | default list) }}
+      nodeSelector:
+        topology.kubernetes.io/region: {{ quote .region }}
+        {{- with .zone }}
+        topology.kubernetes.io/zone: {{ quote . }}
+        {{- end }}
+        {{- with .nodeSelector }}{{ toYaml . | nindent 8 }}{{ end }}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: { {{- include "claviger.nodeLabels" $ -}} }
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        # Otherwise each start would open the node's files to the group.
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      {{- if $.Values.signer }}
+      initContainers:
+        - name: join
+          command: [claviger, node, join]
+          args:
+            - --token-file=/etc/claviger/secret/token
+            - --identity=/var/lib/claviger/identity
+            - --signer={{ $.Values.signer }}
+          {{- include "claviger.nodeContainer" $ | nindent 10 }}
+      {{- end }}
+      containers:
+        - name: node
+          command: [clavigerd]
+          args:
+            - --topology=/etc/claviger/topology/topology.yaml
+            - --node={{ .name }}
+            - --data=/var/lib/claviger
+            - --seal-passphrase-file=/etc/claviger/secret/passphrase
+            - --profile=production
+            {{- if $.Values.signer }}
+            - --identity=/var/lib/claviger/identity
+            - --signer={{ $.Values.signer }}
+            {{- else }}
+            - --identity=/etc/claviger/secret
+            {{- end }}
+          {{- include "claviger.nodeContainer" $ | nindent 10 }}
+          ports:
+            {{- range $port, $number := $.Values.ports }}
+            - {name: {{ $port }}, containerPort: {{ $number }}}
+            {{- end }}
+          startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 2, failureThreshold: 150}
+          livenessProbe: {httpGet: {path: /livez, port: metrics}, timeoutSeconds: 5, failureThreshold: 6}
+          readinessProbe: {httpGet: {path: /readyz, port: metrics}, periodSeconds: 2}
+      volumes:
+        - name: topology
+          configMap: {name: {{ $.Release.Name }}-topology}
+        - name: secret
+          # Mode 0440.
+          secret: {secretName: {{ $name }}, defaultMode: 288}
+  volumeClaimTemplates:
+    {{- range list "data" "audit" }}
+    - metadata: {name: {{ . }}}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with $.Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ get $.Values.storage . }}}
+    {{- end }}
+{{- end }}
+{{- if .Values.nodes }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ .Release.Name }}-nodes
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { {{- include "claviger.nodeLabels" . -}} }
+{{- end }}
+{{- with .Values.topology }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $.Release.Name }}-topology
+data:
+  topology.yaml: {{ toJson . }}
+{{- end }}
