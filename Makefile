@@ -103,12 +103,19 @@ $(VALIDATOR)/bin/kubernetes-validate:
 test-kubernetes: $(VALIDATOR)/bin/kubernetes-validate ## check chart and manifests against the API's schemas; needs helm
 	@PATH="$(abspath $(VALIDATOR))/bin:$$PATH" packaging/test-kubernetes
 
-test-monitoring: ## check and test the alert rules, and parse the dashboard's queries; needs promtool
+PROMTOOL := .build/prometheus/usr/bin/promtool
+
+# Unpacked only: installing the package would start a server.
+$(PROMTOOL):
+	mkdir -p .build/prometheus
+	cd .build/prometheus && apt-get download -qq prometheus && dpkg-deb --extract prometheus_*.deb .
+
+test-monitoring: $(PROMTOOL) ## check and test the alert rules, and parse the dashboard's queries
 	@$(call install,jq)
-	promtool check rules monitoring/alerts.yaml
-	promtool test rules monitoring/alerts.test.yaml
+	$(PROMTOOL) check rules monitoring/alerts.yaml
+	$(PROMTOOL) test rules monitoring/alerts.test.yaml
 	jq '{groups: [{name: "dashboard", rules: [.panels[] | .id as $$id | .targets[] | {record: "p\($$id)\(.refId)", expr}]}]}' \
-		monitoring/dashboard.json | sed 's/$$__rate_interval/5m/g' | promtool check rules /dev/stdin
+		monitoring/dashboard.json | sed 's/$$__rate_interval/5m/g' | $(PROMTOOL) check rules /dev/stdin
 
 up: build ## start the local federation
 	$(BIN)/claviger local up --topology $(TOPOLOGY)
