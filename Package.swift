@@ -86,8 +86,8 @@ let package = Package(
         .target(name: "KeyCrypto", dependencies: ["COpenSSL", "CPlatform", "Bytes", "Sovereignty", crypto]),
         .target(name: "Audit", dependencies: ["CPlatform", "Bytes", "KeyModel", "Telemetry", crypto, grdb, sqlite]),
         .target(name: "Topology", dependencies: ["Bytes", "Sovereignty", "Addressing", "Files", "YAMLGuard", crypto]),
-        .target(name: "Identity", dependencies: ["Bytes", "Files", "Topology", crypto, x509, asn1]),
-        .target(name: "Authority", dependencies: ["Files", "Topology", "Identity", crypto, x509, asn1]),
+        .target(name: "Identity", dependencies: ["Bytes", "Sovereignty", "Files", "Topology", crypto, x509, asn1]),
+        .target(name: "Authority", dependencies: ["Bytes", "Files", "Topology", "Identity", crypto, x509, asn1]),
         .target(
             name: "LocalDeployment",
             dependencies: ["Bytes", "Sovereignty", "Addressing", "Files", "Topology", "Identity", "Authority"]),
@@ -127,7 +127,7 @@ let package = Package(
             name: "NodeEndpoints",
             dependencies: [
                 "Bytes", "Sovereignty", "Addressing", "UnaryGRPC", "KeyModel", "ClientAPI", "Telemetry", "YAMLGuard",
-                "KeyOperations", nio, nioPosix, nioHTTP1, protobuf,
+                "Files", "Topology", "Identity", "KeyOperations", nio, nioPosix, nioHTTP1, protobuf,
             ]),
         .target(
             name: "KubernetesKMS",
@@ -136,6 +136,18 @@ let package = Package(
                 nioPosix, protobuf, crypto, logging,
             ],
             exclude: ["Protos"]),
+        .target(
+            name: "Enrollment",
+            dependencies: [
+                "Addressing", "Files", "UnaryGRPC", "Topology", "Identity", nio, nioPosix, protobuf, x509, asn1,
+            ],
+            exclude: ["Protos"]),
+        .target(
+            name: "Signer",
+            dependencies: [
+                "Addressing", "Files", "UnaryGRPC", "ClientAPI", "Telemetry", "Topology", "Identity", "Authority",
+                "Enrollment", nio, nioPosix, protobuf, x509, asn1, logging,
+            ]),
         // Other packages depend on it, so neither it nor what it stands on may have unsafe flags.
         .target(name: "ClavigerClient", dependencies: ["Addressing", "UnaryGRPC", "ClientAPI", nio]),
 
@@ -159,7 +171,8 @@ let package = Package(
             dependencies: [
                 "CPlatform", "CFuzzer", "Bytes", "Files", "UnaryGRPC", "Raft", "KeyModel", "ClientAPI", "YAMLGuard",
                 "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Authority", "Storage", "Peering", "Cluster",
-                "KeyReplication", "KeyOperations", "NodeEndpoints", "KubernetesKMS", "Adversary", "InMemoryTables", nio,
+                "KeyReplication", "KeyOperations", "NodeEndpoints", "KubernetesKMS", "Addressing", "Enrollment",
+                "Adversary", "InMemoryTables", nio,
                 nioHPACK, nioSSL, protobuf,
             ]),
 
@@ -177,14 +190,16 @@ let package = Package(
             dependencies: [
                 "CPlatform", "Bytes", "Addressing", "Files", "UnaryGRPC", "Raft", "KeyModel", "Telemetry",
                 "ProgramSupport", "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Storage", "Peering", "Cluster",
-                "KeyReplication", "KeyOperations", "NodeEndpoints", nio, nioPosix, logging, lifecycle, signals,
+                "KeyReplication", "KeyOperations", "NodeEndpoints", "Enrollment", nio, nioPosix, logging, lifecycle,
+                signals,
                 arguments,
             ]),
         .executableTarget(
             name: "claviger",
             dependencies: [
                 "Bytes", "Addressing", "Files", "UnaryGRPC", "ClientAPI", "ProgramSupport", "Topology", "Identity",
-                "Authority", "LocalDeployment", "Verification", nio, arguments,
+                "Authority", "LocalDeployment", "Verification", "Sovereignty", "Telemetry", "Enrollment", "Signer", nio,
+                logging, arguments,
             ]),
         .executableTarget(
             name: "claviger-kms-plugin",
@@ -321,7 +336,7 @@ let rooms: KeyValuePairs = [
     "Sources/Federation": ["Authority", "Identity", "LocalDeployment", "Sovereignty", "Topology", "Verification"],
     "Sources/Consensus": ["CRocksDB", "Cluster", "Peering", "Raft", "Storage", "Wire"],
     "Sources/Keys": ["Audit", "COpenSSL", "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication"],
-    "Sources/Protocols": ["ClavigerClient", "ClientAPI", "KubernetesKMS", "NodeEndpoints"],
+    "Sources/Protocols": ["ClavigerClient", "ClientAPI", "Enrollment", "KubernetesKMS", "NodeEndpoints", "Signer"],
     "Sources/Programs": ["claviger", "claviger-kms-plugin", "clavigerd"],
     "Tests/Harness": ["EtcdClient", "FederationHarness", "InMemoryTables", "TestSupport"],
     "Tests/Proof": [

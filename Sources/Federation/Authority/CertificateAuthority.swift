@@ -1,19 +1,19 @@
 import Crypto
 package import Files
 package import FoundationEssentials
-import Identity
+package import Identity
 import SwiftASN1
 package import Topology
-import X509
+package import X509
 
 /// The authority that names a federation's nodes and callers. Its key signs certificates and nothing else.
 ///
 /// Keys are P-256. Every issued certificate has exactly one URI SAN, the SPIFFE ID (X509-SVID standard, section 2).
 package struct CertificateAuthority: Sendable, CustomStringConvertible {
     package let trustDomain: String
-    private let certificate: Certificate
-    /// The authorities above this one, if its file has them.
-    private let issuers: [Certificate]
+    package let certificate: Certificate
+    /// This authority, then those above it that its file has, then the others of the federation.
+    package let bundle: TrustBundle
     private let key: P256.Signing.PrivateKey
 
     /// How long before its making a certificate begins to be valid: for machines whose clocks are behind.
@@ -21,19 +21,22 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
     private static let day: TimeInterval = 24 * 3600
     private static let authorityDays = 3650
 
+    package var scope: AuthorityScope { bundle.anchors[0].scope }
     package var description: String { "certificate authority of \(trustDomain)" }
 
     private init(
-        trustDomain: String, certificate: Certificate, issuers: [Certificate] = [], key: P256.Signing.PrivateKey
+        trustDomain: String, certificate: Certificate, others: [Certificate] = [], key: P256.Signing.PrivateKey
     ) {
         self.trustDomain = trustDomain
         self.certificate = certificate
-        self.issuers = issuers
+        bundle = TrustBundle([certificate] + others)
         self.key = key
     }
 
     /// Makes a new authority that is valid for ten years.
-    package static func create(trustDomain: String, now: Date = Date()) throws(LocatedError) -> CertificateAuthority {
+    package static func create(trustDomain: String, scope: AuthorityScope = .federation, now: Date = Date())
+        throws(LocatedError) -> CertificateAuthority
+    {
         guard SPIFFEID.isTrustDomain(trustDomain) else {
             throw LocatedError("", "'\(trustDomain)' is not a trust domain: a-z, 0-9, '.', '-' and '_'")
         }
@@ -41,7 +44,7 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
         let publicKey = Certificate.PublicKey(key.publicKey)
         let identity = SPIFFEID.authority(trustDomain: trustDomain)
         return try signing("the authority's certificate") {
-            let name = try Self.name("Claviger CA \(trustDomain)")
+            let name = try Self.name("Claviger CA \(trustDomain)", unit: scope.unit)
             let certificate = try Certificate(
                 version: .v3, serialNumber: Self.serialNumber(), publicKey: publicKey,
                 notValidBefore: now - backdating, notValidAfter: now + TimeInterval(authorityDays) * day,
@@ -63,21 +66,39 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
     package func issue(
         _ identity: SPIFFEID, days: Int = 365, now: Date = Date()
     ) throws(LocatedError) -> IssuedIdentity {
+        let key = P256.Signing.PrivateKey()
+        let leaf = try sign(Certificate.PublicKey(key.publicKey), as: identity, days: days, now: now)
+        return IssuedIdentity(
+            identity: identity, authorityPEM: try bundle(for: identity).pem(),
+            certificatePEM: try CertificateFile.pem([leaf]), keyPEM: Self.pem(key))
+    }
+
+    /// Throws for a name that is not this authority's to give.
+    package func checkMayIssue(_ identity: SPIFFEID) throws(LocatedError) {
         guard identity.trustDomain == trustDomain else {
             throw LocatedError("", "\(identity) is not in this authority's trust domain \(trustDomain)")
         }
-        guard let last = identity.segments.last else {
+        guard !identity.segments.isEmpty else {
             throw LocatedError("", "\(identity) is the authority's own identity; add a path")
         }
+        guard scope != .nobody, scope != .callers || identity.nodeName == nil else {
+            throw LocatedError("", "an authority for \(scope) cannot vouch for \(identity)")
+        }
+    }
+
+    /// Issues a certificate for a key that somebody else holds.
+    package func sign(
+        _ publicKey: Certificate.PublicKey, as identity: SPIFFEID, days: Int, now: Date = Date()
+    ) throws(LocatedError) -> Certificate {
+        try checkMayIssue(identity)
         guard (1...Self.authorityDays).contains(days) else {
             throw LocatedError("", "\(days) days are not from 1 to \(Self.authorityDays)")
         }
         let end = min(now + TimeInterval(days) * Self.day, certificate.notValidAfter)
         guard end > now else { throw LocatedError("", "the \(self) has expired") }
-        let key = P256.Signing.PrivateKey()
-        let publicKey = Certificate.PublicKey(key.publicKey)
+        let last = identity.segments.last ?? ""
         return try Self.signing("the certificate of \(identity)") {
-            let leaf = try Certificate(
+            try Certificate(
                 version: .v3, serialNumber: Self.serialNumber(), publicKey: publicKey,
                 notValidBefore: now - Self.backdating, notValidAfter: end,
                 issuer: certificate.subject, subject: try Self.name(last), signatureAlgorithm: .ecdsaWithSHA256,
@@ -90,16 +111,13 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
                     SubjectAlternativeNames([.uniformResourceIdentifier(identity.uri)])
                 },
                 issuerPrivateKey: Certificate.PrivateKey(self.key))
-            return IssuedIdentity(
-                identity: identity, authorityPEM: try ([certificate] + issuers).map(Self.pem).joined(),
-                certificatePEM: try Self.pem(leaf), keyPEM: Self.pem(key))
         }
     }
 
     /// Writes `ca.pem` and `ca-key.pem` into a directory, made with mode 0700 if absent: both or none. Refuses to
     /// overwrite.
     package func save(to directory: String) throws(LocatedError) {
-        let pem = try Self.signing("the authority's certificate") { try Self.pem(certificate) }
+        let pem = try CertificateFile.pem([certificate])
         try PrivateFile.makeDirectory(directory)
         try PrivateFile.write([
             .init(Self.pem(key), at: "\(directory)/ca-key.pem"), .init(pem, at: "\(directory)/ca.pem", mode: 0o644),
@@ -142,16 +160,16 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
             throw LocatedError(path, "this is not the certificate of a SPIFFE trust domain's authority")
         }
         return CertificateAuthority(
-            trustDomain: identity.trustDomain, certificate: certificate, issuers: Array(chain.dropFirst()), key: key)
+            trustDomain: identity.trustDomain, certificate: certificate,
+            others: try chain.dropFirst() + trusted(in: directory).certificates, key: key)
     }
 
     /// A common name, cut to the 64 characters that X.520 allows. Nobody decides by it.
-    private static func name(_ text: String) throws -> DistinguishedName {
-        try DistinguishedName { CommonName(String(text.prefix(64))) }
-    }
-
-    private static func pem(_ certificate: Certificate) throws -> String {
-        try certificate.serializeAsPEM().pemString + "\n"
+    private static func name(_ text: String, unit: String? = nil) throws -> DistinguishedName {
+        try DistinguishedName {
+            if let unit { OrganizationalUnitName(unit) }
+            CommonName(String(text.prefix(64)))
+        }
     }
 
     private static func pem(_ key: P256.Signing.PrivateKey) -> String { key.pemRepresentation + "\n" }

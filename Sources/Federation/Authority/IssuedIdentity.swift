@@ -5,9 +5,9 @@ package import Topology
 /// A freshly issued identity: what goes into an identity directory. Prints as its name, never as its key.
 package struct IssuedIdentity: Sendable, CustomStringConvertible, CustomReflectable {
     package let identity: SPIFFEID
-    let authorityPEM: String
+    package let authorityPEM: String
     package let certificatePEM: String
-    let keyPEM: String
+    package let keyPEM: String
 
     package var description: String { "issued identity \(identity)" }
     package var customMirror: Mirror { Mirror(self, children: ["identity": identity]) }

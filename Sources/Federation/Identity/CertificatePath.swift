@@ -11,7 +11,11 @@ struct CertificatePath {
     /// Why no peer would accept the certificate at a time; nil if one can. `authorityPath` names the file of the
     /// authorities.
     func problem(at now: Date, authorityPath: String) -> String? {
-        if let problem = Self.usageProblem(of: leaf) { return problem }
+        Self.usageProblem(of: leaf) ?? issuerProblem(at: now, authorityPath: authorityPath)
+    }
+
+    /// The same, whatever the certificate may be used for.
+    func issuerProblem(at now: Date, authorityPath: String) -> String? {
         if isComplete(where: { $0.isAuthority && Self.term($0).contains(now) }) { return nil }
         guard isComplete(where: \.isAuthority) else { return "was not issued by an authority in \(authorityPath)" }
         let outdated = (intermediates + authorities).filter { $0.isAuthority && !Self.term($0).contains(now) }
@@ -27,9 +31,7 @@ struct CertificatePath {
         var rest = intermediates.filter(isUsable)
         let authorities = authorities.filter(isUsable)
         while let current = reached.popLast() {
-            let isIssuer = { (issuer: Certificate) in
-                issuer.subject == current.issuer && issuer.publicKey.isValidSignature(current.signature, for: current)
-            }
+            let isIssuer = current.isSigned
             if authorities.contains(where: isIssuer) { return true }
             reached += rest.filter(isIssuer)
             rest.removeAll(where: isIssuer)

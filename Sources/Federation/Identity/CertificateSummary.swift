@@ -12,6 +12,8 @@ package struct CertificateSummary: Sendable, Equatable {
     package let notBefore: Date
     package let notAfter: Date
     package let isAuthority: Bool
+    /// The fingerprint of its key.
+    package let key: String
 
     /// Reads a PEM file; intermediates may follow the certificate.
     package init(path: String) throws(LocatedError) {
@@ -27,6 +29,7 @@ package struct CertificateSummary: Sendable, Equatable {
         notBefore = certificate.notValidBefore
         notAfter = certificate.notValidAfter
         isAuthority = certificate.isAuthority
+        key = KeyFingerprint.of(certificate.publicKey)
         let names = (try? certificate.extensions.subjectAlternativeNames).map(Array.init) ?? []
         let uris = names.compactMap { if case .uniformResourceIdentifier(let uri) = $0 { uri } else { nil } }
         identity = uris.count == 1 ? try? SPIFFEID(uris[0]) : nil
@@ -40,6 +43,11 @@ package struct CertificateSummary: Sendable, Equatable {
         return "the certificate begins only on \(notBefore.formatted(.iso8601)); \(clock)"
     }
 
+    /// Whether it is time to renew: two thirds of the term are over.
+    package func isDue(at now: Date = Date()) -> Bool {
+        notAfter.timeIntervalSince(now) <= notAfter.timeIntervalSince(notBefore) / 3
+    }
+
     /// Whole days until the certificate expires, rounded down; negative when it has expired.
     package func daysLeft(at now: Date = Date()) -> Int {
         Int((notAfter.timeIntervalSince(now) / (24 * 3600)).rounded(.down))
@@ -47,6 +55,10 @@ package struct CertificateSummary: Sendable, Equatable {
 }
 
 extension Certificate {
+    func isSigned(by other: Certificate) -> Bool {
+        other.subject == issuer && other.publicKey.isValidSignature(signature, for: self)
+    }
+
     /// Whether it may sign other certificates.
     var isAuthority: Bool {
         if case .isCertificateAuthority = try? extensions.basicConstraints { true } else { false }
@@ -63,6 +75,19 @@ package enum CertificateFile {
         let found = try? PEMDocument.parseMultiple(pemString: text).map { try Certificate(pemDocument: $0) }
         guard let found, !found.isEmpty else { throw LocatedError(path, "this is not a certificate in PEM") }
         return found
+    }
+
+    /// Every certificate in a file, at least one.
+    package static func read(_ path: String) throws(LocatedError) -> [Certificate] {
+        try all(try TextFile.read(path, limit: limit, droppingMark: true), path: path)
+    }
+
+    /// The text of a file with these certificates, if it could be read again.
+    package static func pem(_ certificates: [Certificate]) throws(LocatedError) -> String {
+        guard let text = try? certificates.map({ try $0.serializeAsPEM().pemString + "\n" }).joined(),
+            text.utf8.count <= limit
+        else { throw LocatedError("", "\(certificates.count) certificates cannot be written in \(limit) bytes") }
+        return text
     }
 
     /// The first part of a text that `read` takes for a private key. Other parts may stand before it, as the parameters

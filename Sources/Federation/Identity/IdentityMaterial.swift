@@ -3,7 +3,7 @@ import Crypto
 package import Files
 package import FoundationEssentials
 package import Topology
-import X509
+package import X509
 
 /// The three files of an identity directory as they were at one moment. Prints as a digest, never as its key.
 package struct IdentityMaterial: Sendable, CustomStringConvertible, CustomReflectable {
@@ -33,6 +33,24 @@ package struct IdentityMaterial: Sendable, CustomStringConvertible, CustomReflec
 
     package var description: String { "identity \(Hexadecimal.encode(Array(fingerprint.prefix(8))))" }
     package var customMirror: Mirror { Mirror(self, children: ["description": description]) }
+
+    /// The certificate without its intermediates.
+    package func leaf() throws(LocatedError) -> Certificate {
+        try CertificateFile.all(certificates, path: directory.certificatePath)[0]
+    }
+
+    /// The authorities.
+    package func bundle() throws(LocatedError) -> TrustBundle {
+        try TrustBundle(pem: authorities, path: directory.authorityPath)
+    }
+
+    /// Throws if peers would not believe the certificate's authority about a node under these jurisdictions.
+    package func checkScope(under jurisdictions: [String]) throws(LocatedError) {
+        let (leaf, bundle) = (try leaf(), try bundle())
+        let uri = CertificateSummary(leaf).identity?.uri ?? ""
+        let problem = bundle.scope(behind: bundle.issuer(of: leaf)).problem(vouchingFor: uri) { _ in jurisdictions }
+        if let problem { throw LocatedError(directory.certificatePath, problem) }
+    }
 
     /// What the certificate says, if it is of `expected`, in its time, of one of the authorities, and the key's. Files
     /// that are replaced one after the other fail here until all three are there.

@@ -29,6 +29,7 @@ struct Clavigerd: AsyncParsableCommand {
     @Option(help: "development or production; production refuses the dev-file seal.") var profile: Profile =
         .development
     @Option(help: "trace, debug, info, notice, warning, error or critical.") var logLevel = "notice"
+    @OptionGroup var renewal: SignerOptions
 
     static func main() async { await Program(usageCode: 64).run(Self.self) }
 
@@ -54,7 +55,7 @@ struct Clavigerd: AsyncParsableCommand {
         do {
             settings = try NodeSettings(
                 topologyPath: topology, node: node, data: data, identityPath: identity,
-                passphrasePath: sealPassphraseFile,
+                passphrasePath: sealPassphraseFile, renewal: renewal,
                 isProduction: profile == .production, descriptorLimit: DescriptorLimit.raise())
         } catch {
             complain("\(error)")

@@ -2,14 +2,17 @@ import FoundationEssentials
 import Identity
 import Logging
 import NIOPosix
+import NodeEndpoints
 import Synchronization
 import Telemetry
 import UnaryGRPC
 import UnixSignals
 
-/// Takes a renewed certificate, key or set of authorities into use while the node runs. Connections that are open stay;
-/// new ones show and trust what is new.
+/// Takes a renewed certificate, key or set of authorities into use while the node runs. Connections that are open stay
+/// as long as they are admitted; new ones show and trust what is new.
 final class IdentityReloader: Sendable {
+    let admission: CertificateAdmission
+    let renewer: CertificateRenewer?
     private let watch: Mutex<IdentityWatch>
     /// What the certificate in force says, apart from `watch`: whoever asks must not wait for a slow disk.
     private let inForce: Mutex<CertificateSummary>
@@ -20,12 +23,19 @@ final class IdentityReloader: Sendable {
 
     /// Time between two checks of the files.
     private static let interval = Duration.seconds(30)
+    /// The longest time for which a connection outlives a revocation that this node has applied.
+    private static let enforcementInterval = Duration.milliseconds(100)
 
     /// - Parameter install: puts an identity that was judged good into force, wholly or not at all.
-    init(_ watch: IdentityWatch, logger: Logger, install: @escaping @Sendable (IdentityMaterial) throws -> Void) {
+    init(
+        _ watch: IdentityWatch, admission: CertificateAdmission, renewer: CertificateRenewer?, logger: Logger,
+        install: @escaping @Sendable (IdentityMaterial) throws -> Void
+    ) {
         self.watch = Mutex(watch)
         inForce = Mutex(watch.summary)
         path = watch.directory.certificatePath
+        self.admission = admission
+        self.renewer = renewer
         self.logger = logger
         self.install = install
     }
@@ -34,13 +44,23 @@ final class IdentityReloader: Sendable {
     var daysLeft: Int { inForce.withLock { $0 }.daysLeft() }
 
     /// Why the certificate in force cannot be used now; nil within its term.
-    var problem: String? { inForce.withLock { $0 }.problem() }
+    var problem: String? { inForce.withLock { $0 }.problem() ?? admission.ownProblem }
 
     /// Checks the files at each interval, and at SIGHUP, until cancelled.
     func run() async {
         await withTaskGroup(of: Void.self) { group in
             group.addTask {
-                for await _ in await UnixSignalsSequence(trapping: .sighup) { await self.check(isAsked: true) }
+                for await _ in await UnixSignalsSequence(trapping: .sighup) {
+                    await self.check(isAsked: true)
+                    await self.renew()
+                }
+            }
+            group.addTask {
+                while (try? await Task.sleep(for: Self.enforcementInterval)) != nil { self.admission.enforce() }
+            }
+            group.addTask {
+                guard let interval = self.renewer?.interval else { return }
+                repeat { await self.renew() } while (try? await Task.sleep(for: interval)) != nil
             }
             group.addTask {
                 while !Task.isCancelled {
@@ -50,6 +70,12 @@ final class IdentityReloader: Sendable {
                 }
             }
         }
+    }
+
+    private func renew() async {
+        guard let renewer else { return }
+        await renewer.attempt()
+        await check(isAsked: false)
     }
 
     /// Logs that the certificate ends soon, or has ended.

@@ -1,6 +1,8 @@
 import Audit
 import Cluster
+import KeyModel
 import KeyOperations
+import KeyReplication
 import NodeEndpoints
 import Peering
 import Raft
@@ -46,9 +48,22 @@ extension Node {
         metrics.observe(MetricName.peerConnected, help: "Peers with an open consensus connection.") {
             [MetricSample(Double(network.statistics.connectedPeers))]
         }
-        let identity = identityReloader
+        registerCertificateMetrics()
+    }
+
+    private func registerCertificateMetrics() {
+        let (identity, directory) = (identityReloader, directory)
         metrics.observe(MetricName.certificateDays, help: "Days until this node's certificate expires.") {
             [MetricSample(Double(identity.daysLeft))]
+        }
+        metrics.observe(MetricName.authorityDays, help: "Days until the authority of this node's certificate ends.") {
+            [MetricSample(Double(identity.admission.authorityDaysLeft))]
+        }
+        metrics.observe(MetricName.renewalFailures, help: "Attempts at the signer that failed in a row.") {
+            [MetricSample(Double(identity.renewer?.failures ?? 0))]
+        }
+        metrics.observe(MetricName.revokedCertificates, help: "Entries in the list of revoked certificates.") {
+            [MetricSample(Double(directory.state.cluster?.revocations.count ?? 0))]
         }
     }
 

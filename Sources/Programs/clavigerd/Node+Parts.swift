@@ -1,6 +1,5 @@
 import Cluster
 import Glibc
-import Identity
 import Logging
 import Peering
 import Raft
@@ -53,7 +52,7 @@ extension Node {
     }
 
     static func network(
-        _ settings: NodeSettings, identity: StoreIdentity, material: IdentityMaterial, sealingKey: [UInt8],
+        _ settings: NodeSettings, identity: StoreIdentity, credentials: TLSCredentials, sealingKey: [UInt8],
         logger: Logger
     ) throws -> TLSPeerNetwork {
         let node = settings.node
@@ -67,7 +66,7 @@ extension Node {
             configuration: PeeringConfiguration(
                 trustDomain: settings.topology.trustDomain, hello: hello, host: node.listen ?? node.host,
                 port: Int(node.peerPort)),
-            identity: TLSIdentity(try TLSCredentials(material)), peers: peers, logger: logger)
+            identity: TLSIdentity(credentials), peers: peers, logger: logger)
     }
 
     static func shard(_ settings: NodeSettings, replica: ReplicaID) throws -> ShardConfiguration {

@@ -49,8 +49,9 @@ final class Node: Sendable {
         let expected = settings.topology.identity(of: settings.node)
         let material = try IdentityMaterial(reading: settings.identity)
         let summary = try material.check(expecting: expected)
-        credentials = try TLSCredentials(material)
         let resources = try NodeResources(settings, material, metrics: metrics, logger: logger)
+        let admission = resources.admission
+        credentials = try TLSCredentials(material, admission.callers)
         audit = resources.audit
         network = resources.network
         cluster = resources.cluster
@@ -71,11 +72,18 @@ final class Node: Sendable {
         let end = CertificateEnd(credentials)
         server = Self.server(
             settings.descriptors.server, keys: keys, federation: federation, metrics: metrics, loops: loops,
-            drainFlag: drainFlag, certificateEnd: end, onRefusal: { refusals.tell($0) })
-        identityReloader = IdentityReloader(IdentityWatch(material, of: expected, summary: summary), logger: logger) {
+            drainFlag: drainFlag, certificateEnd: end, admission: admission, onRefusal: { refusals.tell($0) })
+        identityReloader = IdentityReloader(
+            IdentityWatch(material, of: expected, summary: summary), admission: admission,
+            renewer: CertificateRenewer(settings, logger: logger), logger: logger
+        ) {
             [network, server] material in
-            let credentials = try TLSCredentials(material)
-            try network.reload(identity: TLSIdentity(credentials))
+            try material.checkScope(under: settings.region.jurisdictions)
+            let credentials = try TLSCredentials(material, admission.callers)
+            _ = try credentials.serverContext()
+            // The scope of an authority is known before TLS lets anybody in for it.
+            try admission.adopt(material)
+            try network.reload(identity: TLSIdentity(TLSCredentials(material, admission.peers)))
             try server.replaceCredentials(credentials)
             end.change(to: credentials)
         }
@@ -93,11 +101,12 @@ final class Node: Sendable {
     private static func server(
         _ configuration: UnaryServerConfiguration, keys: KeyService, federation: FederationService,
         metrics: MetricsRegistry, loops: any EventLoopGroup, drainFlag: Latch, certificateEnd: CertificateEnd,
+        admission: CertificateAdmission,
         onRefusal: @escaping @Sendable (ConnectionFailure) -> Void
     ) -> UnaryServer {
         let operations = OperationMetrics(
             ["Encrypt", "Decrypt", "EncryptBatch", "DecryptBatch"] + KeyHandler.operations
-                + FederationHandler.operations, in: metrics)
+                + FederationHandler.operations + CertificateHandler.operations, in: metrics)
         return UnaryServer(
             services: [
                 IsolationGate(CryptoHandler(service: keys, metrics: operations), isolation: federation.isolation),
@@ -107,6 +116,8 @@ final class Node: Sendable {
                     FederationHandler(
                         federation: federation, metrics: operations, version: version, startedAt: wallClock(),
                         isDraining: { drainFlag.isSet }, certificateEnds: { certificateEnd.milliseconds })),
+                AsyncUnaryAdapter(
+                    CertificateHandler(federation: federation, admission: admission, metrics: operations)),
             ], configuration: configuration, group: loops, onRefusal: onRefusal)
     }
 
@@ -129,11 +140,12 @@ final class Node: Sendable {
 
 extension TLSCredentials {
     /// As the server shows it.
-    init(_ material: IdentityMaterial) throws(TransportError) {
+    init(_ material: IdentityMaterial, _ admission: any ConnectionAdmission) throws(TransportError) {
         try self.init(
             caPEM: Array(material.authorities.utf8), certificatePEM: Array(material.certificates.utf8),
             keyPEM: Array(material.privateKey.utf8))
         directory = material.directory.path
+        self.admission = admission
     }
 }
 

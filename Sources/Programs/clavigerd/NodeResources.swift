@@ -8,6 +8,7 @@ import KeyModel
 import KeyOperations
 import KeyReplication
 import Logging
+import NodeEndpoints
 import Peering
 import Raft
 import Storage
@@ -20,6 +21,7 @@ struct NodeResources {
     let nodeKeys: NodeKeys
     let epochs: EpochStore
     let audit: AuditLog
+    let admission: CertificateAdmission
     let network: TLSPeerNetwork
     let cluster: ClusterNode
     let directory = DirectoryView()
@@ -42,8 +44,12 @@ struct NodeResources {
         audit = try AuditLog(
             AuditConfiguration(directory: settings.auditPath, node: settings.node.name, region: settings.node.region),
             metrics: metrics)
+        admission = try CertificateAdmission(material, regions: settings.topology.regions.map(KeyModel.Region.init)) {
+            [directory] in directory.state
+        }
         network = try Node.network(
-            settings, identity: identity, material: material, sealingKey: nodeKeys.publicKey, logger: logger)
+            settings, identity: identity, credentials: TLSCredentials(material, admission.peers),
+            sealingKey: nodeKeys.publicKey, logger: logger)
 
         // The groups on disk get their state machines here; the views are what the use cases read.
         let directory = directory

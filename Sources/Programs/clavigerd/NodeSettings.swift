@@ -10,12 +10,13 @@ struct NodeSettings: Sendable {
     var data: String
     var identity: IdentityDirectory
     var passphrasePath: String?
+    var renewal: SignerOptions
     var isProduction: Bool
     var descriptors: DescriptorPlan
 
     init(
         topologyPath: String, node name: String, data: String, identityPath: String, passphrasePath: String?,
-        isProduction: Bool, descriptorLimit: Int
+        renewal: SignerOptions, isProduction: Bool, descriptorLimit: Int
     ) throws(LocatedError) {
         topology = try FederationTopology.load(from: topologyPath)
         guard let node = topology.node(named: name) else {
@@ -28,10 +29,13 @@ struct NodeSettings: Sendable {
         self.region = region
         self.data = data
         self.passphrasePath = passphrasePath
+        self.renewal = renewal
         self.isProduction = isProduction
         descriptors = DescriptorPlan(limit: descriptorLimit, nodes: topology.nodes.count)
         identity = IdentityDirectory(identityPath)
-        _ = try IdentityMaterial(reading: identity).check(expecting: topology.identity(of: node))
+        let material = try IdentityMaterial(reading: identity)
+        _ = try material.check(expecting: topology.identity(of: node))
+        try material.checkScope(under: region.jurisdictions)
     }
 
     /// What an operator does about a disk whose content can no longer be trusted.

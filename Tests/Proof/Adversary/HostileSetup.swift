@@ -90,7 +90,7 @@ package struct HostileSetup: Sendable {
             configuration.certificateVerification = .noHostnameVerification
             if disguise != .nobody {
                 configuration.certificateChain = credentials.chain.map { .certificate($0) }
-                configuration.privateKey = .privateKey(credentials.privateKey)
+                configuration.privateKey = credentials.privateKey.map { .privateKey($0) }
             }
             if port == .api { configuration.applicationProtocols = ["h2"] }
             contexts[disguise] = try NIOSSLContext(configuration: configuration)

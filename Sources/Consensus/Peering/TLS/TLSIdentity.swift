@@ -22,7 +22,8 @@ package struct TLSIdentity: Sendable {
         do {
             return TLSContexts(
                 server: try credentials.serverContext(protocols: []),
-                client: try credentials.clientContext(protocols: []), diagnosis: HandshakeDiagnosis(credentials))
+                client: try credentials.clientContext(protocols: []), diagnosis: HandshakeDiagnosis(credentials),
+                admission: credentials.admission)
         } catch {
             throw .invalidConfiguration(error.message)
         }
@@ -34,4 +35,5 @@ struct TLSContexts: Sendable {
     var server: NIOSSLContext
     var client: NIOSSLContext
     var diagnosis: HandshakeDiagnosis
+    var admission: (any ConnectionAdmission)?
 }

@@ -11,6 +11,7 @@ final class TLSPipe: ChannelInboundHandler, PeerPipe {
 
     private let connection: PeerConnection
     private let diagnosis: HandshakeDiagnosis
+    private let admission: (any ConnectionAdmission)?
     private var context: ChannelHandlerContext?
     private var end = PipeEnd.lost
     private var isSecure = false
@@ -23,9 +24,10 @@ final class TLSPipe: ChannelInboundHandler, PeerPipe {
     private var isReading = false
     private var mustFlush = false
 
-    init(connection: PeerConnection, diagnosis: HandshakeDiagnosis) {
+    init(connection: PeerConnection, contexts: TLSContexts) {
         self.connection = connection
-        self.diagnosis = diagnosis
+        diagnosis = contexts.diagnosis
+        admission = contexts.admission
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
@@ -54,10 +56,26 @@ final class TLSPipe: ChannelInboundHandler, PeerPipe {
                 context.close(promise: nil)
                 return
             }
+            if let cause = refusal(of: context.channel) {
+                end = .insecure(cause)
+                connection.pipeEnded(end)
+                return sever()
+            }
             isSecure = true
             connection.secured(uri: UnaryGRPC.PeerIdentity.uri(of: certificate))
         }
         context.fireUserInboundEventTriggered(event)
+    }
+
+    private func refusal(of channel: any Channel) -> ConnectionFailure.Cause? {
+        guard let admission else { return nil }
+        guard let secured = SecuredConnection(channel) else { return .certificateNameless }
+        do {
+            _ = try admission.admit(secured)
+            return nil
+        } catch {
+            return .notAdmitted(reason: error.reason)
+        }
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {

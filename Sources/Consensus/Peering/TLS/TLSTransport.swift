@@ -40,7 +40,7 @@ final class TLSTransport: PeerTransport {
                     let contexts = self.contexts.withLock { $0 }
                     try channel.pipeline.syncOperations.addHandler(NIOSSLServerHandler(context: contexts.server))
                     try channel.pipeline.syncOperations.addHandler(
-                        TLSPipe(connection: connection, diagnosis: contexts.diagnosis))
+                        TLSPipe(connection: connection, contexts: contexts))
                 }
             }
         do {
@@ -67,7 +67,7 @@ final class TLSTransport: PeerTransport {
                     try channel.pipeline.syncOperations.addHandler(
                         NIOSSLClientHandler(context: contexts.client, serverHostname: nil))
                     try channel.pipeline.syncOperations.addHandler(
-                        TLSPipe(connection: connection, diagnosis: contexts.diagnosis))
+                        TLSPipe(connection: connection, contexts: contexts))
                 }
             }
             .connect(host: address.host, port: address.port)

@@ -31,6 +31,11 @@ package struct DirectoryCommand: Hashable, Sendable {
         /// A policy of the directory decides over actions on the cluster.
         case putPolicy(Policy)
         case deletePolicy(name: String)
+
+        /// Adds to the list of refused certificates, if its last subject is still `after`. From feature level
+        /// `reconfiguration` on, as `unrevoke`.
+        case revoke(subject: String, reason: String, after: String)
+        case unrevoke(subject: String)
         /// A node that may join, without store and sealing key. From feature level `reconfiguration` on, as what follows.
         case announceNode(DirectoryNode)
         /// Where a node shall be reached. The node registers the endpoints when it listens there.

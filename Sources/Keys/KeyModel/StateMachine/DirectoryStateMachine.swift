@@ -56,6 +56,9 @@ package enum DirectoryStateMachine {
         case .raiseFeatureLevel(let level): return try raiseFeatureLevel(level, of: record, in: &table)
         case .setOperators(let operators): return try setOperators(operators, of: record, in: &table)
         case .putPolicy(let policy): return try put(policy, record: record, in: &table)
+        case .revoke(let subject, let reason, let last):
+            return try revoke(subject, reason: reason, after: last, record: record, in: &table)
+        case .unrevoke(let subject): return try unrevoke(subject, record: record, in: &table)
         case .deletePolicy(let name): return try deletePolicy(name, record: record, in: &table)
         case .announceNode(let node): return try announce(node, in: &table)
         case .assignEndpoints(let number, let endpoints): return try assign(endpoints, to: number, in: &table)

@@ -44,6 +44,8 @@ package struct ClusterRecord: Hashable, Sendable {
     package var featureLevel: UInt32
     /// The numbers of the nodes that shall vote in the directory, sorted; empty for those that it was founded with.
     package var voters: [UInt16] = []
+    /// The certificates that nodes refuse, oldest first.
+    package var revocations: [Revocation] = []
 
     package init(
         cluster: [UInt8], operators: [String], nextGroup: UInt64 = 2, clock: Int64,

@@ -52,6 +52,7 @@ extension KeyService {
             let scope = try KeyListScope(parsing: prefix)
             record.placement = scope.placement.rawValue
             let runtime = try self.runtime(of: scope.placement)
+            try self.checkJurisdiction(of: context, in: scope.placement, record: &record)
             try await self.waitUntilCurrent(context)
             let page = try KeyPage(
                 of: runtime.view, prefix: scope.prefix, after: after, limit: min(max(limit, 1), 1000),

@@ -105,11 +105,26 @@ package final class KeyService: Sendable {
         _ action: Action, _ target: AccessTarget, context: [ContextEntry] = [], by policies: CompiledPolicies,
         in request: RequestContext, record: inout AuditRecord
     ) throws(KMSError) {
+        try checkJurisdiction(of: request, in: target.placement, record: &record)
         let decision = decide(
             AccessRequest(principal: request.principal, action: action, target: target, context: context), by: policies)
         record.rules = decision.statements
         record.decision = decision.isAllowed ? .allow : .deny
         guard decision.isAllowed else { throw KMSError(.permissionDenied, "this caller may not do this") }
+    }
+
+    /// The authority of a jurisdiction can give any name, so its names count only in placements that allow it.
+    func checkJurisdiction(
+        of request: RequestContext, in name: PlacementName?, record: inout AuditRecord
+    ) throws(KMSError) {
+        guard let jurisdiction = request.jurisdiction, let name else { return }
+        guard let placement = placements[name]?.view.placement?.placement else {
+            throw KMSError(.noLeader, "placement \(name) is being set up")
+        }
+        if placement.allowedJurisdictions.contains(jurisdiction) { return }
+        record.rules = ["authority"]
+        throw KMSError(
+            .permissionDenied, "certificates of the authority for \(jurisdiction) do not count in placement \(name)")
     }
 
     /// What the policies decide. Where none says anything, `operator` allows operators to administer, and `certificate`

@@ -8,6 +8,8 @@ package struct RequestContext: Sendable {
     package var requestID: String
     /// SPIFFE id of the caller, from its certificate.
     package var principal: String
+    /// The jurisdiction that the authority of that certificate is confined to, if any.
+    package var jurisdiction: String?
     package var source: String
     package var door: String
     /// Monotonic nanoseconds at which the call arrived.
@@ -27,10 +29,11 @@ package struct RequestContext: Sendable {
 
     package init(
         requestID: String, principal: String, source: String, door: String, receivedAt: UInt64,
-        deadline: ContinuousClock.Instant, token: ConsistencyToken? = nil
+        deadline: ContinuousClock.Instant, token: ConsistencyToken? = nil, jurisdiction: String? = nil
     ) {
         self.requestID = requestID
         self.principal = principal
+        self.jurisdiction = jurisdiction
         self.source = source
         self.door = door
         self.receivedAt = receivedAt

@@ -1,6 +1,6 @@
-import SwiftProtobuf
 import FoundationEssentials
 package import KeyModel
+import SwiftProtobuf
 
 extension DirectoryNode: StoredRow {
     package init(_ proto: ProtoNodeRow) throws(CodecError) {
@@ -29,7 +29,9 @@ extension DirectoryNode: StoredRow {
     }
 }
 
-func nodeNumber(_ stored: UInt32) throws(CodecError) -> UInt16 { try required(UInt16(exactly: stored), "a node's number") }
+func nodeNumber(_ stored: UInt32) throws(CodecError) -> UInt16 {
+    try required(UInt16(exactly: stored), "a node's number")
+}
 
 extension EndpointPair: StoredRow {
     package init(_ proto: ProtoEndpointsRow) { self.init(peer: proto.peer, api: proto.api) }
@@ -76,6 +78,9 @@ extension ClusterRecord: StoredRow {
             cluster: [UInt8](proto.cluster), operators: proto.operators, nextGroup: proto.nextGroup, clock: proto.clock,
             featureLevel: max(proto.featureLevel, FeatureLevel.first))
         voters = try proto.voters.map(nodeNumber)
+        revocations = proto.revocations.map {
+            Revocation(subject: $0.subject, reason: $0.reason, revokedAt: $0.revokedAt)
+        }
     }
 
     package var proto: ProtoClusterRow {
@@ -85,6 +90,9 @@ extension ClusterRecord: StoredRow {
         row.nextGroup = nextGroup
         row.clock = clock
         row.voters = voters.map(UInt32.init)
+        row.revocations = revocations.map { entry in
+            .with { ($0.subject, $0.reason, $0.revokedAt) = (entry.subject, entry.reason, entry.revokedAt) }
+        }
         // The first level is not written: programs that know no other read these rows too.
         if featureLevel != FeatureLevel.first { row.featureLevel = featureLevel }
         return row

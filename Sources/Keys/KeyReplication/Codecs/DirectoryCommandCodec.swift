@@ -44,6 +44,8 @@ extension DirectoryCommand.Body {
         case .setOperators(let row): self = .setOperators(row.operators)
         case .putPolicy(let row): self = .putPolicy(try Policy(row))
         case .deletePolicy(let name): self = .deletePolicy(name: name)
+        case .revoke(let row): self = .revoke(subject: row.subject, reason: row.reason, after: row.after)
+        case .unrevoke(let subject): self = .unrevoke(subject: subject)
         case .announceNode(let node): self = .announceNode(try DirectoryNode(node))
         case .assignEndpoints(let row):
             self = .assignEndpoints(number: try nodeNumber(row.node), EndpointPair(row.endpoints))
@@ -79,6 +81,9 @@ extension DirectoryCommand.Body {
             return .setOperators(.with { $0.operators = operators })
         case .putPolicy(let policy): return .putPolicy(policy.proto)
         case .deletePolicy(let name): return .deletePolicy(name)
+        case .revoke(let subject, let reason, let last):
+            return .revoke(.with { ($0.subject, $0.reason, $0.after) = (subject, reason, last) })
+        case .unrevoke(let subject): return .unrevoke(subject)
         case .announceNode(let node): return .announceNode(node.proto)
         case .assignEndpoints(let number, let endpoints):
             return .assignEndpoints(.with { ($0.node, $0.endpoints) = (UInt32(number), endpoints.proto) })

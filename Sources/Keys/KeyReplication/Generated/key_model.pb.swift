@@ -47,6 +47,9 @@ package nonisolated struct ProtoPlacementRow: Sendable {
 
   package var servePlaintextAt: [String] = []
 
+  /// from feature level 3 on
+  package var regions: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -62,6 +65,20 @@ package nonisolated struct ProtoRegionRow: Sendable {
   package var cloud: String = String()
 
   package var jurisdictions: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct ProtoAssignmentRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var version: UInt64 = 0
+
+  package var replicas: [UInt64] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -84,11 +101,24 @@ package nonisolated struct ProtoPlacementRecordRow: Sendable {
 
   package var regions: [ProtoRegionRow] = []
 
+  /// From feature level 3 on.
+  package var assignment: ProtoAssignmentRow {
+    get {_assignment ?? ProtoAssignmentRow()}
+    set {_assignment = newValue}
+  }
+  /// Returns true if `assignment` has been explicitly set.
+  package var hasAssignment: Bool {self._assignment != nil}
+  /// Clears the value of `assignment`. Subsequent reads from it will return its default value.
+  package mutating func clearAssignment() {self._assignment = nil}
+
+  package var closed: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _placement: ProtoPlacementRow? = nil
+  fileprivate var _assignment: ProtoAssignmentRow? = nil
 }
 
 package nonisolated struct ProtoHolderRow: Sendable {
@@ -625,164 +655,184 @@ package nonisolated struct ProtoHeaderRow: Sendable {
   fileprivate var _idempotencyKey: Data? = nil
 }
 
-package nonisolated struct ProtoKeyCommandRow: Sendable {
+package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   package var header: ProtoHeaderRow {
-    get {_header ?? ProtoHeaderRow()}
-    set {_header = newValue}
+    get {_storage._header ?? ProtoHeaderRow()}
+    set {_uniqueStorage()._header = newValue}
   }
   /// Returns true if `header` has been explicitly set.
-  package var hasHeader: Bool {self._header != nil}
+  package var hasHeader: Bool {_storage._header != nil}
   /// Clears the value of `header`. Subsequent reads from it will return its default value.
-  package mutating func clearHeader() {self._header = nil}
+  package mutating func clearHeader() {_uniqueStorage()._header = nil}
 
-  package var body: ProtoKeyCommandRow.OneOf_Body? = nil
+  package var body: OneOf_Body? {
+    get {return _storage._body}
+    set {_uniqueStorage()._body = newValue}
+  }
 
   package var initialize: ProtoKeyCommandRow.Initialize {
     get {
-      if case .initialize(let v)? = body {return v}
+      if case .initialize(let v)? = _storage._body {return v}
       return ProtoKeyCommandRow.Initialize()
     }
-    set {body = .initialize(newValue)}
+    set {_uniqueStorage()._body = .initialize(newValue)}
   }
 
   package var admitHolder: ProtoHolderRow {
     get {
-      if case .admitHolder(let v)? = body {return v}
+      if case .admitHolder(let v)? = _storage._body {return v}
       return ProtoHolderRow()
     }
-    set {body = .admitHolder(newValue)}
+    set {_uniqueStorage()._body = .admitHolder(newValue)}
   }
 
   package var removeHolder: UInt64 {
     get {
-      if case .removeHolder(let v)? = body {return v}
+      if case .removeHolder(let v)? = _storage._body {return v}
       return 0
     }
-    set {body = .removeHolder(newValue)}
+    set {_uniqueStorage()._body = .removeHolder(newValue)}
   }
 
   package var updatePlacement: ProtoPlacementRecordRow {
     get {
-      if case .updatePlacement(let v)? = body {return v}
+      if case .updatePlacement(let v)? = _storage._body {return v}
       return ProtoPlacementRecordRow()
     }
-    set {body = .updatePlacement(newValue)}
+    set {_uniqueStorage()._body = .updatePlacement(newValue)}
   }
 
   package var beginEpoch: ProtoKeyCommandRow.BeginEpoch {
     get {
-      if case .beginEpoch(let v)? = body {return v}
+      if case .beginEpoch(let v)? = _storage._body {return v}
       return ProtoKeyCommandRow.BeginEpoch()
     }
-    set {body = .beginEpoch(newValue)}
+    set {_uniqueStorage()._body = .beginEpoch(newValue)}
   }
 
   package var recordReceipt: ProtoKeyCommandRow.RecordReceipt {
     get {
-      if case .recordReceipt(let v)? = body {return v}
+      if case .recordReceipt(let v)? = _storage._body {return v}
       return ProtoKeyCommandRow.RecordReceipt()
     }
-    set {body = .recordReceipt(newValue)}
+    set {_uniqueStorage()._body = .recordReceipt(newValue)}
   }
 
   package var activateEpoch: UInt32 {
     get {
-      if case .activateEpoch(let v)? = body {return v}
+      if case .activateEpoch(let v)? = _storage._body {return v}
       return 0
     }
-    set {body = .activateEpoch(newValue)}
+    set {_uniqueStorage()._body = .activateEpoch(newValue)}
   }
 
   package var retireEpoch: UInt32 {
     get {
-      if case .retireEpoch(let v)? = body {return v}
+      if case .retireEpoch(let v)? = _storage._body {return v}
       return 0
     }
-    set {body = .retireEpoch(newValue)}
+    set {_uniqueStorage()._body = .retireEpoch(newValue)}
   }
 
   package var putTenantKey: ProtoKeyCommandRow.PutTenantKey {
     get {
-      if case .putTenantKey(let v)? = body {return v}
+      if case .putTenantKey(let v)? = _storage._body {return v}
       return ProtoKeyCommandRow.PutTenantKey()
     }
-    set {body = .putTenantKey(newValue)}
+    set {_uniqueStorage()._body = .putTenantKey(newValue)}
   }
 
   package var createKey: ProtoKeyCommandRow.CreateKey {
     get {
-      if case .createKey(let v)? = body {return v}
+      if case .createKey(let v)? = _storage._body {return v}
       return ProtoKeyCommandRow.CreateKey()
     }
-    set {body = .createKey(newValue)}
+    set {_uniqueStorage()._body = .createKey(newValue)}
   }
 
   package var rotateKey: ProtoKeyCommandRow.RotateKey {
     get {
-      if case .rotateKey(let v)? = body {return v}
+      if case .rotateKey(let v)? = _storage._body {return v}
       return ProtoKeyCommandRow.RotateKey()
     }
-    set {body = .rotateKey(newValue)}
+    set {_uniqueStorage()._body = .rotateKey(newValue)}
   }
 
   package var activateVersion: ProtoKeyCommandRow.ActivateVersion {
     get {
-      if case .activateVersion(let v)? = body {return v}
+      if case .activateVersion(let v)? = _storage._body {return v}
       return ProtoKeyCommandRow.ActivateVersion()
     }
-    set {body = .activateVersion(newValue)}
+    set {_uniqueStorage()._body = .activateVersion(newValue)}
   }
 
   package var disableKey: ProtoKeyNameRow {
     get {
-      if case .disableKey(let v)? = body {return v}
+      if case .disableKey(let v)? = _storage._body {return v}
       return ProtoKeyNameRow()
     }
-    set {body = .disableKey(newValue)}
+    set {_uniqueStorage()._body = .disableKey(newValue)}
   }
 
   package var enableKey: ProtoKeyNameRow {
     get {
-      if case .enableKey(let v)? = body {return v}
+      if case .enableKey(let v)? = _storage._body {return v}
       return ProtoKeyNameRow()
     }
-    set {body = .enableKey(newValue)}
+    set {_uniqueStorage()._body = .enableKey(newValue)}
   }
 
   package var setTags: ProtoKeyCommandRow.SetTags {
     get {
-      if case .setTags(let v)? = body {return v}
+      if case .setTags(let v)? = _storage._body {return v}
       return ProtoKeyCommandRow.SetTags()
     }
-    set {body = .setTags(newValue)}
+    set {_uniqueStorage()._body = .setTags(newValue)}
   }
 
   package var putPolicy: ProtoPolicyRow {
     get {
-      if case .putPolicy(let v)? = body {return v}
+      if case .putPolicy(let v)? = _storage._body {return v}
       return ProtoPolicyRow()
     }
-    set {body = .putPolicy(newValue)}
+    set {_uniqueStorage()._body = .putPolicy(newValue)}
   }
 
   package var deletePolicy: String {
     get {
-      if case .deletePolicy(let v)? = body {return v}
+      if case .deletePolicy(let v)? = _storage._body {return v}
       return String()
     }
-    set {body = .deletePolicy(newValue)}
+    set {_uniqueStorage()._body = .deletePolicy(newValue)}
   }
 
   package var raiseFeatureLevel: UInt32 {
     get {
-      if case .raiseFeatureLevel(let v)? = body {return v}
+      if case .raiseFeatureLevel(let v)? = _storage._body {return v}
       return 0
     }
-    set {body = .raiseFeatureLevel(newValue)}
+    set {_uniqueStorage()._body = .raiseFeatureLevel(newValue)}
+  }
+
+  /// From feature level 3 on.
+  package var assignReplicas: ProtoKeyCommandRow.AssignReplicas {
+    get {
+      if case .assignReplicas(let v)? = _storage._body {return v}
+      return ProtoKeyCommandRow.AssignReplicas()
+    }
+    set {_uniqueStorage()._body = .assignReplicas(newValue)}
+  }
+
+  package var close: Bool {
+    get {
+      if case .close(let v)? = _storage._body {return v}
+      return false
+    }
+    set {_uniqueStorage()._body = .close(newValue)}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -806,6 +856,9 @@ package nonisolated struct ProtoKeyCommandRow: Sendable {
     case putPolicy(ProtoPolicyRow)
     case deletePolicy(String)
     case raiseFeatureLevel(UInt32)
+    /// From feature level 3 on.
+    case assignReplicas(ProtoKeyCommandRow.AssignReplicas)
+    case close(Bool)
 
   }
 
@@ -990,6 +1043,29 @@ package nonisolated struct ProtoKeyCommandRow: Sendable {
     fileprivate var _name: ProtoKeyNameRow? = nil
   }
 
+  package nonisolated struct AssignReplicas: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var assignment: ProtoAssignmentRow {
+      get {_assignment ?? ProtoAssignmentRow()}
+      set {_assignment = newValue}
+    }
+    /// Returns true if `assignment` has been explicitly set.
+    package var hasAssignment: Bool {self._assignment != nil}
+    /// Clears the value of `assignment`. Subsequent reads from it will return its default value.
+    package mutating func clearAssignment() {self._assignment = nil}
+
+    package var regions: [ProtoRegionRow] = []
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _assignment: ProtoAssignmentRow? = nil
+  }
+
   package nonisolated struct SetTags: Sendable {
     // SwiftProtobuf.Message conformance is added in an extension below. See the
     // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1015,7 +1091,21 @@ package nonisolated struct ProtoKeyCommandRow: Sendable {
 
   package init() {}
 
-  fileprivate var _header: ProtoHeaderRow? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct ProtoEndpointsRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var peer: String = String()
+
+  package var api: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct ProtoNodeRow: Sendable {
@@ -1041,6 +1131,45 @@ package nonisolated struct ProtoNodeRow: Sendable {
 
   package var removed: Bool = false
 
+  /// From feature level 3 on; both or none.
+  package var assigned: ProtoEndpointsRow {
+    get {_assigned ?? ProtoEndpointsRow()}
+    set {_assigned = newValue}
+  }
+  /// Returns true if `assigned` has been explicitly set.
+  package var hasAssigned: Bool {self._assigned != nil}
+  /// Clears the value of `assigned`. Subsequent reads from it will return its default value.
+  package mutating func clearAssigned() {self._assigned = nil}
+
+  package var replaced: ProtoEndpointsRow {
+    get {_replaced ?? ProtoEndpointsRow()}
+    set {_replaced = newValue}
+  }
+  /// Returns true if `replaced` has been explicitly set.
+  package var hasReplaced: Bool {self._replaced != nil}
+  /// Clears the value of `replaced`. Subsequent reads from it will return its default value.
+  package mutating func clearReplaced() {self._replaced = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _assigned: ProtoEndpointsRow? = nil
+  fileprivate var _replaced: ProtoEndpointsRow? = nil
+}
+
+package nonisolated struct ProtoDepartureRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var node: UInt32 = 0
+
+  package var version: UInt64 = 0
+
+  /// 1 leaving, 2 released, 3 wiped, 4 abandoned
+  package var state: UInt32 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1058,6 +1187,27 @@ package nonisolated struct ProtoGroupRow: Sendable {
   package var replicas: [UInt64] = []
 
   package var version: UInt64 = 0
+
+  /// From feature level 3 on.
+  package var previous: [UInt64] = []
+
+  package var departures: [ProtoDepartureRow] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct ProtoRevocationRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var subject: String = String()
+
+  package var reason: String = String()
+
+  package var revokedAt: Int64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1080,122 +1230,204 @@ package nonisolated struct ProtoClusterRow: Sendable {
   /// absent for level 1
   package var featureLevel: UInt32 = 0
 
+  /// from feature level 3 on
+  package var voters: [UInt32] = []
+
+  /// from feature level 3 on
+  package var revocations: [ProtoRevocationRow] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 }
 
-package nonisolated struct ProtoDirectoryCommandRow: Sendable {
+package nonisolated struct ProtoDirectoryCommandRow: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   package var header: ProtoHeaderRow {
-    get {_header ?? ProtoHeaderRow()}
-    set {_header = newValue}
+    get {_storage._header ?? ProtoHeaderRow()}
+    set {_uniqueStorage()._header = newValue}
   }
   /// Returns true if `header` has been explicitly set.
-  package var hasHeader: Bool {self._header != nil}
+  package var hasHeader: Bool {_storage._header != nil}
   /// Clears the value of `header`. Subsequent reads from it will return its default value.
-  package mutating func clearHeader() {self._header = nil}
+  package mutating func clearHeader() {_uniqueStorage()._header = nil}
 
-  package var body: ProtoDirectoryCommandRow.OneOf_Body? = nil
+  package var body: OneOf_Body? {
+    get {return _storage._body}
+    set {_uniqueStorage()._body = newValue}
+  }
 
   package var bootstrap: ProtoDirectoryCommandRow.Bootstrap {
     get {
-      if case .bootstrap(let v)? = body {return v}
+      if case .bootstrap(let v)? = _storage._body {return v}
       return ProtoDirectoryCommandRow.Bootstrap()
     }
-    set {body = .bootstrap(newValue)}
+    set {_uniqueStorage()._body = .bootstrap(newValue)}
   }
 
   package var registerNode: ProtoNodeRow {
     get {
-      if case .registerNode(let v)? = body {return v}
+      if case .registerNode(let v)? = _storage._body {return v}
       return ProtoNodeRow()
     }
-    set {body = .registerNode(newValue)}
+    set {_uniqueStorage()._body = .registerNode(newValue)}
   }
 
   package var renewNode: ProtoNodeRow {
     get {
-      if case .renewNode(let v)? = body {return v}
+      if case .renewNode(let v)? = _storage._body {return v}
       return ProtoNodeRow()
     }
-    set {body = .renewNode(newValue)}
+    set {_uniqueStorage()._body = .renewNode(newValue)}
   }
 
   package var putRegion: ProtoRegionRow {
     get {
-      if case .putRegion(let v)? = body {return v}
+      if case .putRegion(let v)? = _storage._body {return v}
       return ProtoRegionRow()
     }
-    set {body = .putRegion(newValue)}
+    set {_uniqueStorage()._body = .putRegion(newValue)}
   }
 
   package var putPlacement: ProtoPlacementRow {
     get {
-      if case .putPlacement(let v)? = body {return v}
+      if case .putPlacement(let v)? = _storage._body {return v}
       return ProtoPlacementRow()
     }
-    set {body = .putPlacement(newValue)}
+    set {_uniqueStorage()._body = .putPlacement(newValue)}
   }
 
   package var putGroup: ProtoGroupRow {
     get {
-      if case .putGroup(let v)? = body {return v}
+      if case .putGroup(let v)? = _storage._body {return v}
       return ProtoGroupRow()
     }
-    set {body = .putGroup(newValue)}
+    set {_uniqueStorage()._body = .putGroup(newValue)}
   }
 
   package var setGroupReplicas: ProtoDirectoryCommandRow.SetGroupReplicas {
     get {
-      if case .setGroupReplicas(let v)? = body {return v}
+      if case .setGroupReplicas(let v)? = _storage._body {return v}
       return ProtoDirectoryCommandRow.SetGroupReplicas()
     }
-    set {body = .setGroupReplicas(newValue)}
+    set {_uniqueStorage()._body = .setGroupReplicas(newValue)}
   }
 
   package var removeNode: UInt32 {
     get {
-      if case .removeNode(let v)? = body {return v}
+      if case .removeNode(let v)? = _storage._body {return v}
       return 0
     }
-    set {body = .removeNode(newValue)}
+    set {_uniqueStorage()._body = .removeNode(newValue)}
   }
 
   package var raiseFeatureLevel: UInt32 {
     get {
-      if case .raiseFeatureLevel(let v)? = body {return v}
+      if case .raiseFeatureLevel(let v)? = _storage._body {return v}
       return 0
     }
-    set {body = .raiseFeatureLevel(newValue)}
+    set {_uniqueStorage()._body = .raiseFeatureLevel(newValue)}
   }
 
   /// From feature level 2 on.
   package var setOperators: ProtoDirectoryCommandRow.SetOperators {
     get {
-      if case .setOperators(let v)? = body {return v}
+      if case .setOperators(let v)? = _storage._body {return v}
       return ProtoDirectoryCommandRow.SetOperators()
     }
-    set {body = .setOperators(newValue)}
+    set {_uniqueStorage()._body = .setOperators(newValue)}
   }
 
   package var putPolicy: ProtoPolicyRow {
     get {
-      if case .putPolicy(let v)? = body {return v}
+      if case .putPolicy(let v)? = _storage._body {return v}
       return ProtoPolicyRow()
     }
-    set {body = .putPolicy(newValue)}
+    set {_uniqueStorage()._body = .putPolicy(newValue)}
   }
 
   package var deletePolicy: String {
     get {
-      if case .deletePolicy(let v)? = body {return v}
+      if case .deletePolicy(let v)? = _storage._body {return v}
       return String()
     }
-    set {body = .deletePolicy(newValue)}
+    set {_uniqueStorage()._body = .deletePolicy(newValue)}
+  }
+
+  /// From feature level 3 on.
+  package var announceNode: ProtoNodeRow {
+    get {
+      if case .announceNode(let v)? = _storage._body {return v}
+      return ProtoNodeRow()
+    }
+    set {_uniqueStorage()._body = .announceNode(newValue)}
+  }
+
+  package var assignEndpoints: ProtoDirectoryCommandRow.AssignEndpoints {
+    get {
+      if case .assignEndpoints(let v)? = _storage._body {return v}
+      return ProtoDirectoryCommandRow.AssignEndpoints()
+    }
+    set {_uniqueStorage()._body = .assignEndpoints(newValue)}
+  }
+
+  package var setVoters: ProtoDirectoryCommandRow.SetVoters {
+    get {
+      if case .setVoters(let v)? = _storage._body {return v}
+      return ProtoDirectoryCommandRow.SetVoters()
+    }
+    set {_uniqueStorage()._body = .setVoters(newValue)}
+  }
+
+  package var settleGroup: ProtoDirectoryCommandRow.SettleGroup {
+    get {
+      if case .settleGroup(let v)? = _storage._body {return v}
+      return ProtoDirectoryCommandRow.SettleGroup()
+    }
+    set {_uniqueStorage()._body = .settleGroup(newValue)}
+  }
+
+  package var confirmWipe: ProtoDirectoryCommandRow.ConfirmWipe {
+    get {
+      if case .confirmWipe(let v)? = _storage._body {return v}
+      return ProtoDirectoryCommandRow.ConfirmWipe()
+    }
+    set {_uniqueStorage()._body = .confirmWipe(newValue)}
+  }
+
+  package var abandonNode: UInt32 {
+    get {
+      if case .abandonNode(let v)? = _storage._body {return v}
+      return 0
+    }
+    set {_uniqueStorage()._body = .abandonNode(newValue)}
+  }
+
+  package var removePlacement: ProtoDirectoryCommandRow.RemovePlacement {
+    get {
+      if case .removePlacement(let v)? = _storage._body {return v}
+      return ProtoDirectoryCommandRow.RemovePlacement()
+    }
+    set {_uniqueStorage()._body = .removePlacement(newValue)}
+  }
+
+  package var revoke: ProtoDirectoryCommandRow.Revoke {
+    get {
+      if case .revoke(let v)? = _storage._body {return v}
+      return ProtoDirectoryCommandRow.Revoke()
+    }
+    set {_uniqueStorage()._body = .revoke(newValue)}
+  }
+
+  package var unrevoke: String {
+    get {
+      if case .unrevoke(let v)? = _storage._body {return v}
+      return String()
+    }
+    set {_uniqueStorage()._body = .unrevoke(newValue)}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1214,6 +1446,16 @@ package nonisolated struct ProtoDirectoryCommandRow: Sendable {
     case setOperators(ProtoDirectoryCommandRow.SetOperators)
     case putPolicy(ProtoPolicyRow)
     case deletePolicy(String)
+    /// From feature level 3 on.
+    case announceNode(ProtoNodeRow)
+    case assignEndpoints(ProtoDirectoryCommandRow.AssignEndpoints)
+    case setVoters(ProtoDirectoryCommandRow.SetVoters)
+    case settleGroup(ProtoDirectoryCommandRow.SettleGroup)
+    case confirmWipe(ProtoDirectoryCommandRow.ConfirmWipe)
+    case abandonNode(UInt32)
+    case removePlacement(ProtoDirectoryCommandRow.RemovePlacement)
+    case revoke(ProtoDirectoryCommandRow.Revoke)
+    case unrevoke(String)
 
   }
 
@@ -1249,6 +1491,101 @@ package nonisolated struct ProtoDirectoryCommandRow: Sendable {
     package init() {}
   }
 
+  package nonisolated struct AssignEndpoints: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var node: UInt32 = 0
+
+    package var endpoints: ProtoEndpointsRow {
+      get {_endpoints ?? ProtoEndpointsRow()}
+      set {_endpoints = newValue}
+    }
+    /// Returns true if `endpoints` has been explicitly set.
+    package var hasEndpoints: Bool {self._endpoints != nil}
+    /// Clears the value of `endpoints`. Subsequent reads from it will return its default value.
+    package mutating func clearEndpoints() {self._endpoints = nil}
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _endpoints: ProtoEndpointsRow? = nil
+  }
+
+  package nonisolated struct SetVoters: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var nodes: [UInt32] = []
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package nonisolated struct SettleGroup: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var id: UInt64 = 0
+
+    package var version: UInt64 = 0
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package nonisolated struct ConfirmWipe: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var group: UInt64 = 0
+
+    package var node: UInt32 = 0
+
+    package var version: UInt64 = 0
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package nonisolated struct RemovePlacement: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var name: String = String()
+
+    package var group: UInt64 = 0
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package nonisolated struct Revoke: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var subject: String = String()
+
+    package var reason: String = String()
+
+    package var after: String = String()
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
   package nonisolated struct SetOperators: Sendable {
     // SwiftProtobuf.Message conformance is added in an extension below. See the
     // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1263,7 +1600,7 @@ package nonisolated struct ProtoDirectoryCommandRow: Sendable {
 
   package init() {}
 
-  fileprivate var _header: ProtoHeaderRow? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -1272,7 +1609,7 @@ fileprivate nonisolated let _protobuf_package = "claviger.keys.v1"
 
 nonisolated extension ProtoPlacementRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PlacementRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}version\0\u{3}allowed_jurisdictions\0\u{1}replicas\0\u{3}leader_preference\0\u{1}survive\0\u{3}max_staleness_ms\0\u{3}serve_plaintext_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}version\0\u{3}allowed_jurisdictions\0\u{1}replicas\0\u{3}leader_preference\0\u{1}survive\0\u{3}max_staleness_ms\0\u{3}serve_plaintext_at\0\u{1}regions\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1288,6 +1625,7 @@ nonisolated extension ProtoPlacementRow: SwiftProtobuf.Message, SwiftProtobuf._M
       case 6: try { try decoder.decodeSingularUInt32Field(value: &self.survive) }()
       case 7: try { try decoder.decodeSingularInt64Field(value: &self.maxStalenessMs) }()
       case 8: try { try decoder.decodeRepeatedStringField(value: &self.servePlaintextAt) }()
+      case 9: try { try decoder.decodeRepeatedStringField(value: &self.regions) }()
       default: break
       }
     }
@@ -1318,6 +1656,9 @@ nonisolated extension ProtoPlacementRow: SwiftProtobuf.Message, SwiftProtobuf._M
     if !self.servePlaintextAt.isEmpty {
       try visitor.visitRepeatedStringField(value: self.servePlaintextAt, fieldNumber: 8)
     }
+    if !self.regions.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.regions, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1330,6 +1671,7 @@ nonisolated extension ProtoPlacementRow: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.survive != rhs.survive {return false}
     if lhs.maxStalenessMs != rhs.maxStalenessMs {return false}
     if lhs.servePlaintextAt != rhs.servePlaintextAt {return false}
+    if lhs.regions != rhs.regions {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1375,9 +1717,44 @@ nonisolated extension ProtoRegionRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
   }
 }
 
+nonisolated extension ProtoAssignmentRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AssignmentRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}replicas\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.version) }()
+      case 2: try { try decoder.decodeRepeatedUInt64Field(value: &self.replicas) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.version != 0 {
+      try visitor.visitSingularUInt64Field(value: self.version, fieldNumber: 1)
+    }
+    if !self.replicas.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.replicas, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoAssignmentRow, rhs: ProtoAssignmentRow) -> Bool {
+    if lhs.version != rhs.version {return false}
+    if lhs.replicas != rhs.replicas {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PlacementRecordRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}regions\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}regions\0\u{1}assignment\0\u{1}closed\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1387,6 +1764,8 @@ nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProto
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._placement) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.regions) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._assignment) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.closed) }()
       default: break
       }
     }
@@ -1403,12 +1782,20 @@ nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProto
     if !self.regions.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.regions, fieldNumber: 2)
     }
+    try { if let v = self._assignment {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if self.closed != false {
+      try visitor.visitSingularBoolField(value: self.closed, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: ProtoPlacementRecordRow, rhs: ProtoPlacementRecordRow) -> Bool {
     if lhs._placement != rhs._placement {return false}
     if lhs.regions != rhs.regions {return false}
+    if lhs._assignment != rhs._assignment {return false}
+    if lhs.closed != rhs.closed {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2450,318 +2837,385 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}initialize\0\u{3}admit_holder\0\u{3}remove_holder\0\u{3}update_placement\0\u{3}begin_epoch\0\u{3}record_receipt\0\u{3}activate_epoch\0\u{3}retire_epoch\0\u{3}put_tenant_key\0\u{3}create_key\0\u{3}rotate_key\0\u{3}activate_version\0\u{3}disable_key\0\u{3}enable_key\0\u{3}set_tags\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}raise_feature_level\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}initialize\0\u{3}admit_holder\0\u{3}remove_holder\0\u{3}update_placement\0\u{3}begin_epoch\0\u{3}record_receipt\0\u{3}activate_epoch\0\u{3}retire_epoch\0\u{3}put_tenant_key\0\u{3}create_key\0\u{3}rotate_key\0\u{3}activate_version\0\u{3}disable_key\0\u{3}enable_key\0\u{3}set_tags\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}raise_feature_level\0\u{3}assign_replicas\0\u{1}close\0")
+
+  fileprivate class _StorageClass {
+    var _header: ProtoHeaderRow? = nil
+    var _body: ProtoKeyCommandRow.OneOf_Body?
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _header = source._header
+      _body = source._body
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._header) }()
-      case 2: try {
-        var v: ProtoKeyCommandRow.Initialize?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .initialize(let m) = current {v = m}
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._header) }()
+        case 2: try {
+          var v: ProtoKeyCommandRow.Initialize?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .initialize(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .initialize(v)
+          }
+        }()
+        case 3: try {
+          var v: ProtoHolderRow?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .admitHolder(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .admitHolder(v)
+          }
+        }()
+        case 4: try {
+          var v: UInt64?
+          try decoder.decodeSingularUInt64Field(value: &v)
+          if let v = v {
+            if _storage._body != nil {try decoder.handleConflictingOneOf()}
+            _storage._body = .removeHolder(v)
+          }
+        }()
+        case 5: try {
+          var v: ProtoPlacementRecordRow?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .updatePlacement(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .updatePlacement(v)
+          }
+        }()
+        case 6: try {
+          var v: ProtoKeyCommandRow.BeginEpoch?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .beginEpoch(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .beginEpoch(v)
+          }
+        }()
+        case 7: try {
+          var v: ProtoKeyCommandRow.RecordReceipt?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .recordReceipt(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .recordReceipt(v)
+          }
+        }()
+        case 8: try {
+          var v: UInt32?
+          try decoder.decodeSingularUInt32Field(value: &v)
+          if let v = v {
+            if _storage._body != nil {try decoder.handleConflictingOneOf()}
+            _storage._body = .activateEpoch(v)
+          }
+        }()
+        case 9: try {
+          var v: UInt32?
+          try decoder.decodeSingularUInt32Field(value: &v)
+          if let v = v {
+            if _storage._body != nil {try decoder.handleConflictingOneOf()}
+            _storage._body = .retireEpoch(v)
+          }
+        }()
+        case 10: try {
+          var v: ProtoKeyCommandRow.PutTenantKey?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .putTenantKey(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .putTenantKey(v)
+          }
+        }()
+        case 11: try {
+          var v: ProtoKeyCommandRow.CreateKey?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .createKey(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .createKey(v)
+          }
+        }()
+        case 12: try {
+          var v: ProtoKeyCommandRow.RotateKey?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .rotateKey(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .rotateKey(v)
+          }
+        }()
+        case 13: try {
+          var v: ProtoKeyCommandRow.ActivateVersion?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .activateVersion(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .activateVersion(v)
+          }
+        }()
+        case 14: try {
+          var v: ProtoKeyNameRow?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .disableKey(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .disableKey(v)
+          }
+        }()
+        case 15: try {
+          var v: ProtoKeyNameRow?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .enableKey(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .enableKey(v)
+          }
+        }()
+        case 16: try {
+          var v: ProtoKeyCommandRow.SetTags?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .setTags(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .setTags(v)
+          }
+        }()
+        case 17: try {
+          var v: ProtoPolicyRow?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .putPolicy(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .putPolicy(v)
+          }
+        }()
+        case 18: try {
+          var v: String?
+          try decoder.decodeSingularStringField(value: &v)
+          if let v = v {
+            if _storage._body != nil {try decoder.handleConflictingOneOf()}
+            _storage._body = .deletePolicy(v)
+          }
+        }()
+        case 19: try {
+          var v: UInt32?
+          try decoder.decodeSingularUInt32Field(value: &v)
+          if let v = v {
+            if _storage._body != nil {try decoder.handleConflictingOneOf()}
+            _storage._body = .raiseFeatureLevel(v)
+          }
+        }()
+        case 20: try {
+          var v: ProtoKeyCommandRow.AssignReplicas?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .assignReplicas(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .assignReplicas(v)
+          }
+        }()
+        case 21: try {
+          var v: Bool?
+          try decoder.decodeSingularBoolField(value: &v)
+          if let v = v {
+            if _storage._body != nil {try decoder.handleConflictingOneOf()}
+            _storage._body = .close(v)
+          }
+        }()
+        default: break
         }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .initialize(v)
-        }
-      }()
-      case 3: try {
-        var v: ProtoHolderRow?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .admitHolder(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .admitHolder(v)
-        }
-      }()
-      case 4: try {
-        var v: UInt64?
-        try decoder.decodeSingularUInt64Field(value: &v)
-        if let v = v {
-          if self.body != nil {try decoder.handleConflictingOneOf()}
-          self.body = .removeHolder(v)
-        }
-      }()
-      case 5: try {
-        var v: ProtoPlacementRecordRow?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .updatePlacement(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .updatePlacement(v)
-        }
-      }()
-      case 6: try {
-        var v: ProtoKeyCommandRow.BeginEpoch?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .beginEpoch(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .beginEpoch(v)
-        }
-      }()
-      case 7: try {
-        var v: ProtoKeyCommandRow.RecordReceipt?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .recordReceipt(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .recordReceipt(v)
-        }
-      }()
-      case 8: try {
-        var v: UInt32?
-        try decoder.decodeSingularUInt32Field(value: &v)
-        if let v = v {
-          if self.body != nil {try decoder.handleConflictingOneOf()}
-          self.body = .activateEpoch(v)
-        }
-      }()
-      case 9: try {
-        var v: UInt32?
-        try decoder.decodeSingularUInt32Field(value: &v)
-        if let v = v {
-          if self.body != nil {try decoder.handleConflictingOneOf()}
-          self.body = .retireEpoch(v)
-        }
-      }()
-      case 10: try {
-        var v: ProtoKeyCommandRow.PutTenantKey?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .putTenantKey(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .putTenantKey(v)
-        }
-      }()
-      case 11: try {
-        var v: ProtoKeyCommandRow.CreateKey?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .createKey(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .createKey(v)
-        }
-      }()
-      case 12: try {
-        var v: ProtoKeyCommandRow.RotateKey?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .rotateKey(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .rotateKey(v)
-        }
-      }()
-      case 13: try {
-        var v: ProtoKeyCommandRow.ActivateVersion?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .activateVersion(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .activateVersion(v)
-        }
-      }()
-      case 14: try {
-        var v: ProtoKeyNameRow?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .disableKey(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .disableKey(v)
-        }
-      }()
-      case 15: try {
-        var v: ProtoKeyNameRow?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .enableKey(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .enableKey(v)
-        }
-      }()
-      case 16: try {
-        var v: ProtoKeyCommandRow.SetTags?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .setTags(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .setTags(v)
-        }
-      }()
-      case 17: try {
-        var v: ProtoPolicyRow?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .putPolicy(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .putPolicy(v)
-        }
-      }()
-      case 18: try {
-        var v: String?
-        try decoder.decodeSingularStringField(value: &v)
-        if let v = v {
-          if self.body != nil {try decoder.handleConflictingOneOf()}
-          self.body = .deletePolicy(v)
-        }
-      }()
-      case 19: try {
-        var v: UInt32?
-        try decoder.decodeSingularUInt32Field(value: &v)
-        if let v = v {
-          if self.body != nil {try decoder.handleConflictingOneOf()}
-          self.body = .raiseFeatureLevel(v)
-        }
-      }()
-      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._header {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    switch self.body {
-    case .initialize?: try {
-      guard case .initialize(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    }()
-    case .admitHolder?: try {
-      guard case .admitHolder(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    }()
-    case .removeHolder?: try {
-      guard case .removeHolder(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 4)
-    }()
-    case .updatePlacement?: try {
-      guard case .updatePlacement(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    }()
-    case .beginEpoch?: try {
-      guard case .beginEpoch(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-    }()
-    case .recordReceipt?: try {
-      guard case .recordReceipt(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-    }()
-    case .activateEpoch?: try {
-      guard case .activateEpoch(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 8)
-    }()
-    case .retireEpoch?: try {
-      guard case .retireEpoch(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 9)
-    }()
-    case .putTenantKey?: try {
-      guard case .putTenantKey(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
-    }()
-    case .createKey?: try {
-      guard case .createKey(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
-    }()
-    case .rotateKey?: try {
-      guard case .rotateKey(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
-    }()
-    case .activateVersion?: try {
-      guard case .activateVersion(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
-    }()
-    case .disableKey?: try {
-      guard case .disableKey(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
-    }()
-    case .enableKey?: try {
-      guard case .enableKey(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
-    }()
-    case .setTags?: try {
-      guard case .setTags(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
-    }()
-    case .putPolicy?: try {
-      guard case .putPolicy(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
-    }()
-    case .deletePolicy?: try {
-      guard case .deletePolicy(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularStringField(value: v, fieldNumber: 18)
-    }()
-    case .raiseFeatureLevel?: try {
-      guard case .raiseFeatureLevel(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 19)
-    }()
-    case nil: break
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._header {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      switch _storage._body {
+      case .initialize?: try {
+        guard case .initialize(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      }()
+      case .admitHolder?: try {
+        guard case .admitHolder(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      }()
+      case .removeHolder?: try {
+        guard case .removeHolder(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularUInt64Field(value: v, fieldNumber: 4)
+      }()
+      case .updatePlacement?: try {
+        guard case .updatePlacement(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      }()
+      case .beginEpoch?: try {
+        guard case .beginEpoch(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      }()
+      case .recordReceipt?: try {
+        guard case .recordReceipt(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      }()
+      case .activateEpoch?: try {
+        guard case .activateEpoch(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 8)
+      }()
+      case .retireEpoch?: try {
+        guard case .retireEpoch(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 9)
+      }()
+      case .putTenantKey?: try {
+        guard case .putTenantKey(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      }()
+      case .createKey?: try {
+        guard case .createKey(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      }()
+      case .rotateKey?: try {
+        guard case .rotateKey(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      }()
+      case .activateVersion?: try {
+        guard case .activateVersion(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+      }()
+      case .disableKey?: try {
+        guard case .disableKey(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+      }()
+      case .enableKey?: try {
+        guard case .enableKey(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+      }()
+      case .setTags?: try {
+        guard case .setTags(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+      }()
+      case .putPolicy?: try {
+        guard case .putPolicy(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
+      }()
+      case .deletePolicy?: try {
+        guard case .deletePolicy(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularStringField(value: v, fieldNumber: 18)
+      }()
+      case .raiseFeatureLevel?: try {
+        guard case .raiseFeatureLevel(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 19)
+      }()
+      case .assignReplicas?: try {
+        guard case .assignReplicas(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
+      }()
+      case .close?: try {
+        guard case .close(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 21)
+      }()
+      case nil: break
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: ProtoKeyCommandRow, rhs: ProtoKeyCommandRow) -> Bool {
-    if lhs._header != rhs._header {return false}
-    if lhs.body != rhs.body {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._header != rhs_storage._header {return false}
+        if _storage._body != rhs_storage._body {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3067,6 +3521,45 @@ nonisolated extension ProtoKeyCommandRow.ActivateVersion: SwiftProtobuf.Message,
   }
 }
 
+nonisolated extension ProtoKeyCommandRow.AssignReplicas: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoKeyCommandRow.protoMessageName + ".AssignReplicas"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}assignment\0\u{1}regions\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._assignment) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.regions) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._assignment {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.regions.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.regions, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoKeyCommandRow.AssignReplicas, rhs: ProtoKeyCommandRow.AssignReplicas) -> Bool {
+    if lhs._assignment != rhs._assignment {return false}
+    if lhs.regions != rhs.regions {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension ProtoKeyCommandRow.SetTags: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = ProtoKeyCommandRow.protoMessageName + ".SetTags"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}tags\0")
@@ -3106,9 +3599,44 @@ nonisolated extension ProtoKeyCommandRow.SetTags: SwiftProtobuf.Message, SwiftPr
   }
 }
 
+nonisolated extension ProtoEndpointsRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".EndpointsRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}peer\0\u{1}api\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.peer) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.api) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.peer.isEmpty {
+      try visitor.visitSingularStringField(value: self.peer, fieldNumber: 1)
+    }
+    if !self.api.isEmpty {
+      try visitor.visitSingularStringField(value: self.api, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoEndpointsRow, rhs: ProtoEndpointsRow) -> Bool {
+    if lhs.peer != rhs.peer {return false}
+    if lhs.api != rhs.api {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension ProtoNodeRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}number\0\u{1}incarnation\0\u{1}region\0\u{3}store_id\0\u{3}sealing_key\0\u{3}peer_endpoint\0\u{3}api_endpoint\0\u{1}removed\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}number\0\u{1}incarnation\0\u{1}region\0\u{3}store_id\0\u{3}sealing_key\0\u{3}peer_endpoint\0\u{3}api_endpoint\0\u{1}removed\0\u{1}assigned\0\u{1}replaced\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3125,12 +3653,18 @@ nonisolated extension ProtoNodeRow: SwiftProtobuf.Message, SwiftProtobuf._Messag
       case 7: try { try decoder.decodeSingularStringField(value: &self.peerEndpoint) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self.apiEndpoint) }()
       case 9: try { try decoder.decodeSingularBoolField(value: &self.removed) }()
+      case 10: try { try decoder.decodeSingularMessageField(value: &self._assigned) }()
+      case 11: try { try decoder.decodeSingularMessageField(value: &self._replaced) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.name.isEmpty {
       try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
     }
@@ -3158,6 +3692,12 @@ nonisolated extension ProtoNodeRow: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if self.removed != false {
       try visitor.visitSingularBoolField(value: self.removed, fieldNumber: 9)
     }
+    try { if let v = self._assigned {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+    } }()
+    try { if let v = self._replaced {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3171,6 +3711,48 @@ nonisolated extension ProtoNodeRow: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if lhs.peerEndpoint != rhs.peerEndpoint {return false}
     if lhs.apiEndpoint != rhs.apiEndpoint {return false}
     if lhs.removed != rhs.removed {return false}
+    if lhs._assigned != rhs._assigned {return false}
+    if lhs._replaced != rhs._replaced {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoDepartureRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".DepartureRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}version\0\u{1}state\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.node) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.version) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.state) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.node != 0 {
+      try visitor.visitSingularUInt32Field(value: self.node, fieldNumber: 1)
+    }
+    if self.version != 0 {
+      try visitor.visitSingularUInt64Field(value: self.version, fieldNumber: 2)
+    }
+    if self.state != 0 {
+      try visitor.visitSingularUInt32Field(value: self.state, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoDepartureRow, rhs: ProtoDepartureRow) -> Bool {
+    if lhs.node != rhs.node {return false}
+    if lhs.version != rhs.version {return false}
+    if lhs.state != rhs.state {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3178,7 +3760,7 @@ nonisolated extension ProtoNodeRow: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension ProtoGroupRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GroupRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}replicas\0\u{1}version\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}replicas\0\u{1}version\0\u{1}previous\0\u{1}departures\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3190,6 +3772,8 @@ nonisolated extension ProtoGroupRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 2: try { try decoder.decodeSingularStringField(value: &self.placement) }()
       case 3: try { try decoder.decodeRepeatedUInt64Field(value: &self.replicas) }()
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.version) }()
+      case 5: try { try decoder.decodeRepeatedUInt64Field(value: &self.previous) }()
+      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.departures) }()
       default: break
       }
     }
@@ -3208,6 +3792,12 @@ nonisolated extension ProtoGroupRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if self.version != 0 {
       try visitor.visitSingularUInt64Field(value: self.version, fieldNumber: 4)
     }
+    if !self.previous.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.previous, fieldNumber: 5)
+    }
+    if !self.departures.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.departures, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3216,6 +3806,48 @@ nonisolated extension ProtoGroupRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.placement != rhs.placement {return false}
     if lhs.replicas != rhs.replicas {return false}
     if lhs.version != rhs.version {return false}
+    if lhs.previous != rhs.previous {return false}
+    if lhs.departures != rhs.departures {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoRevocationRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RevocationRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}subject\0\u{1}reason\0\u{3}revoked_at\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.subject) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.revokedAt) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.subject.isEmpty {
+      try visitor.visitSingularStringField(value: self.subject, fieldNumber: 1)
+    }
+    if !self.reason.isEmpty {
+      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 2)
+    }
+    if self.revokedAt != 0 {
+      try visitor.visitSingularInt64Field(value: self.revokedAt, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoRevocationRow, rhs: ProtoRevocationRow) -> Bool {
+    if lhs.subject != rhs.subject {return false}
+    if lhs.reason != rhs.reason {return false}
+    if lhs.revokedAt != rhs.revokedAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3223,7 +3855,7 @@ nonisolated extension ProtoGroupRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ClusterRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}operators\0\u{3}next_group\0\u{1}clock\0\u{3}feature_level\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}operators\0\u{3}next_group\0\u{1}clock\0\u{3}feature_level\0\u{1}voters\0\u{2}\"revocations\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3236,6 +3868,8 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.nextGroup) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.clock) }()
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.featureLevel) }()
+      case 6: try { try decoder.decodeRepeatedUInt32Field(value: &self.voters) }()
+      case 40: try { try decoder.decodeRepeatedMessageField(value: &self.revocations) }()
       default: break
       }
     }
@@ -3257,6 +3891,12 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if self.featureLevel != 0 {
       try visitor.visitSingularUInt32Field(value: self.featureLevel, fieldNumber: 5)
     }
+    if !self.voters.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.voters, fieldNumber: 6)
+    }
+    if !self.revocations.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.revocations, fieldNumber: 40)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3266,6 +3906,8 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.nextGroup != rhs.nextGroup {return false}
     if lhs.clock != rhs.clock {return false}
     if lhs.featureLevel != rhs.featureLevel {return false}
+    if lhs.voters != rhs.voters {return false}
+    if lhs.revocations != rhs.revocations {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3273,226 +3915,407 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension ProtoDirectoryCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DirectoryCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}bootstrap\0\u{3}register_node\0\u{3}renew_node\0\u{3}put_region\0\u{3}put_placement\0\u{3}put_group\0\u{3}set_group_replicas\0\u{3}remove_node\0\u{3}raise_feature_level\0\u{3}set_operators\0\u{3}put_policy\0\u{3}delete_policy\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}bootstrap\0\u{3}register_node\0\u{3}renew_node\0\u{3}put_region\0\u{3}put_placement\0\u{3}put_group\0\u{3}set_group_replicas\0\u{3}remove_node\0\u{3}raise_feature_level\0\u{3}set_operators\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}announce_node\0\u{3}assign_endpoints\0\u{3}set_voters\0\u{3}settle_group\0\u{3}confirm_wipe\0\u{3}abandon_node\0\u{3}remove_placement\0\u{2}\u{14}revoke\0\u{1}unrevoke\0")
+
+  fileprivate class _StorageClass {
+    var _header: ProtoHeaderRow? = nil
+    var _body: ProtoDirectoryCommandRow.OneOf_Body?
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _header = source._header
+      _body = source._body
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._header) }()
-      case 2: try {
-        var v: ProtoDirectoryCommandRow.Bootstrap?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .bootstrap(let m) = current {v = m}
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._header) }()
+        case 2: try {
+          var v: ProtoDirectoryCommandRow.Bootstrap?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .bootstrap(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .bootstrap(v)
+          }
+        }()
+        case 3: try {
+          var v: ProtoNodeRow?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .registerNode(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .registerNode(v)
+          }
+        }()
+        case 4: try {
+          var v: ProtoNodeRow?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .renewNode(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .renewNode(v)
+          }
+        }()
+        case 5: try {
+          var v: ProtoRegionRow?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .putRegion(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .putRegion(v)
+          }
+        }()
+        case 6: try {
+          var v: ProtoPlacementRow?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .putPlacement(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .putPlacement(v)
+          }
+        }()
+        case 7: try {
+          var v: ProtoGroupRow?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .putGroup(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .putGroup(v)
+          }
+        }()
+        case 8: try {
+          var v: ProtoDirectoryCommandRow.SetGroupReplicas?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .setGroupReplicas(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .setGroupReplicas(v)
+          }
+        }()
+        case 9: try {
+          var v: UInt32?
+          try decoder.decodeSingularUInt32Field(value: &v)
+          if let v = v {
+            if _storage._body != nil {try decoder.handleConflictingOneOf()}
+            _storage._body = .removeNode(v)
+          }
+        }()
+        case 10: try {
+          var v: UInt32?
+          try decoder.decodeSingularUInt32Field(value: &v)
+          if let v = v {
+            if _storage._body != nil {try decoder.handleConflictingOneOf()}
+            _storage._body = .raiseFeatureLevel(v)
+          }
+        }()
+        case 11: try {
+          var v: ProtoDirectoryCommandRow.SetOperators?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .setOperators(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .setOperators(v)
+          }
+        }()
+        case 12: try {
+          var v: ProtoPolicyRow?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .putPolicy(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .putPolicy(v)
+          }
+        }()
+        case 13: try {
+          var v: String?
+          try decoder.decodeSingularStringField(value: &v)
+          if let v = v {
+            if _storage._body != nil {try decoder.handleConflictingOneOf()}
+            _storage._body = .deletePolicy(v)
+          }
+        }()
+        case 14: try {
+          var v: ProtoNodeRow?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .announceNode(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .announceNode(v)
+          }
+        }()
+        case 15: try {
+          var v: ProtoDirectoryCommandRow.AssignEndpoints?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .assignEndpoints(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .assignEndpoints(v)
+          }
+        }()
+        case 16: try {
+          var v: ProtoDirectoryCommandRow.SetVoters?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .setVoters(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .setVoters(v)
+          }
+        }()
+        case 17: try {
+          var v: ProtoDirectoryCommandRow.SettleGroup?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .settleGroup(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .settleGroup(v)
+          }
+        }()
+        case 18: try {
+          var v: ProtoDirectoryCommandRow.ConfirmWipe?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .confirmWipe(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .confirmWipe(v)
+          }
+        }()
+        case 19: try {
+          var v: UInt32?
+          try decoder.decodeSingularUInt32Field(value: &v)
+          if let v = v {
+            if _storage._body != nil {try decoder.handleConflictingOneOf()}
+            _storage._body = .abandonNode(v)
+          }
+        }()
+        case 20: try {
+          var v: ProtoDirectoryCommandRow.RemovePlacement?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .removePlacement(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .removePlacement(v)
+          }
+        }()
+        case 40: try {
+          var v: ProtoDirectoryCommandRow.Revoke?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .revoke(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .revoke(v)
+          }
+        }()
+        case 41: try {
+          var v: String?
+          try decoder.decodeSingularStringField(value: &v)
+          if let v = v {
+            if _storage._body != nil {try decoder.handleConflictingOneOf()}
+            _storage._body = .unrevoke(v)
+          }
+        }()
+        default: break
         }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .bootstrap(v)
-        }
-      }()
-      case 3: try {
-        var v: ProtoNodeRow?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .registerNode(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .registerNode(v)
-        }
-      }()
-      case 4: try {
-        var v: ProtoNodeRow?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .renewNode(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .renewNode(v)
-        }
-      }()
-      case 5: try {
-        var v: ProtoRegionRow?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .putRegion(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .putRegion(v)
-        }
-      }()
-      case 6: try {
-        var v: ProtoPlacementRow?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .putPlacement(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .putPlacement(v)
-        }
-      }()
-      case 7: try {
-        var v: ProtoGroupRow?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .putGroup(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .putGroup(v)
-        }
-      }()
-      case 8: try {
-        var v: ProtoDirectoryCommandRow.SetGroupReplicas?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .setGroupReplicas(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .setGroupReplicas(v)
-        }
-      }()
-      case 9: try {
-        var v: UInt32?
-        try decoder.decodeSingularUInt32Field(value: &v)
-        if let v = v {
-          if self.body != nil {try decoder.handleConflictingOneOf()}
-          self.body = .removeNode(v)
-        }
-      }()
-      case 10: try {
-        var v: UInt32?
-        try decoder.decodeSingularUInt32Field(value: &v)
-        if let v = v {
-          if self.body != nil {try decoder.handleConflictingOneOf()}
-          self.body = .raiseFeatureLevel(v)
-        }
-      }()
-      case 11: try {
-        var v: ProtoDirectoryCommandRow.SetOperators?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .setOperators(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .setOperators(v)
-        }
-      }()
-      case 12: try {
-        var v: ProtoPolicyRow?
-        var hadOneofValue = false
-        if let current = self.body {
-          hadOneofValue = true
-          if case .putPolicy(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.body = .putPolicy(v)
-        }
-      }()
-      case 13: try {
-        var v: String?
-        try decoder.decodeSingularStringField(value: &v)
-        if let v = v {
-          if self.body != nil {try decoder.handleConflictingOneOf()}
-          self.body = .deletePolicy(v)
-        }
-      }()
-      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._header {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    switch self.body {
-    case .bootstrap?: try {
-      guard case .bootstrap(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    }()
-    case .registerNode?: try {
-      guard case .registerNode(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    }()
-    case .renewNode?: try {
-      guard case .renewNode(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-    }()
-    case .putRegion?: try {
-      guard case .putRegion(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    }()
-    case .putPlacement?: try {
-      guard case .putPlacement(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-    }()
-    case .putGroup?: try {
-      guard case .putGroup(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-    }()
-    case .setGroupReplicas?: try {
-      guard case .setGroupReplicas(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
-    }()
-    case .removeNode?: try {
-      guard case .removeNode(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 9)
-    }()
-    case .raiseFeatureLevel?: try {
-      guard case .raiseFeatureLevel(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 10)
-    }()
-    case .setOperators?: try {
-      guard case .setOperators(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
-    }()
-    case .putPolicy?: try {
-      guard case .putPolicy(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
-    }()
-    case .deletePolicy?: try {
-      guard case .deletePolicy(let v)? = self.body else { preconditionFailure() }
-      try visitor.visitSingularStringField(value: v, fieldNumber: 13)
-    }()
-    case nil: break
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._header {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      switch _storage._body {
+      case .bootstrap?: try {
+        guard case .bootstrap(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      }()
+      case .registerNode?: try {
+        guard case .registerNode(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      }()
+      case .renewNode?: try {
+        guard case .renewNode(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      }()
+      case .putRegion?: try {
+        guard case .putRegion(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      }()
+      case .putPlacement?: try {
+        guard case .putPlacement(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      }()
+      case .putGroup?: try {
+        guard case .putGroup(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      }()
+      case .setGroupReplicas?: try {
+        guard case .setGroupReplicas(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      }()
+      case .removeNode?: try {
+        guard case .removeNode(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 9)
+      }()
+      case .raiseFeatureLevel?: try {
+        guard case .raiseFeatureLevel(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 10)
+      }()
+      case .setOperators?: try {
+        guard case .setOperators(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      }()
+      case .putPolicy?: try {
+        guard case .putPolicy(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      }()
+      case .deletePolicy?: try {
+        guard case .deletePolicy(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularStringField(value: v, fieldNumber: 13)
+      }()
+      case .announceNode?: try {
+        guard case .announceNode(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+      }()
+      case .assignEndpoints?: try {
+        guard case .assignEndpoints(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+      }()
+      case .setVoters?: try {
+        guard case .setVoters(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+      }()
+      case .settleGroup?: try {
+        guard case .settleGroup(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
+      }()
+      case .confirmWipe?: try {
+        guard case .confirmWipe(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
+      }()
+      case .abandonNode?: try {
+        guard case .abandonNode(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 19)
+      }()
+      case .removePlacement?: try {
+        guard case .removePlacement(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
+      }()
+      case .revoke?: try {
+        guard case .revoke(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 40)
+      }()
+      case .unrevoke?: try {
+        guard case .unrevoke(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularStringField(value: v, fieldNumber: 41)
+      }()
+      case nil: break
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: ProtoDirectoryCommandRow, rhs: ProtoDirectoryCommandRow) -> Bool {
-    if lhs._header != rhs._header {return false}
-    if lhs.body != rhs.body {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._header != rhs_storage._header {return false}
+        if _storage._body != rhs_storage._body {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3573,6 +4396,225 @@ nonisolated extension ProtoDirectoryCommandRow.SetGroupReplicas: SwiftProtobuf.M
   package static func ==(lhs: ProtoDirectoryCommandRow.SetGroupReplicas, rhs: ProtoDirectoryCommandRow.SetGroupReplicas) -> Bool {
     if lhs.id != rhs.id {return false}
     if lhs.replicas != rhs.replicas {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoDirectoryCommandRow.AssignEndpoints: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoDirectoryCommandRow.protoMessageName + ".AssignEndpoints"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}endpoints\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.node) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._endpoints) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.node != 0 {
+      try visitor.visitSingularUInt32Field(value: self.node, fieldNumber: 1)
+    }
+    try { if let v = self._endpoints {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoDirectoryCommandRow.AssignEndpoints, rhs: ProtoDirectoryCommandRow.AssignEndpoints) -> Bool {
+    if lhs.node != rhs.node {return false}
+    if lhs._endpoints != rhs._endpoints {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoDirectoryCommandRow.SetVoters: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoDirectoryCommandRow.protoMessageName + ".SetVoters"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}nodes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedUInt32Field(value: &self.nodes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.nodes.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.nodes, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoDirectoryCommandRow.SetVoters, rhs: ProtoDirectoryCommandRow.SetVoters) -> Bool {
+    if lhs.nodes != rhs.nodes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoDirectoryCommandRow.SettleGroup: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoDirectoryCommandRow.protoMessageName + ".SettleGroup"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}version\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.version) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.id != 0 {
+      try visitor.visitSingularUInt64Field(value: self.id, fieldNumber: 1)
+    }
+    if self.version != 0 {
+      try visitor.visitSingularUInt64Field(value: self.version, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoDirectoryCommandRow.SettleGroup, rhs: ProtoDirectoryCommandRow.SettleGroup) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.version != rhs.version {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoDirectoryCommandRow.ConfirmWipe: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoDirectoryCommandRow.protoMessageName + ".ConfirmWipe"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}group\0\u{1}node\0\u{1}version\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.group) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.node) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.version) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.group != 0 {
+      try visitor.visitSingularUInt64Field(value: self.group, fieldNumber: 1)
+    }
+    if self.node != 0 {
+      try visitor.visitSingularUInt32Field(value: self.node, fieldNumber: 2)
+    }
+    if self.version != 0 {
+      try visitor.visitSingularUInt64Field(value: self.version, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoDirectoryCommandRow.ConfirmWipe, rhs: ProtoDirectoryCommandRow.ConfirmWipe) -> Bool {
+    if lhs.group != rhs.group {return false}
+    if lhs.node != rhs.node {return false}
+    if lhs.version != rhs.version {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoDirectoryCommandRow.RemovePlacement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoDirectoryCommandRow.protoMessageName + ".RemovePlacement"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}group\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.group) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if self.group != 0 {
+      try visitor.visitSingularUInt64Field(value: self.group, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoDirectoryCommandRow.RemovePlacement, rhs: ProtoDirectoryCommandRow.RemovePlacement) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.group != rhs.group {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoDirectoryCommandRow.Revoke: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoDirectoryCommandRow.protoMessageName + ".Revoke"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}subject\0\u{1}reason\0\u{1}after\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.subject) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.after) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.subject.isEmpty {
+      try visitor.visitSingularStringField(value: self.subject, fieldNumber: 1)
+    }
+    if !self.reason.isEmpty {
+      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 2)
+    }
+    if !self.after.isEmpty {
+      try visitor.visitSingularStringField(value: self.after, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoDirectoryCommandRow.Revoke, rhs: ProtoDirectoryCommandRow.Revoke) -> Bool {
+    if lhs.subject != rhs.subject {return false}
+    if lhs.reason != rhs.reason {return false}
+    if lhs.after != rhs.after {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

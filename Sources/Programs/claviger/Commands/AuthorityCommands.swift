@@ -1,13 +1,17 @@
 import ArgumentParser
 import Authority
 import Identity
+import Sovereignty
 import Topology
 
 /// `claviger ca`
 struct AuthorityCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "ca", abstract: "Makes a certificate authority and issues identities.",
-        subcommands: [Init.self, Issue.self])
+        commandName: "ca", abstract: "Makes certificate authorities; issues, renews and revokes certificates.",
+        subcommands: [
+            Init.self, Issue.self, Serve.self, Request.self, Sign.self, Accept.self, Renew.self, Trust.self,
+            Status.self, Revoke.self, Unrevoke.self, Revoked.self,
+        ])
 
     struct Init: ParsableCommand {
         static let configuration = CommandConfiguration(
@@ -21,14 +25,29 @@ struct AuthorityCommand: ParsableCommand {
         @Option(help: "The SPIFFE trust domain, as claviger.local.")
         var trustDomain: String
 
+        @Option(help: "Confines it to the nodes and placements of one jurisdiction, as EU.")
+        var jurisdiction: String?
+
+        @Flag(help: "Confines it to operators and workloads, of all jurisdictions.")
+        var callersOnly = false
+
         private struct Result: Encodable {
             let directory: String
             let trustDomain: String
             let daysLeft: Int
         }
 
+        func validate() throws {
+            guard let jurisdiction else { return }
+            guard !callersOnly else { throw ValidationError("give at most one of --jurisdiction and --callers-only") }
+            if let problem = Jurisdictions.problem([jurisdiction]) {
+                throw ValidationError("--jurisdiction: \(problem)")
+            }
+        }
+
         func run() throws {
-            try CertificateAuthority.create(trustDomain: trustDomain).save(to: directory)
+            let scope = jurisdiction.map(AuthorityScope.jurisdiction) ?? (callersOnly ? .callers : .federation)
+            try CertificateAuthority.create(trustDomain: trustDomain, scope: scope).save(to: directory)
             let daysLeft = try CertificateSummary(path: "\(directory)/ca.pem").daysLeft()
             try Output(options.output).item(
                 Result(directory: directory, trustDomain: trustDomain, daysLeft: daysLeft),
@@ -63,7 +82,7 @@ struct AuthorityCommand: ParsableCommand {
 
         func validate() throws {
             do { _ = try SPIFFEID(uri) } catch { throw ValidationError("--uri: \(error)") }
-            guard (1...3650).contains(days) else { throw ValidationError("--days: \(days) is not from 1 to 3650") }
+            try checkDays(days)
         }
 
         func run() throws {

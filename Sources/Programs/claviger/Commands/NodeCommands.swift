@@ -4,7 +4,8 @@ import ClientAPI
 /// `claviger node`
 struct NodeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "node", abstract: "Takes nodes out of service and back.", subcommands: [Drain.self, Rejoin.self])
+        commandName: "node", abstract: "Takes nodes out of service and back.",
+        subcommands: [Add.self, Join.self, Drain.self, Rejoin.self])
 
     struct Drain: AsyncParsableCommand {
         static let configuration = CommandConfiguration(

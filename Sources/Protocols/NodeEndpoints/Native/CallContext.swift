@@ -20,6 +20,7 @@ extension UnaryCall {
         return RequestContext(
             requestID: requestID ?? RequestContext.ownID("\(peer.number)-\(RequestNumbers.next())"),
             principal: principal, source: peer.source, door: "native", receivedAt: monotonicNow(),
-            deadline: .now + .nanoseconds(remaining.nanoseconds), token: try ConsistencyToken.decode(Array(token)))
+            deadline: .now + .nanoseconds(remaining.nanoseconds), token: try ConsistencyToken.decode(Array(token)),
+            jurisdiction: peer.jurisdiction)
     }
 }

@@ -46,6 +46,12 @@ package enum MetricName {
 
     /// Days until this node's certificate ends.
     package static let certificateDays = "claviger_certificate_days_left"
+    /// Days until the authority of that certificate ends.
+    package static let authorityDays = "claviger_authority_days_left"
+    /// Attempts at the signer that failed in a row.
+    package static let renewalFailures = "claviger_certificate_renewal_failures"
+    /// Entries in the list of revoked certificates.
+    package static let revokedCertificates = "claviger_certificates_revoked"
     /// Always 1; the labels say what runs.
     package static let buildInfo = "claviger_build_info"
     /// 1 per peer with an open connection.

@@ -67,6 +67,8 @@ extension ConnectionFailure {
         case certificateNameless
         case otherTrustDomain(identity: String, expected: String)
         case otherIdentity(String)
+        /// Verified by TLS, and refused by a `ConnectionAdmission`.
+        case notAdmitted(reason: String)
         /// A caller that got through TLS and then left without a word: it wants somebody else.
         case declined(by: String)
 
@@ -120,6 +122,7 @@ extension ConnectionFailure.Cause: CustomStringConvertible {
         case .otherTrustDomain(let identity, let expected):
             "it is \(identity), which is not of the trust domain \(expected)"
         case .otherIdentity(let identity): "it is \(identity), and not who was looked for"
+        case .notAdmitted(let reason): reason
         case .declined(let identity):
             "\(identity) ended the connection before its first call: it may expect another node or trust domain"
         default: nil

@@ -8,7 +8,12 @@ package import NIOSSL
 package struct TLSCredentials: Sendable {
     package var trustRoots: [NIOSSLCertificate]
     package var chain: [NIOSSLCertificate]
-    package var privateKey: NIOSSLPrivateKey
+    /// Nil for a client that shows nothing.
+    package var privateKey: NIOSSLPrivateKey?
+    /// Whether a server lets in clients without a certificate. One that is shown is verified all the same.
+    package var admitsAnonymous = false
+    /// Who has the last word on the certificates of callers and of other nodes.
+    package var admission: (any ConnectionAdmission)?
     /// The files that these were read from. A client looks at them again whenever it connects, so that a renewed
     /// identity needs no restart; nil: the same credentials for ever.
     package var files: IdentityFiles?
@@ -63,6 +68,16 @@ package struct TLSCredentials: Sendable {
         }
     }
 
+    /// For a client that has no certificate yet.
+    package init(anonymousTrusting caPEM: [UInt8]) throws(TransportError) {
+        chain = []
+        do {
+            trustRoots = try NIOSSLCertificate.fromPEMBytes(caPEM)
+        } catch {
+            throw TransportError("cannot parse the authority: \(error)")
+        }
+    }
+
     /// When the certificate begins and ends.
     package var term: CertificateTerm {
         CertificateTerm(
@@ -73,8 +88,10 @@ package struct TLSCredentials: Sendable {
     /// For accepted connections: TLS 1.3, and a certificate of a trusted authority is required. `protocols` are offered
     /// by ALPN.
     package func serverContext(protocols: [String] = ["h2"]) throws(TransportError) -> NIOSSLContext {
+        guard let privateKey else { throw TransportError("a server needs a certificate") }
         var configuration = TLSConfiguration.makeServerConfiguration(
             certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(privateKey))
+        configuration.certificateVerification = admitsAnonymous ? .optionalVerification : .noHostnameVerification
         return try context(&configuration, protocols)
     }
 
@@ -82,7 +99,9 @@ package struct TLSCredentials: Sendable {
     package func clientContext(protocols: [String] = ["h2"]) throws(TransportError) -> NIOSSLContext {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.certificateChain = chain.map { .certificate($0) }
-        configuration.privateKey = .privateKey(privateKey)
+        configuration.privateKey = privateKey.map { .privateKey($0) }
+        // Names are ours (one URI), so the chain is checked here and the name after the handshake.
+        configuration.certificateVerification = .noHostnameVerification
         return try context(&configuration, protocols)
     }
 
@@ -96,8 +115,6 @@ package struct TLSCredentials: Sendable {
         _ configuration: inout TLSConfiguration, _ protocols: [String]
     ) throws(TransportError) -> NIOSSLContext {
         configuration.minimumTLSVersion = .tlsv13
-        // Names are ours (one URI), so the chain is checked here and the name after the handshake.
-        configuration.certificateVerification = .noHostnameVerification
         configuration.verifySignatureAlgorithms = Self.signatures
         configuration.applicationProtocols = protocols
         do {

@@ -8,19 +8,21 @@ final class AcceptGate: ChannelInboundHandler, RemovableChannelHandler {
 
     private let timeout: TimeAmount
     private let diagnosis: HandshakeDiagnosis
-    private let admit: (ChannelHandlerContext, String) throws -> Void
+    private let admitsAnonymous: Bool
+    private let admit: (ChannelHandlerContext, String?) throws -> Void
     private let onRefusal: (ConnectionFailure) -> Void
     private var timer: Scheduled<Void>?
     private var isRefused = false
 
     /// - Parameter onRefusal: told why a caller that speaks TLS got no further.
     init(
-        timeout: TimeAmount, diagnosis: HandshakeDiagnosis,
-        admit: @escaping (ChannelHandlerContext, String) throws -> Void,
+        timeout: TimeAmount, diagnosis: HandshakeDiagnosis, admitsAnonymous: Bool,
+        admit: @escaping (ChannelHandlerContext, String?) throws -> Void,
         onRefusal: @escaping (ConnectionFailure) -> Void
     ) {
         self.timeout = timeout
         self.diagnosis = diagnosis
+        self.admitsAnonymous = admitsAnonymous
         self.admit = admit
         self.onRefusal = onRefusal
     }
@@ -42,7 +44,12 @@ final class AcceptGate: ChannelInboundHandler, RemovableChannelHandler {
             return context.fireUserInboundEventTriggered(event)
         }
         do {
-            let identity = try PeerIdentity.check(context.pipeline, negotiated: negotiated)
+            var identity: String?
+            do throws(ConnectionFailure.Cause) {
+                identity = try PeerIdentity.check(context.pipeline, negotiated: negotiated)
+            } catch {
+                guard error == .certificateMissing, admitsAnonymous else { throw error }
+            }
             try admit(context, identity)
             context.pipeline.syncOperations.removeHandler(self, promise: nil)
         } catch {

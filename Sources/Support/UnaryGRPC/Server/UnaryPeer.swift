@@ -10,8 +10,13 @@ package final class UnaryPeer: Sendable {
         package var gid: UInt32
     }
 
-    /// The one URI name of the verified client certificate. Nil on a unix socket.
+    /// The one URI name of the verified client certificate. Nil on a unix socket, and for an anonymous caller.
     package let identity: String?
+    /// That certificate and its SubjectPublicKeyInfo in DER; empty without one.
+    package let certificate: [UInt8]
+    package let publicKey: [UInt8]
+    /// The jurisdiction that its authority is confined to, if any.
+    package let jurisdiction: String?
     package let address: SocketAddress?
     /// The address as `host:port`, for the records of all its calls. Empty if there is none.
     package let source: String
@@ -20,7 +25,13 @@ package final class UnaryPeer: Sendable {
     /// Differs for each connection of this process.
     package let number: UInt64
 
-    package init(identity: String?, address: SocketAddress?, credentials: Credentials?, number: UInt64) {
+    package init(
+        identity: String?, address: SocketAddress?, credentials: Credentials?, number: UInt64,
+        secured: SecuredConnection? = nil, jurisdiction: String? = nil
+    ) {
+        certificate = secured?.certificate ?? []
+        publicKey = secured?.publicKey ?? []
+        self.jurisdiction = jurisdiction
         self.identity = identity
         self.address = address
         source = address.map(Self.text(of:)) ?? ""

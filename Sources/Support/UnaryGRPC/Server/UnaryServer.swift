@@ -49,7 +49,7 @@ package final class UnaryServer: Sendable {
     private let methods: MethodTable
     private let configuration: UnaryServerConfiguration
     private let state = Mutex(State())
-    private let credentials = Mutex<(tls: NIOSSLContext, diagnosis: HandshakeDiagnosis)?>(nil)
+    private let credentials = Mutex<(tls: NIOSSLContext, diagnosis: HandshakeDiagnosis, source: TLSCredentials)?>(nil)
     private let handshakes: ChannelLimit
     /// Accepted sockets that are not closed yet, whatever they have come to.
     private let openSockets = Atomic<Int>(0)
@@ -113,7 +113,7 @@ package final class UnaryServer: Sendable {
 
     /// Uses another certificate, key or trust root for connections from now on.
     package func replaceCredentials(_ new: TLSCredentials) throws(TransportError) {
-        let context = (tls: try new.serverContext(), diagnosis: HandshakeDiagnosis(new))
+        let context = (tls: try new.serverContext(), diagnosis: HandshakeDiagnosis(new), source: new)
         credentials.withLock { $0 = context }
     }
 
@@ -186,13 +186,15 @@ package final class UnaryServer: Sendable {
     }
 
     private func acceptTLS(_ channel: any Channel) throws {
-        guard let (tls, diagnosis) = credentials.withLock({ $0 }) else { throw TransportError("no credentials") }
+        guard let (tls, diagnosis, source) = credentials.withLock({ $0 }) else {
+            throw TransportError("no credentials")
+        }
         handshakes.add(channel)
         let gate = AcceptGate(
-            timeout: configuration.handshakeTimeout, diagnosis: diagnosis,
+            timeout: configuration.handshakeTimeout, diagnosis: diagnosis, admitsAnonymous: source.admitsAnonymous,
             admit: { context, identity in
                 self.handshakes.remove(context.channel)
-                try self.install(context.channel, identity: identity, credentials: nil)
+                try self.install(context.channel, identity: identity, credentials: nil, admission: source.admission)
             }, onRefusal: onRefusal)
         try channel.pipeline.syncOperations.addHandlers(BackPressureHandler(), NIOSSLServerHandler(context: tls), gate)
     }
@@ -223,14 +225,20 @@ package final class UnaryServer: Sendable {
     }
 
     /// Puts HTTP/2 and the connection's handler behind what is there. On the channel's loop.
-    private func install(_ channel: any Channel, identity: String?, credentials: UnaryPeer.Credentials?) throws {
+    private func install(
+        _ channel: any Channel, identity: String?, credentials: UnaryPeer.Credentials?,
+        admission: (any ConnectionAdmission)? = nil
+    ) throws {
+        let secured = identity == nil ? nil : SecuredConnection(channel)
+        let (methods, jurisdiction) = try judge(secured, on: channel, by: admission)
         let loop = loop(for: channel.eventLoop)
         let number = state.withLock { state in
             defer { state.nextNumber += 1 }
             return state.nextNumber
         }
         let peer = UnaryPeer(
-            identity: identity, address: channel.remoteAddress, credentials: credentials, number: number)
+            identity: identity, address: channel.remoteAddress, credentials: credentials, number: number,
+            secured: secured, jurisdiction: jurisdiction)
         let connection = ServerConnection(loop: loop, peer: peer, configuration: configuration, methods: methods)
         connection.onGreeting = { self.state.withLock { $0.connections[number]?.isGreeted = true } }
         connection.onClose = { self.ended(number, peer) }
@@ -239,6 +247,21 @@ package final class UnaryServer: Sendable {
         channel.closeFuture.whenComplete { _ in self.ended(number, peer) }
         try channel.pipeline.syncOperations.addHandlers(
             CoalescingHandler(), connection.goAway, http2Handler(connection.goAway), connection)
+    }
+
+    /// What a connection is served. One that is not admitted gets the reason for every call, and is soon ended.
+    private func judge(
+        _ secured: SecuredConnection?, on channel: any Channel, by admission: (any ConnectionAdmission)?
+    ) throws -> (methods: MethodTable, jurisdiction: String?) {
+        guard let admission else { return (methods, nil) }
+        guard let secured else { throw ConnectionFailure.Cause.certificateMissing }
+        do {
+            return (methods, try admission.admit(secured))
+        } catch {
+            onRefusal(ConnectionFailure(from: channel.remoteAddress, cause: .notAdmitted(reason: error.reason)))
+            channel.eventLoop.scheduleTask(in: .seconds(1)) { secured.abort() }
+            return (MethodTable([RefusingService(methods: methods.services.flatMap(\.methods), refusal: error)]), nil)
+        }
     }
 
     private func ended(_ number: UInt64, _ peer: UnaryPeer) {

@@ -134,7 +134,7 @@ import UnaryGRPC
         let credentials = try test.authority.issue(TestServer.caller)
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.certificateChain = credentials.chain.map { .certificate($0) }
-        configuration.privateKey = .privateKey(credentials.privateKey)
+        configuration.privateKey = credentials.privateKey.map { .privateKey($0) }
         configuration.trustRoots = .certificates(credentials.trustRoots)
         configuration.certificateVerification = .noHostnameVerification
         configuration.applicationProtocols = ["h2"]

@@ -1,0 +1,26 @@
+package import Files
+import Identity
+import SwiftASN1
+package import Topology
+package import X509
+
+/// A certificate request (PKCS #10) whose maker has proven to hold the key. Only the key goes into a certificate.
+package struct CertificateRequest: Sendable {
+    package let publicKey: Certificate.PublicKey
+
+    /// Reads a PEM text, which may ask for no other URI than that of `identity`. `source` names it in errors.
+    package init(pem: String, for identity: SPIFFEID, source: String) throws(LocatedError) {
+        guard let request = try? CertificateSigningRequest(pemEncoded: pem) else {
+            throw LocatedError(source, "this is not a certificate request in PEM")
+        }
+        guard request.publicKey.isValidSignature(request.signature, for: request) else {
+            throw LocatedError(source, "the request is not signed by its own key")
+        }
+        let names = (try? request.attributes.extensionRequest?.extensions.subjectAlternativeNames).map(Array.init)
+        for case .uniformResourceIdentifier(let uri) in names ?? [] where uri != identity.uri {
+            let asked = (try? SPIFFEID(uri))?.uri ?? "another name"
+            throw LocatedError(source, "the request is for \(asked), not for \(identity)")
+        }
+        publicKey = request.publicKey
+    }
+}

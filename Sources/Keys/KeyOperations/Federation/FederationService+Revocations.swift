@@ -1,0 +1,97 @@
+import Audit
+import Cluster
+package import KeyModel
+import Raft
+
+/// Whom a revocation would hit, as the connections of this node show.
+package struct RevocationReach: Sendable {
+    let isCaller: Bool
+    let isAuthority: Bool
+    /// The names of the nodes that have a key or a SPIFFE id.
+    let nodes: @Sendable (String) -> [String]
+
+    package init(isCaller: Bool, isAuthority: Bool, nodes: @escaping @Sendable (String) -> [String]) {
+        self.isCaller = isCaller
+        self.isAuthority = isAuthority
+        self.nodes = nodes
+    }
+}
+
+extension FederationService {
+    /// The list as a quorum confirms it.
+    package func revocations(in context: RequestContext) async throws(KMSError) -> [Revocation] {
+        try requireDirectory()
+        try authorizeRead(in: context)
+        return try await confirmedRevocations(in: context)
+    }
+
+    /// Makes all nodes refuse a key or a name, unless nobody could undo that. Returns whether it is new on the list.
+    package func revoke(
+        _ subject: String, reason: String, reach: RevocationReach, in context: RequestContext
+    ) async throws(KMSError) -> Bool {
+        try await service.audited(.manageNodes, in: context) { record in
+            let list = try await self.prepare("revoke", subject, reason: reason, in: context, record: &record)
+            guard !reach.isCaller else {
+                throw KMSError(.invalidKeyState, "this would lock you out; revoke it with another operator certificate")
+            }
+            guard !reach.isAuthority else {
+                throw KMSError(.invalidRequest, "this is an authority; see `claviger ca trust --remove`")
+            }
+            if list.contains(subject) { return false }
+            if !reach.nodes(subject).isEmpty {
+                try await self.requireQuorum(without: (list + [subject]).flatMap(reach.nodes))
+            }
+            _ = try await self.controller.propose(
+                .revoke(subject: subject, reason: reason, after: list.last ?? ""), principal: context.principal,
+                deadline: context.deadline)
+            return true
+        }
+    }
+
+    /// Takes a key or a name off the list. Returns whether it was there.
+    package func unrevoke(_ subject: String, in context: RequestContext) async throws(KMSError) -> Bool {
+        try await service.audited(.manageNodes, in: context) { record in
+            guard try await self.prepare("unrevoke", subject, in: context, record: &record).contains(subject) else {
+                return false
+            }
+            _ = try await self.controller.propose(
+                .unrevoke(subject: subject), principal: context.principal, deadline: context.deadline)
+            return true
+        }
+    }
+
+    /// The subjects on the list, for a caller who may change it.
+    private func prepare(
+        _ verb: String, _ subject: String, reason: String = "", in context: RequestContext, record: inout AuditRecord
+    ) async throws(KMSError) -> [String] {
+        try authorize(.manageNodes, in: context, record: &record)
+        try Revocation.check(subject: subject, reason: reason)
+        record.effect = "\(verb) \(subject)"
+        let list = try await confirmedRevocations(in: context)
+        // An older program would halt at the command.
+        try FeatureLevel.require(FeatureLevel.reconfiguration, inForce: directory.cluster?.featureLevel ?? 0)
+        return list.map(\.subject)
+    }
+
+    private func confirmedRevocations(in context: RequestContext) async throws(KMSError) -> [Revocation] {
+        do throws(ClusterError) {
+            _ = try await service.cluster.barrier(
+                DirectoryController.group, timeout: min(.seconds(2), context.remaining))
+        } catch {
+            throw KeyService.kmsError(error, wasProposed: false)
+        }
+        return directory.cluster?.revocations ?? []
+    }
+
+    /// A directory without a quorum could never take the entry off again.
+    private func requireQuorum(without refused: [String]) async throws(KMSError) {
+        let voters = await members().voters
+        let left = voters.compactMap { directory.node($0) }.filter { isReachable($0) && !refused.contains($0.name) }
+        guard left.count > voters.count / 2 else {
+            throw KMSError(
+                .invalidKeyState,
+                "this would leave \(left.count) of the directory's \(voters.count) voters, too few to undo it; "
+                    + "bring others back or change the voters first")
+        }
+    }
+}

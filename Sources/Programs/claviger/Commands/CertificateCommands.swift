@@ -1,0 +1,191 @@
+import Addressing
+import ArgumentParser
+import Authority
+import Enrollment
+import Files
+import FoundationEssentials
+import Identity
+import Topology
+
+/// The commands of `claviger ca` that change the files of an identity without moving its key.
+extension AuthorityCommand {
+    struct Request: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "request", abstract: "Makes a key in --identity, and request.pem for 'claviger ca sign'.")
+
+        @OptionGroup var options: GlobalOptions
+        @Option(help: "The SPIFFE ID to ask for.", transform: { try SPIFFEID($0) }) var uri: SPIFFEID
+
+        func run() throws {
+            let directory = try options.identityDirectory()
+            let path = "\(directory.path)/request.pem"
+            let text = try directory.request(for: uri)
+            try PrivateFile.write(text, to: path, mode: 0o644, replacing: true)
+            let key = KeyFingerprint.of(try CertificateRequest(pem: text, for: uri, source: path).publicKey)
+            try Output(options.output).item(
+                ["identity": uri.uri, "file": path, "key": key], text: "request of \(uri) in \(path), key \(key)")
+        }
+    }
+
+    struct Sign: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "sign", abstract: "Issues a certificate for a request, for 'claviger ca accept'.")
+
+        @OptionGroup var options: GlobalOptions
+        @Option(name: .customLong("ca"), help: "The authority's directory.") var authority: String
+        @Option(help: "The file with the request (PKCS #10 in PEM).") var request: String
+        @Option(help: "The SPIFFE ID that its maker is to have.", transform: { try SPIFFEID($0) }) var uri: SPIFFEID
+        @Option(help: "The file for the certificate and the authorities. Nothing is overwritten.") var out: String
+        @Option(help: "How long the certificate is valid, from 1 to 3650 days.") var days = 365
+
+        func validate() throws { try checkDays(days) }
+
+        func run() throws {
+            let issuer = try CertificateAuthority.load(from: authority)
+            let text = try TextFile.read(request, limit: CertificateFile.limit, droppingMark: true)
+            let leaf = try issuer.sign(
+                CertificateRequest(pem: text, for: uri, source: request).publicKey, as: uri, days: days)
+            try PrivateFile.write(
+                CertificateFile.pem([leaf] + issuer.bundle(for: uri).certificates), to: out, mode: 0o644)
+            let key = CertificateSummary(leaf).key
+            try Output(options.output).item(
+                ["identity": uri.uri, "file": out, "key": key], text: "certificate of \(uri) in \(out), key \(key)")
+        }
+    }
+
+    struct Accept: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "accept", abstract: "Puts what 'claviger ca sign' has made into --identity.")
+
+        @OptionGroup var options: GlobalOptions
+        @Argument(help: "The certificate, followed by the authorities to trust.") var file: String
+
+        func run() throws {
+            let directory = try options.identityDirectory()
+            let all = try CertificateFile.read(file)
+            try directory.install(all[0], trusting: TrustBundle(Array(all.dropFirst())), source: file)
+            try options.report(directory)
+        }
+    }
+
+    struct Renew: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "renew",
+            abstract: "Gives --identity a new certificate for its name and key, and the present authorities.")
+
+        @OptionGroup var options: GlobalOptions
+
+        @Option(help: ArgumentHelp("The signer to ask.", valueName: "host:port"), transform: HostPort.init(option:))
+        var signer: HostPort?
+
+        @Option(name: .customLong("ca"), help: "The authority's directory, in place of a signer.")
+        var authority: String?
+
+        @Option(help: "With --ca: how many days the certificate is valid; as many as before if absent.") var days: Int?
+
+        @Flag(help: "With --signer: keeps a certificate of its authority until two thirds of the term are over.")
+        var ifDue = false
+
+        @Option(help: "With --signer: its jurisdiction, for an identity that comes from the authority for all.")
+        var jurisdiction: String?
+
+        func validate() throws {
+            guard (signer == nil) != (authority == nil) else { throw ValidationError("give one of --signer and --ca") }
+            guard signer == nil || days == nil else { throw ValidationError("--days needs --ca") }
+            guard signer != nil || !ifDue && jurisdiction == nil else {
+                throw ValidationError("--if-due and --jurisdiction need --signer")
+            }
+            if let days { try checkDays(days) }
+        }
+
+        func run() async throws {
+            let directory = try options.identityDirectory()
+            var isRenewed = true
+            if let signer {
+                isRenewed = try await SignerClient(signer, for: directory)
+                    .renew(onlyIfDue: ifDue, jurisdictions: jurisdiction.map { [$0] } ?? [])
+            } else if let authority {
+                let issuer = try CertificateAuthority.load(from: authority)
+                let leaf = try issuer.renew(CertificateFile.read(directory.certificatePath)[0], days: days)
+                let bundle = CertificateSummary(leaf).identity.map(issuer.bundle(for:)) ?? issuer.bundle
+                try directory.install(leaf, trusting: bundle, source: authority)
+            }
+            try options.report(directory, note: isRenewed ? nil : "not due yet")
+        }
+    }
+
+    struct Trust: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "trust",
+            abstract: "Shows and changes the authorities that --identity trusts, or that an authority hands out.")
+
+        @OptionGroup var options: GlobalOptions
+        @Option(name: .customLong("ca"), help: "The authority's directory.") var authority: String?
+        @Option(help: ArgumentHelp("Authorities to trust, repeated for more.", valueName: "file")) var add: [String] =
+            []
+        @Option(help: ArgumentHelp("Authorities to trust no longer.", valueName: "file")) var remove: [String] = []
+
+        private struct Row: Encodable {
+            let authority: String
+            let ends: String
+            let key: String
+        }
+
+        func run() throws {
+            guard (authority == nil) != (options.identity == nil) else {
+                throw ValidationError("give one of --ca and --identity")
+            }
+            let (added, removed) = (try Self.authorities(in: add), try Self.authorities(in: remove))
+            let change = { (old: TrustBundle) in old.adding(added).filter { !removed.contains(key: $0.key) } }
+            let bundle =
+                try authority.map { try CertificateAuthority.changeTrust(in: $0, change) }
+                ?? options.identityDirectory().changeTrust(change)
+            try Output(options.output).list(
+                bundle.anchors.map { Row(authority: "\($0)", ends: $0.ends.formatted(.iso8601), key: $0.key) },
+                [Column("authority") { $0.authority }, Column("ends") { $0.ends }, Column("key") { $0.key }])
+        }
+
+        private static func authorities(in files: [String]) throws -> TrustBundle {
+            try files.reduce(TrustBundle([])) { all, file in
+                let found = try TrustBundle(path: file)
+                guard found.certificates.allSatisfy({ CertificateSummary($0).isAuthority }) else {
+                    throw LocatedError(file, "has a certificate that is not an authority's")
+                }
+                return all.adding(found)
+            }
+        }
+    }
+
+    /// The range of `--days`.
+    static func checkDays(_ days: Int) throws {
+        guard (1...3650).contains(days) else { throw ValidationError("--days: \(days) is not from 1 to 3650") }
+    }
+}
+
+extension GlobalOptions {
+    private struct IdentityResult: Encodable {
+        let identity: String
+        let directory: String
+        let key: String
+        let daysLeft: Int
+        let changed: Bool
+    }
+
+    /// The identity that a command works on.
+    func identityDirectory() throws -> IdentityDirectory {
+        guard let path = identity?.unlessEmpty ?? EnvironmentVariable.identity.value else {
+            throw ValidationError("--identity is needed")
+        }
+        return IdentityDirectory(path)
+    }
+
+    /// Prints what an identity is now. `note` says why it has stayed as it was.
+    func report(_ directory: IdentityDirectory, note: String? = nil) throws {
+        let summary = try directory.summary()
+        let result = IdentityResult(
+            identity: summary.identity?.uri ?? "", directory: directory.path, key: summary.key,
+            daysLeft: summary.daysLeft(), changed: note == nil)
+        let text = "\(result.identity) in \(directory.path), valid for \(result.daysLeft) days"
+        try Output(output).item(result, text: note.map { "\(text): \($0)" } ?? text)
+    }
+}

@@ -1,0 +1,139 @@
+import ArgumentParser
+import ClientAPI
+import FoundationEssentials
+import Identity
+import NIOCore
+import Topology
+
+/// The commands of `claviger ca` that call the nodes.
+extension AuthorityCommand {
+    struct Revoke: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "revoke", abstract: "Makes all nodes refuse a certificate, on open connections too.")
+
+        @OptionGroup var subject: RevocationOptions
+        @Option(help: "Why, for the list, which every caller may read.") var reason = ""
+
+        func run() async throws { try await subject.setRevoked(true, reason: reason) }
+    }
+
+    struct Unrevoke: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "unrevoke", abstract: "Takes an entry off the list of revoked certificates.")
+
+        @OptionGroup var subject: RevocationOptions
+
+        func run() async throws { try await subject.setRevoked(false) }
+    }
+
+    struct Revoked: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(commandName: "revoked", abstract: "Lists what is revoked.")
+
+        @OptionGroup var federation: FederationOptions
+
+        private struct Row: Encodable {
+            let subject: String
+            let since: String
+            let reason: String
+        }
+
+        func run() async throws {
+            let entries = try await federation.use { try await $0.revocations().entries }
+            try federation.output.list(
+                entries.map { Row(subject: $0.subject, since: Timestamp.text($0.revoked) ?? "", reason: $0.reason) },
+                [Column("subject") { $0.subject }, Column("since") { $0.since }, Column("reason") { $0.reason }])
+        }
+    }
+
+    struct Status: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "status", abstract: "Shows each node's certificate and whom it trusts; fails if one is silent."
+        )
+
+        @OptionGroup var federation: FederationOptions
+
+        private struct Row: Encodable {
+            let node: String
+            @Nullable var key: String? = nil
+            @Nullable var ends: String? = nil
+            @Nullable var issuer: String? = nil
+            var trusts: [String] = []
+            @Nullable var problem: String? = nil
+        }
+
+        func run() async throws {
+            let rows = try await federation.use { client in
+                let described = try await client.describeFederation()
+                let names = client.asksOthers ? described.nodes.map(\.name) : [described.answeredBy]
+                return await withTaskGroup(of: Row.self) { group in
+                    for name in names { group.addTask { await Self.row(of: name, client) } }
+                    return await group.reduce(into: [Row]()) { $0.append($1) }
+                }
+            }
+            try federation.output.list(
+                rows.sorted { $0.node < $1.node },
+                [
+                    Column("node") { $0.node }, Column("ends") { $0.ends ?? "-" },
+                    Column("issuer") { $0.issuer ?? "-" },
+                    Column("trusts") { $0.trusts.joined(separator: ",").unlessEmpty ?? "-" },
+                    Column("key") { $0.key ?? $0.problem ?? "-" },
+                ])
+            if rows.contains(where: { $0.problem != nil }) { throw ExitCode.failure }
+        }
+
+        private static func row(of node: String, _ client: FailoverClient) async -> Row {
+            do {
+                let status = try await client.certificateStatus(node: node, timeout: .seconds(3))
+                let leaf = try CertificateFile.all(status.certificate, path: node)[0]
+                let bundle = try TrustBundle(pem: status.authorities, path: node)
+                let summary = CertificateSummary(leaf)
+                return Row(
+                    node: node, key: summary.key, ends: summary.notAfter.formatted(.iso8601),
+                    issuer: bundle.issuer(of: leaf)?.description, trusts: bundle.anchors.map(\.description).sorted())
+            } catch let error as ClientError where error.code == .unsupported {
+                return Row(node: node, problem: "its program is too old to say")
+            } catch {
+                return Row(node: node, problem: "\(error)")
+            }
+        }
+    }
+}
+
+/// The certificates that a command is about.
+struct RevocationOptions: ParsableArguments {
+    @OptionGroup var federation: FederationOptions
+
+    @Option(help: ArgumentHelp("This certificate and all others of its key.", valueName: "file")) var cert: String?
+    @Option(help: ArgumentHelp("All certificates of this key.", valueName: "sha256:hex")) var key: String?
+    @Option(help: "All certificates of this SPIFFE ID, future ones too.", transform: { try SPIFFEID($0) })
+    var uri: SPIFFEID?
+
+    private struct Result: Encodable {
+        let subject: String
+        let revoked: Bool
+        let changed: Bool
+    }
+
+    func validate() throws {
+        guard [cert, key, uri?.uri].count(where: { $0 != nil }) == 1 else {
+            throw ValidationError("give one of --cert, --key and --uri")
+        }
+    }
+
+    /// Changes the list, and prints what it says now.
+    func setRevoked(_ isRevoked: Bool, reason: String = "") async throws {
+        let subject = try cert.map { try CertificateSummary(path: $0).key } ?? key?.lowercased() ?? uri?.uri ?? ""
+        let isChanged: Bool
+        do {
+            isChanged = try await federation.use {
+                try await $0.setRevoked(isRevoked, subject: subject, reason: reason)
+            }
+        } catch let error as ClientError where error.code == .unsupported {
+            throw CommandFailure("a node runs an older program: upgrade all, then run 'claviger cluster upgrade'")
+        }
+        let words = isRevoked ? ("is revoked", "was revoked before") : ("is no longer revoked", "was not on the list")
+        try federation.output.item(
+            Result(subject: subject, revoked: isRevoked, changed: isChanged),
+            text: "\(subject) \(isChanged ? words.0 : words.1)")
+    }
+}

@@ -1,0 +1,157 @@
+import Addressing
+import ArgumentParser
+import Authority
+import ClientAPI
+import Enrollment
+import Files
+import FoundationEssentials
+import Identity
+import Logging
+import ProgramSupport
+import Signer
+import Sovereignty
+import Telemetry
+import Topology
+
+extension AuthorityCommand {
+    struct Serve: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "serve", abstract: "Runs a signer, which lets nodes join and renews certificates.",
+            discussion: "Before a renewal it asks the nodes at --endpoint what is revoked. Run it where no node runs.")
+
+        @OptionGroup var options: GlobalOptions
+
+        @Option(name: .customLong("ca"), help: "The authority's directory.")
+        var authority: String
+
+        @Option(help: ArgumentHelp("Where to listen.", valueName: "host:port"), transform: HostPort.init(option:))
+        var listen: HostPort
+
+        @Option(help: "How many days a first certificate is valid, and a renewed one at most.")
+        var days = 365
+
+        func validate() throws { try checkDays(days) }
+
+        func run() async throws {
+            LogBootstrap.start(level: .notice)
+            let logger = Logger(label: "signer")
+            let variable = EnvironmentVariable.endpoint.value?.split(separator: ",").map(String.init) ?? []
+            let nodes = try (options.endpoint.isEmpty ? variable : options.endpoint).map {
+                try ClientEndpoint(typed: $0, in: "--endpoint")
+            }
+            let server = try SignerServer(directory: authority, nodes: nodes, days: days, logger: logger)
+            if nodes.isEmpty { logger.warning("without --endpoint nodes can join, and nothing is renewed") }
+            do {
+                try await Interruption.guarding { [listen] in
+                    _ = try await server.listen(on: listen)
+                    try Console.say("signer of \(server.trustDomain) listens on \(listen)")
+                    await server.run()
+                }
+            } catch is CommandFailure {
+                logger.notice("signer stopped")
+            }
+        }
+    }
+}
+
+extension NodeCommand {
+    struct Add: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "add",
+            abstract: "Makes the token with which a new node gets its certificate, once in an hour.",
+            discussion: "Run it beside the signer. 'claviger topology apply' makes the node a member.")
+
+        @OptionGroup var options: GlobalOptions
+
+        @Argument(help: "The new node.") var name: String
+        @Option(help: "Its region.") var region: String
+
+        @Option(name: .customLong("ca"), help: "The directory of the signer's authority.")
+        var authority: String
+
+        @Option(
+            help: ArgumentHelp("Where the node reaches the signer.", valueName: "host:port"),
+            transform: HostPort.init(option:))
+        var signer: HostPort
+
+        @Option(help: "A topology file to check name, region and authority against.") var topology: String?
+        @Option(help: "The file for the token; standard output if absent.") var out: String?
+
+        func validate() throws {
+            for text in [name, region] where !NameRules.isName(text) {
+                throw ValidationError("'\(text)' is not a name: 1 to 63 of a-z, 0-9 and -")
+            }
+        }
+
+        func run() throws {
+            let issuer = try CertificateAuthority.load(from: authority)
+            let identity = SPIFFEID.node(trustDomain: issuer.trustDomain, region: region, name: name)
+            try issuer.checkMayIssue(identity)
+            if let topology { try check(identity, by: issuer.scope, against: topology) }
+            let now = Date()
+            let token = try JoinToken(
+                secret: JoinTokenStore(authority: authority).create(for: identity, now: now), identity: identity,
+                signer: signer, authority: issuer.certificate
+            ).text()
+            let ends = (now + JoinTokenStore.lifetime).formatted(.iso8601)
+            if let out { try PrivateFile.write(token + "\n", to: out, replacing: true) }
+            try Output(options.output).item(
+                ["identity": identity.uri, "ends": ends, out == nil ? "token" : "file": out ?? token],
+                text: out.map { "token of \(identity) in \($0), for one 'claviger node join' until \(ends)" } ?? token)
+        }
+
+        private func check(_ identity: SPIFFEID, by scope: AuthorityScope, against path: String) throws {
+            let topology = try FederationTopology.load(from: path)
+            guard let known = topology.node(named: name).map(topology.identity) else {
+                throw LocatedError(path, "there is no node \(name)")
+            }
+            guard known == identity else { throw LocatedError(path, "node \(name) is \(known), not \(identity)") }
+            let problem = scope.problem(vouchingFor: identity.uri) { topology.region(named: $0)?.jurisdictions }
+            if let problem { throw LocatedError(path, problem) }
+        }
+    }
+
+    struct Join: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "join", abstract: "Makes a new node's key in --identity, and gets its certificate for a token."
+        )
+
+        @OptionGroup var options: GlobalOptions
+
+        @Option(help: "The file with the token of 'claviger node add'; - for standard input.") var tokenFile: String
+
+        @Option(
+            help: ArgumentHelp("Where the signer is, if not where the token says.", valueName: "host:port"),
+            transform: HostPort.init(option:))
+        var signer: HostPort?
+
+        @Flag(help: "Gives a node that has an identity a new key.") var replace = false
+
+        func run() async throws {
+            let directory = try options.identityDirectory()
+            let path = tokenFile == "-" ? "/dev/stdin" : tokenFile
+            let text = try TextFile.read(path, limit: CertificateFile.limit, droppingMark: true)
+            let token = try JoinToken(parsing: text, source: path)
+            if let present = try? directory.summary().identity, present != token.identity {
+                throw LocatedError(directory.path, "holds \(present), and the token is for \(token.identity)")
+            }
+            let isJoined = (try? IdentityMaterial(reading: directory).check(expecting: token.identity)) != nil
+            guard replace || !isJoined else {
+                return try options.report(directory, note: "it has joined before; --replace makes a new key")
+            }
+            guard replace || !TextFile.exists(directory.keyPath) || TextFile.exists(directory.pendingKeyPath) else {
+                throw LocatedError(directory.keyPath, "the file exists and is not overwritten without --replace")
+            }
+            try await SignerClient(signer ?? token.signer, for: directory).join(with: token)
+            try options.report(directory)
+        }
+    }
+}
+
+extension HostPort {
+    /// The value of an option.
+    @Sendable init(option text: String) throws {
+        try self.init(parsing: text)
+        guard Self.isHost(host) else { throw ValidationError("'\(text)' is not host:port") }
+    }
+}

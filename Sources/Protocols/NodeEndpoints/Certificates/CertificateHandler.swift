@@ -1,0 +1,63 @@
+import ClientAPI
+import Identity
+import KeyModel
+package import KeyOperations
+package import NIOCore
+import SwiftProtobuf
+package import UnaryGRPC
+
+/// Serves calls about certificates: what this node shows and trusts, and the list of revoked ones.
+package struct CertificateHandler: AsyncUnaryService {
+    package let methods = CertificateMethod.allCases.map(\.path)
+    package static var operations: [String] { CertificateMethod.allCases.map(\.rawValue) }
+
+    private let federation: FederationService
+    private let admission: CertificateAdmission
+    private let metrics: OperationMetrics
+
+    package init(federation: FederationService, admission: CertificateAdmission, metrics: OperationMetrics) {
+        self.federation = federation
+        self.admission = admission
+        self.metrics = metrics
+    }
+
+    package func handle(_ call: UnaryCall) async throws -> ByteBuffer {
+        let method = CertificateMethod.allCases[call.methodIndex]
+        return try await metrics.recording(method.rawValue) { () throws(KMSError) in try await answer(method, call) }
+    }
+
+    private func answer(_ method: CertificateMethod, _ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
+        let context = try call.context()
+        switch method {
+        case .revoke:
+            let request: Claviger_V1_RevocationRequest = try decode(call)
+            let reach = RevocationReach(
+                isCaller: [context.principal, KeyFingerprint.of(der: call.peer.publicKey)].contains(request.subject),
+                isAuthority: admission.inForce.bundle.contains(key: request.subject),
+                nodes: { [admission] in admission.nodes(matching: $0) })
+            let isNew = try await federation.revoke(request.subject, reason: request.reason, reach: reach, in: context)
+            return try encode(Claviger_V1_RevocationResponse.with { $0.changed = isNew })
+        case .unrevoke:
+            let request: Claviger_V1_RevocationRequest = try decode(call)
+            let wasListed = try await federation.unrevoke(request.subject, in: context)
+            return try encode(Claviger_V1_RevocationResponse.with { $0.changed = wasListed })
+        case .listRevocations:
+            var reply = Claviger_V1_ListRevocationsResponse()
+            reply.entries = try await federation.revocations(in: context).map { entry in
+                .with { ($0.subject, $0.reason, $0.revoked) = (entry.subject, entry.reason, entry.revokedAt) }
+            }
+            return try encode(reply)
+        case .status:
+            try federation.authorizeRead(in: context)
+            let (certificate, bundle) = admission.inForce
+            var reply = Claviger_V1_CertificateStatusResponse()
+            reply.certificate = certificate
+            do {
+                reply.authorities = try bundle.pem()
+            } catch {
+                throw KMSError(.internalError, "the authorities cannot be encoded", cause: error)
+            }
+            return try encode(reply)
+        }
+    }
+}
