@@ -19,6 +19,7 @@ import Testing
             .putGroup(DirectoryGroup(id: 2, placement: ReplicaFixture.name.placement, replicas: [65537])),
             .setGroupReplicas(id: 2, replicas: [65537]), .removeNode(number: 1), .raiseFeatureLevel(2),
             .setOperators(["spiffe://d/operator/*"]), .putPolicy(ReplicaFixture.policy), .deletePolicy(name: "p"),
+            .revoke(subject: "spiffe://d/x", reason: "lost", after: "spiffe://d/y"), .unrevoke(subject: "spiffe://d/x"),
         ]
     }()
 

@@ -1,9 +1,12 @@
+import Addressing
 import Authority
 import ClientAPI
+import Enrollment
 import Files
 import FoundationEssentials
 import Identity
 import KeyModel
+import KeyReplication
 import KubernetesKMS
 import NIOSSL
 import NodeEndpoints
@@ -139,13 +142,77 @@ enum DocumentDecoders {
 
 /// Who a certificate says that its holder is.
 enum CertificateDecoders {
-    static let all = [certificate]
+    static let all = [certificate, request, joinToken, authority, revocation]
+
+    private static let node = SPIFFEID.node(trustDomain: "claviger.local", region: "eu-west", name: "eu-west-1")
+
+    private static let request = FuzzedDecoder(
+        "certificate-request", from: "a new node", hasFixedSeeds: false,
+        seeds: {
+            let path = "\(FileManager.default.temporaryDirectory.path)/claviger-\(UUID())"
+            defer { try? FileManager.default.removeItem(atPath: path) }
+            return [try bytes(ofPEM: IdentityDirectory(path).request(for: node))]
+        },
+        examine: { input in
+            let text = pem(of: input, kind: "CERTIFICATE REQUEST")
+            guard let request = try? CertificateRequest(pem: text, for: node, source: "r") else { return .refused }
+            let leaf = try CertificateAuthority.create(trustDomain: node.trustDomain).sign(
+                request.publicKey, as: node, days: 1)
+            let summary = try CertificateSummary(pem: CertificateFile.pem([leaf]), path: "c")
+            guard summary.identity == node, !summary.isAuthority else { throw FuzzFinding("a request got more") }
+            return .accepted
+        })
+
+    /// The input is what stands in base64 behind the prefix.
+    private static let joinToken = FuzzedDecoder(
+        "join-token", from: "an operator", hasFixedSeeds: false,
+        seeds: {
+            let token = JoinToken(
+                secret: Array(0..<32), identity: node, signer: HostPort(host: "::1", port: 7401),
+                authority: try CertificateAuthority.create(trustDomain: node.trustDomain).certificate)
+            return [try bytes(ofPEM: String(token.text().drop { $0 != "." }.dropFirst()))]
+        },
+        examine: { input in
+            let text = "claviger-join-1." + Data(input).base64EncodedString()
+            guard let token = try? JoinToken(parsing: text, source: "t") else { return .refused }
+            guard try JoinToken(parsing: token.text(), source: "t") == token else {
+                throw FuzzFinding("another token comes back")
+            }
+            return .accepted
+        })
+
+    private static let authority = FuzzedDecoder(
+        "authority", from: "a signer", hasFixedSeeds: false,
+        seeds: {
+            [try bytes(ofPEM: CertificateAuthority.create(trustDomain: "d", scope: .jurisdiction("EU")).bundle.pem())]
+        },
+        examine: { input in
+            guard let bundle = try? TrustBundle(pem: pem(of: input), path: "a") else { return .refused }
+            _ = bundle.issuer(ofDER: input)
+            guard try TrustBundle(pem: bundle.pem(), path: "a") == bundle else {
+                throw FuzzFinding("what is written to ca.pem is another authority")
+            }
+            return .accepted
+        })
+
+    private static let revocation = FuzzedDecoder(
+        "revocation", from: "another node", isCanonical: true,
+        seeds: {
+            let key = "sha256:" + String(repeating: "0f", count: 32)
+            let bodies: [DirectoryCommand.Body] = [
+                .revoke(subject: key, reason: "lost", after: node.uri), .unrevoke(subject: key),
+            ]
+            return bodies.map { DirectoryCommandCodec.encode(.init($0, header: .init(proposedAt: 5, principal: "x"))) }
+        }, decode: { try DirectoryCommandCodec.decode($0) }, encode: { DirectoryCommandCodec.encode($0) },
+        and: { command in
+            guard case .revoke(let subject, let reason, _) = command.body else { return }
+            try? Revocation.check(subject: subject, reason: reason)
+        })
 
     private static let certificate = FuzzedDecoder(
         "certificate", from: "another node", hasFixedSeeds: false,
         seeds: {
             let authority = try CertificateAuthority.create(trustDomain: "claviger.local")
-            let node = SPIFFEID.node(trustDomain: "claviger.local", region: "eu-west", name: "eu-west-1")
             return try [authority.issue(node).certificatePEM].map { try bytes(ofPEM: $0) }
         },
         examine: { input in
@@ -162,9 +229,9 @@ enum CertificateDecoders {
             return .accepted
         })
 
-    private static func pem(of bytes: [UInt8]) -> String {
+    private static func pem(of bytes: [UInt8], kind: String = "CERTIFICATE") -> String {
         let text = Data(bytes).base64EncodedString(options: [.lineLength64Characters, .endLineWithLineFeed])
-        return "-----BEGIN CERTIFICATE-----\n\(text)\n-----END CERTIFICATE-----\n"
+        return "-----BEGIN \(kind)-----\n\(text)\n-----END \(kind)-----\n"
     }
 
     private static func bytes(ofPEM text: String) throws -> [UInt8] {
