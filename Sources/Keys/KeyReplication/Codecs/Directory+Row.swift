@@ -1,13 +1,16 @@
 import FoundationEssentials
 package import KeyModel
+import SwiftProtobuf
 
 extension DirectoryNode: StoredRow {
     package init(_ proto: ProtoNodeRow) throws(CodecError) {
         self.init(
-            name: proto.name, number: try required(UInt16(exactly: proto.number), "a node's number"),
+            name: proto.name, number: try nodeNumber(proto.number),
             incarnation: try required(UInt16(exactly: proto.incarnation), "a node's incarnation"), region: proto.region,
             storeID: [UInt8](proto.storeID), sealingKey: [UInt8](proto.sealingKey), peerEndpoint: proto.peerEndpoint,
             apiEndpoint: proto.apiEndpoint, isRemoved: proto.removed)
+        guard proto.hasAssigned else { return }
+        override = EndpointOverride(assigned: EndpointPair(proto.assigned), replaced: EndpointPair(proto.replaced))
     }
 
     package var proto: ProtoNodeRow {
@@ -21,7 +24,30 @@ extension DirectoryNode: StoredRow {
         row.peerEndpoint = peerEndpoint
         row.apiEndpoint = apiEndpoint
         row.removed = isRemoved
+        if let override { (row.assigned, row.replaced) = (override.assigned.proto, override.replaced.proto) }
         return row
+    }
+}
+
+func nodeNumber(_ stored: UInt32) throws(CodecError) -> UInt16 {
+    try required(UInt16(exactly: stored), "a node's number")
+}
+
+extension EndpointPair: StoredRow {
+    package init(_ proto: ProtoEndpointsRow) { self.init(peer: proto.peer, api: proto.api) }
+
+    package var proto: ProtoEndpointsRow { .with { ($0.peer, $0.api) = (peer, api) } }
+}
+
+extension Departure: StoredRow {
+    package init(_ proto: ProtoDepartureRow) throws(CodecError) {
+        self.init(
+            node: try nodeNumber(proto.node), version: proto.version,
+            state: try required(State(rawValue: proto.state), "a departure's state"))
+    }
+
+    package var proto: ProtoDepartureRow {
+        .with { ($0.node, $0.version, $0.state) = (UInt32(node), version, state.rawValue) }
     }
 }
 
@@ -30,6 +56,8 @@ extension DirectoryGroup: StoredRow {
         self.init(
             id: proto.id, placement: try legal(proto.placement, PlacementName.init(_:)),
             replicas: proto.replicas, version: proto.version)
+        previous = proto.previous
+        departures = try proto.departures.map(Departure.init(_:))
     }
 
     package var proto: ProtoGroupRow {
@@ -38,6 +66,8 @@ extension DirectoryGroup: StoredRow {
         row.placement = placement.rawValue
         row.replicas = replicas
         row.version = version
+        row.previous = previous
+        row.departures = departures.map(\.proto)
         return row
     }
 }
@@ -47,6 +77,10 @@ extension ClusterRecord: StoredRow {
         self.init(
             cluster: [UInt8](proto.cluster), operators: proto.operators, nextGroup: proto.nextGroup, clock: proto.clock,
             featureLevel: max(proto.featureLevel, FeatureLevel.first))
+        voters = try proto.voters.map(nodeNumber)
+        revocations = proto.revocations.map {
+            Revocation(subject: $0.subject, reason: $0.reason, revokedAt: $0.revokedAt)
+        }
     }
 
     package var proto: ProtoClusterRow {
@@ -55,6 +89,10 @@ extension ClusterRecord: StoredRow {
         row.operators = operators
         row.nextGroup = nextGroup
         row.clock = clock
+        row.voters = voters.map(UInt32.init)
+        row.revocations = revocations.map { entry in
+            .with { ($0.subject, $0.reason, $0.revokedAt) = (entry.subject, entry.reason, entry.revokedAt) }
+        }
         // The first level is not written: programs that know no other read these rows too.
         if featureLevel != FeatureLevel.first { row.featureLevel = featureLevel }
         return row
