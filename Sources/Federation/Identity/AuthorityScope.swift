@@ -54,7 +54,7 @@ package enum AuthorityScope: Hashable, Sendable, CustomStringConvertible {
         self == .federation || jurisdiction.map(jurisdictions.contains) == true
     }
 
-    /// Why an authority of this scope is not believed about a name; nil if it is. `jurisdictions` are those of a region,
+    /// Why an authority of this scope is not believed about a name; nil if it is. `jurisdictions` are a region's,
     /// nil for an unknown one.
     package func problem(vouchingFor uri: String, jurisdictions: (String) -> [String]?) -> String? {
         if self == .federation { return nil }

@@ -11,7 +11,7 @@ extension IdentityDirectory {
     /// A key that has no certificate yet.
     package var pendingKeyPath: String { "\(path)/pending-key.pem" }
 
-    /// A certificate request (PKCS #10) in PEM, for a new key. Until `install` each request is for the same key, so that
+    /// A certificate request (PKCS #10) in PEM, for a new key. Until `install` each is for the same key, so that
     /// one whose answer was lost can be repeated.
     package func request(for identity: SPIFFEID) throws(LocatedError) -> String {
         try PrivateFile.makeDirectory(path)

@@ -59,7 +59,7 @@ package struct TrustBundle: Sendable, Equatable {
     /// Whether an authority with this key is among them.
     package func contains(key: String) -> Bool { anchors.contains { $0.key == key } }
 
-    /// The authority whose own signature a certificate bears. Names and key ids, which an issuer chooses, prove nothing.
+    /// The authority whose signature a certificate bears. Names and key ids, which an issuer chooses, prove nothing.
     package func issuer(of leaf: Certificate) -> Anchor? {
         let issuers = anchors.filter { leaf.isSigned(by: $0.certificate) }
         return issuers.first { $0.scope != .federation } ?? issuers.first

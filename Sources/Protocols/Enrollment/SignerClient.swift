@@ -41,7 +41,7 @@ package struct SignerClient: Sendable {
     /// Takes the authorities that the signer hands out, then a new certificate. Returns whether there is one.
     ///
     /// - Parameters:
-    ///   - onlyIfDue: no new certificate before two thirds of the term are over, unless the signer has another authority.
+    ///   - onlyIfDue: no renewal before two thirds of the term are over, unless the signer has another authority.
     ///   - jurisdictions: whose signers are believed beside those of the certificate's own scope and of all. A signer
     ///     says whom to trust, so a foreign one must not be taken for it.
     package func renew(onlyIfDue: Bool, jurisdictions: [String] = []) async throws -> Bool {

@@ -90,7 +90,7 @@ import X509
         #expect(renewed.key == CertificateSummary(former).key && renewed.daysLeft() == 40)
     }
 
-    @Test("A node counts only from an authority of its region") func scopes() throws {
+    @Test("A node counts only from an authority of its region") func regions() throws {
         let bundle = try authority("all").bundle
         let isBelieved = { (name: String, jurisdictions: [String]?) in
             try bundle.scope(behind: bundle.issuer(of: leaf(name, node)))

@@ -117,7 +117,7 @@ package final class CertificateAdmission: Sendable {
         return subjects.filter { $0.uri == name || $0.key == name }.compactMap { try? SPIFFEID($0.uri).nodeName }
     }
 
-    /// Judges by a renewed identity from now on. Connections of an authority that is no longer trusted end, except where
+    /// Judges by a renewed identity from now on. Connections of an authority no longer trusted end, except where
     /// the node changes its own authority in the same step: others may not accept its new certificate yet.
     package func adopt(_ material: IdentityMaterial) throws(LocatedError) {
         let new = try Own(material)
