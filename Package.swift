@@ -112,8 +112,8 @@ let package = Package(
         .target(
             name: "KeyOperations",
             dependencies: [
-                "Bytes", "Raft", "KeyModel", "Telemetry", "KeyCrypto", "Audit", "Topology", "Peering", "Cluster",
-                "KeyReplication",
+                "Bytes", "Sovereignty", "Addressing", "Raft", "KeyModel", "Telemetry", "KeyCrypto", "Audit", "Topology",
+                "Storage", "Peering", "Cluster", "KeyReplication",
             ]),
         .target(
             name: "Simulation",
@@ -276,7 +276,8 @@ let package = Package(
         .testTarget(
             name: "KeyOperationsTests",
             dependencies: [
-                "Raft", "KeyModel", "Wire", "KeyCrypto", "Audit", "Topology", "Storage", "Peering", "Cluster",
+                "Addressing", "Raft", "KeyModel", "Wire", "KeyCrypto", "Audit", "Topology", "Storage", "Peering",
+                "Cluster",
                 "KeyReplication", "KeyOperations", "TestSupport", logging,
             ]),
         .testTarget(

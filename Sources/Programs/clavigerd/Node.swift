@@ -33,6 +33,7 @@ final class Node: Sendable {
     let federation: FederationService
     let loops: MultiThreadedEventLoopGroup
     let server: UnaryServer
+    let endpoints: AssignedEndpoints
     /// What the server shows first; `identityReloader` replaces it.
     let credentials: TLSCredentials
     let identityReloader: IdentityReloader
@@ -48,7 +49,7 @@ final class Node: Sendable {
         try NodeSecrets.takeMemory(settings, logger: logger)
         let expected = settings.topology.identity(of: settings.node)
         let material = try IdentityMaterial(reading: settings.identity)
-        let summary = try material.check(expecting: expected)
+        let watch = IdentityWatch(material, of: expected, summary: try material.check(expecting: expected))
         let resources = try NodeResources(settings, material, metrics: metrics, logger: logger)
         let admission = resources.admission
         credentials = try TLSCredentials(material, admission.callers)
@@ -73,19 +74,11 @@ final class Node: Sendable {
         server = Self.server(
             settings.descriptors.server, keys: keys, federation: federation, metrics: metrics, loops: loops,
             drainFlag: drainFlag, certificateEnd: end, admission: admission, onRefusal: { refusals.tell($0) })
-        identityReloader = IdentityReloader(
-            IdentityWatch(material, of: expected, summary: summary), admission: admission,
-            renewer: CertificateRenewer(settings, logger: logger), logger: logger
-        ) {
-            [network, server] material in
-            try material.checkScope(under: settings.region.jurisdictions)
-            let credentials = try TLSCredentials(material, admission.callers)
-            _ = try credentials.serverContext()
-            // The scope of an authority is known before TLS lets anybody in for it.
-            try admission.adopt(material)
-            try network.reload(identity: TLSIdentity(TLSCredentials(material, admission.peers)))
-            try server.replaceCredentials(credentials)
-            end.change(to: credentials)
+        endpoints = AssignedEndpoints(
+            of: settings.node, directory: controllers.directory, network: network, server: server, logger: logger)
+        identityReloader = Self.reloader(settings, watch, on: resources, logger: logger) { [server] in
+            try server.replaceCredentials($0)
+            end.change(to: $0)
         }
         registerMetrics()
         if settings.descriptors.isShort {
@@ -95,6 +88,25 @@ final class Node: Sendable {
                     "descriptors": "\(settings.descriptors.limit)",
                     "connections": "\(settings.descriptors.server.maximumConnections)",
                 ])
+        }
+    }
+
+    /// `serve` gives the API its renewed credentials.
+    private static func reloader(
+        _ settings: NodeSettings, _ watch: IdentityWatch, on resources: NodeResources, logger: Logger,
+        serve: @escaping @Sendable (TLSCredentials) throws -> Void
+    ) -> IdentityReloader {
+        let (admission, network) = (resources.admission, resources.network)
+        let renewer = CertificateRenewer(settings, logger: logger)
+        return IdentityReloader(watch, admission: admission, renewer: renewer, logger: logger) { material in
+            try material.checkScope(under: settings.region.jurisdictions)
+            let credentials = try TLSCredentials(material, admission.callers)
+            // What TLS cannot use changes nothing; and a scope is known before TLS lets anybody in for its authority.
+            _ = try credentials.serverContext()
+            let distrusted = try admission.adopt(material)
+            try network.reload(identity: TLSIdentity(TLSCredentials(material, admission.peers)))
+            try serve(credentials)
+            for connection in distrusted { connection.drain() }
         }
     }
 

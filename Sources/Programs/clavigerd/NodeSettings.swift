@@ -1,5 +1,6 @@
 import Files
 import Identity
+import Peering
 import Topology
 
 /// A node's settings: what the command line, the topology and the identity say, checked together.
@@ -36,6 +37,13 @@ struct NodeSettings: Sendable {
         let material = try IdentityMaterial(reading: identity)
         _ = try material.check(expecting: topology.identity(of: node))
         try material.checkScope(under: region.jurisdictions)
+    }
+
+    /// The other nodes, as the topology file has them.
+    var peers: [PeerAddress] {
+        topology.nodes.filter { $0.name != node.name }.map {
+            PeerAddress(name: $0.name, region: $0.region, number: $0.number, host: $0.host, port: Int($0.peerPort))
+        }
     }
 
     /// What an operator does about a disk whose content can no longer be trusted.

@@ -117,9 +117,9 @@ package final class CertificateAdmission: Sendable {
         return subjects.filter { $0.uri == name || $0.key == name }.compactMap { try? SPIFFEID($0.uri).nodeName }
     }
 
-    /// Judges by a renewed identity from now on. Connections of an authority no longer trusted end, except where
-    /// the node changes its own authority in the same step: others may not accept its new certificate yet.
-    package func adopt(_ material: IdentityMaterial) throws(LocatedError) {
+    /// Judges by a renewed identity from now on. Returns the connections to end, as their authority is no longer
+    /// trusted; none where the node goes over to a new authority in one step, for others may not know that one yet.
+    package func adopt(_ material: IdentityMaterial) throws(LocatedError) -> [SecuredConnection] {
         let new = try Own(material)
         let distrusted: [Open] = state.withLock { state in
             let former = state.own
@@ -128,7 +128,7 @@ package final class CertificateAdmission: Sendable {
             guard let issuer = new.subject.issuer, former.bundle.contains(key: issuer.key) else { return [] }
             return state.open.values.filter { $0.subject.issuer.map { !new.bundle.contains(key: $0.key) } ?? false }
         }
-        for open in distrusted { open.connection.drain() }
+        return distrusted.map(\.connection)
     }
 
     /// Ends the connections that the directory no longer allows. Costs a comparison while nothing changes.
