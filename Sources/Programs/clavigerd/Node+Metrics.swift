@@ -1,6 +1,9 @@
 import Audit
 import Cluster
+import Files
+import KeyModel
 import KeyOperations
+import KeyReplication
 import NodeEndpoints
 import Peering
 import Raft
@@ -12,6 +15,10 @@ extension Node {
     /// Gauges that are read when somebody scrapes.
     func registerMetrics() {
         ProcessMetrics.register(in: metrics, version: Self.version, node: settings.node.name)
+        let descriptors = Double(settings.descriptors.limit)
+        metrics.observe(MetricName.descriptorLimit, help: "File descriptors that the process may have.") {
+            [MetricSample(descriptors)]
+        }
         let cluster = cluster
         let perGroup: (@escaping @Sendable (PublishedGroupStatus) -> Double) -> @Sendable () -> [MetricSample] = {
             value in { cluster.publishedStatuses.map { MetricSample(value($0), ["group": "\($0.group.rawValue)"]) } }
@@ -46,10 +53,32 @@ extension Node {
         metrics.observe(MetricName.peerConnected, help: "Peers with an open consensus connection.") {
             [MetricSample(Double(network.statistics.connectedPeers))]
         }
-        let identity = identityReloader
+        registerCertificateMetrics()
+    }
+
+    private func registerCertificateMetrics() {
+        let (identity, directory) = (identityReloader, directory)
         metrics.observe(MetricName.certificateDays, help: "Days until this node's certificate expires.") {
             [MetricSample(Double(identity.daysLeft))]
         }
+        metrics.observe(MetricName.authorityDays, help: "Days until the authority of this node's certificate ends.") {
+            [MetricSample(Double(identity.admission.authorityDaysLeft))]
+        }
+        metrics.observe(MetricName.renewalFailures, help: "Attempts at the signer that failed in a row.") {
+            [MetricSample(Double(identity.renewer?.failures ?? 0))]
+        }
+        metrics.observe(MetricName.revokedCertificates, help: "Entries in the list of revoked certificates.") {
+            [MetricSample(Double(directory.state.cluster?.revocations.count ?? 0))]
+        }
+    }
+
+    /// What `claviger doctor` is told of this machine.
+    static func hostState(_ settings: NodeSettings, _ cluster: ClusterNode) -> HostState {
+        var state = HostState(storePath: settings.storePath, auditPath: settings.auditPath)
+        // The store's own figure knows of quotas.
+        if let space = cluster.space { state.store?.free = space.free }
+        state.openDescriptors = ProcessMetrics.openDescriptors().map { UInt64($0) }
+        return state
     }
 
     /// What an operator does about a node that its peers turn away.

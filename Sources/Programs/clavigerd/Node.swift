@@ -49,9 +49,10 @@ final class Node: Sendable {
         try NodeSecrets.takeMemory(settings, logger: logger)
         let expected = settings.topology.identity(of: settings.node)
         let material = try IdentityMaterial(reading: settings.identity)
-        let summary = try material.check(expecting: expected)
-        credentials = try TLSCredentials(material)
+        let watch = IdentityWatch(material, of: expected, summary: try material.check(expecting: expected))
         let resources = try NodeResources(settings, material, metrics: metrics, logger: logger)
+        let admission = resources.admission
+        credentials = try TLSCredentials(material, admission.callers)
         audit = resources.audit
         network = resources.network
         cluster = resources.cluster
@@ -71,16 +72,13 @@ final class Node: Sendable {
         let refusals = RefusalLog(logger: logger)
         let end = CertificateEnd(credentials)
         server = Self.server(
-            settings.descriptors.server, keys: keys, federation: federation, metrics: metrics, loops: loops,
-            drainFlag: drainFlag, certificateEnd: end, onRefusal: { refusals.tell($0) })
+            settings, keys: keys, federation: federation, metrics: metrics, loops: loops,
+            drainFlag: drainFlag, certificateEnd: end, admission: admission, onRefusal: { refusals.tell($0) })
         endpoints = AssignedEndpoints(
             of: settings.node, directory: controllers.directory, network: network, server: server, logger: logger)
-        identityReloader = IdentityReloader(IdentityWatch(material, of: expected, summary: summary), logger: logger) {
-            [network, server] material in
-            let credentials = try TLSCredentials(material)
-            try network.reload(identity: TLSIdentity(credentials))
-            try server.replaceCredentials(credentials)
-            end.change(to: credentials)
+        identityReloader = Self.reloader(settings, watch, on: resources, logger: logger) { [server] in
+            try server.replaceCredentials($0)
+            end.change(to: $0)
         }
         registerMetrics()
         if settings.descriptors.isShort {
@@ -93,14 +91,34 @@ final class Node: Sendable {
         }
     }
 
+    /// `serve` gives the API its renewed credentials.
+    private static func reloader(
+        _ settings: NodeSettings, _ watch: IdentityWatch, on resources: NodeResources, logger: Logger,
+        serve: @escaping @Sendable (TLSCredentials) throws -> Void
+    ) -> IdentityReloader {
+        let (admission, network) = (resources.admission, resources.network)
+        let renewer = CertificateRenewer(settings, logger: logger)
+        return IdentityReloader(watch, admission: admission, renewer: renewer, logger: logger) { material in
+            try material.checkScope(under: settings.region.jurisdictions)
+            let credentials = try TLSCredentials(material, admission.callers)
+            // What TLS cannot use changes nothing; and a scope is known before TLS lets anybody in for its authority.
+            _ = try credentials.serverContext()
+            let distrusted = try admission.adopt(material)
+            try network.reload(identity: TLSIdentity(TLSCredentials(material, admission.peers)))
+            try serve(credentials)
+            for connection in distrusted { connection.drain() }
+        }
+    }
+
     private static func server(
-        _ configuration: UnaryServerConfiguration, keys: KeyService, federation: FederationService,
+        _ settings: NodeSettings, keys: KeyService, federation: FederationService,
         metrics: MetricsRegistry, loops: any EventLoopGroup, drainFlag: Latch, certificateEnd: CertificateEnd,
+        admission: CertificateAdmission,
         onRefusal: @escaping @Sendable (ConnectionFailure) -> Void
     ) -> UnaryServer {
         let operations = OperationMetrics(
             ["Encrypt", "Decrypt", "EncryptBatch", "DecryptBatch"] + KeyHandler.operations
-                + FederationHandler.operations, in: metrics)
+                + FederationHandler.operations + CertificateHandler.operations, in: metrics)
         return UnaryServer(
             services: [
                 IsolationGate(CryptoHandler(service: keys, metrics: operations), isolation: federation.isolation),
@@ -109,8 +127,11 @@ final class Node: Sendable {
                 AsyncUnaryAdapter(
                     FederationHandler(
                         federation: federation, metrics: operations, version: version, startedAt: wallClock(),
-                        isDraining: { drainFlag.isSet }, certificateEnds: { certificateEnd.milliseconds })),
-            ], configuration: configuration, group: loops, onRefusal: onRefusal)
+                        isDraining: { drainFlag.isSet }, certificateEnds: { certificateEnd.milliseconds },
+                        host: { hostState(settings, keys.cluster) })),
+                AsyncUnaryAdapter(
+                    CertificateHandler(federation: federation, admission: admission, metrics: operations)),
+            ], configuration: settings.descriptors.server, group: loops, onRefusal: onRefusal)
     }
 
     private static func isolation(of cluster: ClusterNode, logger: Logger) -> NodeIsolation {
@@ -132,11 +153,12 @@ final class Node: Sendable {
 
 extension TLSCredentials {
     /// As the server shows it.
-    init(_ material: IdentityMaterial) throws(TransportError) {
+    init(_ material: IdentityMaterial, _ admission: any ConnectionAdmission) throws(TransportError) {
         try self.init(
             caPEM: Array(material.authorities.utf8), certificatePEM: Array(material.certificates.utf8),
             keyPEM: Array(material.privateKey.utf8))
         directory = material.directory.path
+        self.admission = admission
     }
 }
 

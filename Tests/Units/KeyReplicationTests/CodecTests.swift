@@ -23,6 +23,7 @@ import Testing
             .setVoters([1, 2, 3]),
             .settleGroup(id: 2, version: 3), .confirmWipe(group: 2, node: 1, version: 3), .abandonNode(number: 1),
             .removePlacement(ReplicaFixture.name.placement, group: 2),
+            .revoke(subject: "spiffe://d/x", reason: "lost", after: "spiffe://d/y"), .unrevoke(subject: "spiffe://d/x"),
         ]
     }()
 

@@ -78,6 +78,9 @@ extension ClusterRecord: StoredRow {
             cluster: [UInt8](proto.cluster), operators: proto.operators, nextGroup: proto.nextGroup, clock: proto.clock,
             featureLevel: max(proto.featureLevel, FeatureLevel.first))
         voters = try proto.voters.map(nodeNumber)
+        revocations = proto.revocations.map {
+            Revocation(subject: $0.subject, reason: $0.reason, revokedAt: $0.revokedAt)
+        }
     }
 
     package var proto: ProtoClusterRow {
@@ -87,6 +90,9 @@ extension ClusterRecord: StoredRow {
         row.nextGroup = nextGroup
         row.clock = clock
         row.voters = voters.map(UInt32.init)
+        row.revocations = revocations.map { entry in
+            .with { ($0.subject, $0.reason, $0.revokedAt) = (entry.subject, entry.reason, entry.revokedAt) }
+        }
         // The first level is not written: programs that know no other read these rows too.
         if featureLevel != FeatureLevel.first { row.featureLevel = featureLevel }
         return row
