@@ -46,8 +46,10 @@ struct RemovedGroupTests {
         try store.stage(source.descriptor, for: Samples.group).accept(try source.chunk(0))
     }
 
-    @Test("No file of the store has a row of it, neither table nor log", .timeLimit(.minutes(10)))
-    func nothing() async throws {
+    @Test(
+        "No file of the store has a row of it, neither table nor log", .timeLimit(.minutes(10)),
+        arguments: [false, true])
+    func nothing(isSendingSnapshot: Bool) async throws {
         let directory = try TemporaryFolder()
         let store = try RocksDBStore(path: directory.path + "/live")
         try store.initialize(Samples.identity)
@@ -63,7 +65,12 @@ struct RemovedGroupTests {
             Set(findings(in: directory, "live").compactMap { $0.split(separator: " ").first.map(String.init) })
                 == Set(Self.canaries), "what is not found before shows nothing afterwards")
 
+        var source = isSendingSnapshot ? try store.snapshot(of: GroupID(8)) : nil
         try store.removeGroup(Samples.group)
+        #expect(store.isSwept == (source == nil))
+        source = nil
+        store.updateCompaction()
+        #expect(store.isSwept)
         // RocksDB deletes a file a little after nobody needs it any more.
         for _ in 0..<500 where !findings(in: directory, "live").isEmpty { try await Task.sleep(for: .milliseconds(20)) }
         #expect(findings(in: directory, "live") == [])

@@ -74,6 +74,7 @@ extension RocksDBStore {
     /// Deleted is not gone: only a rewrite takes the bytes out of the files. It writes as much as it reads, so where
     /// there is no room for that it waits until there is.
     func sweepRemoved(_ database: RocksDatabase) {
+        guard !unswept.isEmpty, !database.hasSnapshots else { return }
         for group in unswept {
             for column in Self.groupColumns {
                 database.compact(column, from: RocksKeys.group(group), to: RocksKeys.end(of: group))

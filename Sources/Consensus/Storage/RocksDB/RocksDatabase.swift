@@ -105,12 +105,22 @@ final class RocksDatabase: @unchecked Sendable {
 
     /// Rewrites the files that hold keys from `start` up to `end`, so that deleted rows leave them.
     func compact(_ column: Column, from start: [UInt8], to end: [UInt8]) {
+        let options = rocksdb_compactoptions_create()
+        defer { rocksdb_compactoptions_destroy(options) }
+        // kForce: a merge that ran under a read snapshot has taken deleted rows into the last level.
+        rocksdb_compactoptions_set_bottommost_level_compaction(options, 2)
         start.withUnsafeBytes { start in
             end.withUnsafeBytes { end in
-                rocksdb_compact_range_cf(
-                    handle, family(column), start.characters, start.count, end.characters, end.count)
+                rocksdb_compact_range_cf_opt(
+                    handle, family(column), options, start.characters, start.count, end.characters, end.count)
             }
         }
+    }
+
+    /// Whether a read snapshot is open. It keeps the deleted rows of every group in the files.
+    var hasSnapshots: Bool {
+        var count: UInt64 = 0
+        return rocksdb_property_int(handle, "rocksdb.num-snapshots", &count) != 0 || count > 0
     }
 
     // MARK: Merging in the background

@@ -11,7 +11,7 @@ import UnaryGRPC
 
 /// Framing: what stands between a connection's bytes and the messages in them.
 enum NetworkDecoders {
-    static let all = [peerStream, grpcBody, grpcHead, grpcTimeout, grpcMessage, peerBody, leaders, token]
+    static let all = [peerStream, grpcBody, grpcHead, grpcTimeout, grpcMessage, peerBody, leaders, addressBook, token]
 
     private static func pieces(_ input: [UInt8], _ size: Int) -> [ByteBuffer] {
         stride(from: 0, to: input.count, by: max(1, size)).map {
@@ -170,6 +170,13 @@ enum NetworkDecoders {
         for number in leaders.rows.flatMap({ $0 }) { body.number(number) }
         return body.bytes
     }
+
+    private static let addressBook = FuzzedDecoder(
+        "address-book", from: "another node", isCanonical: false,
+        seeds: {
+            let peer = PeerAddress(name: "a", region: "b", number: 1, host: "c", port: 7)
+            return [AddressBook.Hint(isFounded: true, peers: [peer]).encoded]
+        }, decode: { try AddressBook.Hint(decoding: $0) }, encode: { $0.encoded })
 
     private static let token = FuzzedDecoder(
         "consistency-token", from: "a caller", limit: 64, isCanonical: true,
