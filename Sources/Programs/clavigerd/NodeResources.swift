@@ -14,6 +14,7 @@ import Raft
 import Storage
 import Telemetry
 import Topology
+import UnaryGRPC
 
 /// What a node opens at its start: its secrets, its store and audit log, the network, and the groups found on disk.
 struct NodeResources {

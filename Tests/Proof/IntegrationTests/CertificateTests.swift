@@ -84,6 +84,24 @@ struct CertificateTests {
         }
     }
 
+    @Test(
+        "Beside released nodes a signer renews, and nothing is revoked",
+        .enabled(if: Release.arePresent, Release.absence))
+    func released() async throws {
+        try await TestFederation.run(programs: Release.all[0].programs()) { federation, client in
+            let site = try SignerSite(root: federation.federation.layout.root)
+            defer { site.stop() }
+            try await site.serve("ca", for: federation)
+            try await site.run("ca renew --identity @/nodes/eu-west/identity --signer \(site.address())")
+            try await site.restart("eu-west", of: federation, signer: 0)
+            for endpoint in federation.federation.topology.clientEndpoints.prefix(2) {
+                try await site.run(
+                    "ca revoke --uri \(admin)2 --dir @ --only --endpoint \(endpoint)", refused: "cluster upgrade")
+            }
+            _ = try await client.createKey("eu/acme/afterwards")
+        }
+    }
+
     private func revokeNode(_ federation: TestFederation, _ client: FailoverClient, _ site: SignerSite) async throws {
         let peers = { try TestFederation.allNodes.map { try gauge("claviger_peer_connected", of: $0, federation) } }
         try await federation.underLoad(client) {
