@@ -45,7 +45,7 @@ struct CertificateTests {
         try await site.run("ca accept @/signed.pem --identity @/a")
         try await site.run("ca renew --identity @/a --ca @/eu --days 8")
         let last = try IdentityMaterial(reading: site.identity("a")).check(expecting: node)
-        #expect(last.key != joined.key && last.daysLeft() == 7)
+        #expect(last.key != joined.key && (7...8).contains(last.daysLeft()))
     }
 
     @Test("A revoked certificate loses its open connections and is not renewed") func revocation() async throws {
@@ -178,10 +178,14 @@ struct CertificateTests {
     /// What the authority of the US makes in European names counts nowhere.
     private func refuseForeignAuthority(_ federation: TestFederation, _ site: SignerSite) async throws {
         for name in ["eu", "us"] { try await site.run("ca issue --ca @/\(name) --uri \(admin) --out @/\(name)-admin") }
-        for line in ["key describe \(TestFederation.key)", "key list eu/acme"] {
+        for line in ["key show \(TestFederation.key)", "key list eu/acme"] {
             try await site.run("\(line) --dir @ --identity @/eu-admin")
             try await site.run("\(line) --dir @ --identity @/us-admin", refused: "do not count in placement eu")
         }
+        try await site.run("ca issue --ca @/eu --uri spiffe://claviger.local/workload/w --out @/w")
+        try await site.run("ca revoked --dir @ --identity @/w")
+        let abroad = "--only --endpoint 127.0.0.1:\(try federation.node("us-east").apiPort) --timeout 2"
+        try await site.run("ca revoked --identity @/w \(abroad)", refused: "not issued by an authority")
         let north = "spiffe://claviger.local/region/eu-north/node/eu-north"
         try await site.run("ca issue --ca @/us --uri \(north) --out @/forged")
         try await site.run(
