@@ -1,5 +1,6 @@
 import Audit
 import Cluster
+import Files
 import KeyModel
 import KeyOperations
 import KeyReplication
@@ -14,6 +15,10 @@ extension Node {
     /// Gauges that are read when somebody scrapes.
     func registerMetrics() {
         ProcessMetrics.register(in: metrics, version: Self.version, node: settings.node.name)
+        let descriptors = Double(settings.descriptors.limit)
+        metrics.observe(MetricName.descriptorLimit, help: "File descriptors that the process may have.") {
+            [MetricSample(descriptors)]
+        }
         let cluster = cluster
         let perGroup: (@escaping @Sendable (PublishedGroupStatus) -> Double) -> @Sendable () -> [MetricSample] = {
             value in { cluster.publishedStatuses.map { MetricSample(value($0), ["group": "\($0.group.rawValue)"]) } }
@@ -65,6 +70,15 @@ extension Node {
         metrics.observe(MetricName.revokedCertificates, help: "Entries in the list of revoked certificates.") {
             [MetricSample(Double(directory.state.cluster?.revocations.count ?? 0))]
         }
+    }
+
+    /// What `claviger doctor` is told of this machine.
+    static func hostState(_ settings: NodeSettings, _ cluster: ClusterNode) -> HostState {
+        var state = HostState(storePath: settings.storePath, auditPath: settings.auditPath)
+        // The store's own figure knows of quotas.
+        if let space = cluster.space { state.store?.free = space.free }
+        state.openDescriptors = ProcessMetrics.openDescriptors().map { UInt64($0) }
+        return state
     }
 
     /// What an operator does about a node that its peers turn away.

@@ -72,7 +72,7 @@ final class Node: Sendable {
         let refusals = RefusalLog(logger: logger)
         let end = CertificateEnd(credentials)
         server = Self.server(
-            settings.descriptors.server, keys: keys, federation: federation, metrics: metrics, loops: loops,
+            settings, keys: keys, federation: federation, metrics: metrics, loops: loops,
             drainFlag: drainFlag, certificateEnd: end, admission: admission, onRefusal: { refusals.tell($0) })
         endpoints = AssignedEndpoints(
             of: settings.node, directory: controllers.directory, network: network, server: server, logger: logger)
@@ -111,7 +111,7 @@ final class Node: Sendable {
     }
 
     private static func server(
-        _ configuration: UnaryServerConfiguration, keys: KeyService, federation: FederationService,
+        _ settings: NodeSettings, keys: KeyService, federation: FederationService,
         metrics: MetricsRegistry, loops: any EventLoopGroup, drainFlag: Latch, certificateEnd: CertificateEnd,
         admission: CertificateAdmission,
         onRefusal: @escaping @Sendable (ConnectionFailure) -> Void
@@ -127,10 +127,11 @@ final class Node: Sendable {
                 AsyncUnaryAdapter(
                     FederationHandler(
                         federation: federation, metrics: operations, version: version, startedAt: wallClock(),
-                        isDraining: { drainFlag.isSet }, certificateEnds: { certificateEnd.milliseconds })),
+                        isDraining: { drainFlag.isSet }, certificateEnds: { certificateEnd.milliseconds },
+                        host: { hostState(settings, keys.cluster) })),
                 AsyncUnaryAdapter(
                     CertificateHandler(federation: federation, admission: admission, metrics: operations)),
-            ], configuration: configuration, group: loops, onRefusal: onRefusal)
+            ], configuration: settings.descriptors.server, group: loops, onRefusal: onRefusal)
     }
 
     private static func isolation(of cluster: ClusterNode, logger: Logger) -> NodeIsolation {
