@@ -46,7 +46,7 @@ struct DecryptCommand: AsyncParsableCommand {
 }
 
 /// The whole of standard input.
-private enum StandardInput {
+enum StandardInput {
     /// Far above what a node takes in one call, in bytes.
     static let limit = 1 << 20
 

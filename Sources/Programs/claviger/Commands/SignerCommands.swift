@@ -45,6 +45,7 @@ extension AuthorityCommand {
                 try await Interruption.guarding { [listen] in
                     _ = try await server.listen(on: listen)
                     try Console.say("signer of \(server.trustDomain) listens on \(listen)")
+                    ServiceManager.notify(.ready)
                     await server.run()
                 }
             } catch is CommandFailure {
@@ -129,8 +130,11 @@ extension NodeCommand {
 
         func run() async throws {
             let directory = try options.identityDirectory()
-            let path = tokenFile == "-" ? "/dev/stdin" : tokenFile
-            let text = try TextFile.read(path, limit: CertificateFile.limit, droppingMark: true)
+            let path = tokenFile == "-" ? "standard input" : tokenFile
+            let text =
+                tokenFile == "-"
+                ? try TextFile.decode(StandardInput.read(), source: path, droppingMark: true)
+                : try TextFile.read(path, limit: CertificateFile.limit, droppingMark: true)
             let token = try JoinToken(parsing: text, source: path)
             if let present = try? directory.summary().identity, present != token.identity {
                 throw LocatedError(directory.path, "holds \(present), and the token is for \(token.identity)")
