@@ -16,8 +16,10 @@ extension FederationSystem {
     /// Empty for a node that there is not.
     package func region(of node: String) -> String { topology.node(named: node)?.region ?? "" }
 
-    /// The nodes that hold a placement, or vote in the directory, in the order in which they are to lead.
-    package func nodes(of placement: String) -> [String] {
+    package func nodes(of placement: String) -> [String] { chosenNodes(of: placement) }
+
+    /// The nodes that the topology chooses for a placement, or to vote in the directory, in the order of succession.
+    package func chosenNodes(of placement: String) -> [String] {
         if placement == NodeStatusClient.directory { return topology.directoryVoters }
         return (topology.placement(named: placement).map(topology.replicas) ?? []).map(\.name)
     }

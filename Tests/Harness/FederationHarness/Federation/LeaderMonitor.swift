@@ -4,14 +4,15 @@ import Synchronization
 package final class LeaderMonitor: Sendable {
     private let client: NodeStatusClient
     private let clock: RunClock
-    private let seen = Mutex<Set<NodeStatusClient.Claim>>([])
+    private let seen: Mutex<Set<NodeStatusClient.Claim>>
     private let tasks = Mutex<[Task<Void, Never>]>([])
     private static let interval = Duration.milliseconds(100)
 
-    /// Begins at once.
-    package init(_ client: NodeStatusClient, clock: RunClock) {
+    /// Begins at once. What an `earlier` one has reported is not new.
+    package init(_ client: NodeStatusClient, clock: RunClock, after earlier: LeaderMonitor? = nil) {
         self.client = client
         self.clock = clock
+        seen = Mutex(earlier?.seen.withLock { $0 } ?? [])
         // Each node by itself: one that does not answer delays no other.
         let watching = client.names.map { node in Task { [self] in await watch(node) } }
         tasks.withLock { $0 = watching }

@@ -34,6 +34,8 @@ package protocol SystemUnderTest: LoadEnvironment {
     func wipe(_ nodes: [String]) async throws
     func rejoin(_ node: String) async throws
     func transfer(placement: String, to node: String) async throws
+    /// Returns when the change is complete. Throws unless the nodes themselves show it then.
+    func change(_ change: FederationChange) async throws
 
     /// A fault of the network; the number undoes it.
     func disturb(_ fault: NetworkFault) throws -> Int
@@ -73,6 +75,7 @@ extension SystemUnderTest {
     package func wipe(_ nodes: [String]) async throws { throw cannot("replace a disk") }
     package func rejoin(_ node: String) async throws { throw cannot("readmit a node") }
     package func transfer(placement: String, to node: String) async throws { throw cannot("choose a leader") }
+    package func change(_ change: FederationChange) async throws { throw cannot("be changed") }
 
     package func disturb(_ fault: NetworkFault) throws -> Int { throw cannot("disturb its network") }
     package func mend(_ number: Int) {}

@@ -49,6 +49,7 @@ package final class FaultInjector: Sendable {
     let system: any SystemUnderTest
     let loads: LoadRunner
     let recorder: RunRecorder
+    private let placements: [String]
     private let line = NodeQueue()
     let state = Mutex(State())
 
@@ -59,6 +60,7 @@ package final class FaultInjector: Sendable {
         self.system = system
         self.loads = loads
         self.recorder = recorder
+        self.placements = placements
         state.withLock { $0.holders = placements.map(system.nodes(of:)) }
     }
 
@@ -81,7 +83,8 @@ package final class FaultInjector: Sendable {
     package func begin(_ fault: Fault, onPlaced: @Sendable () -> Void = {}) async throws -> Begun {
         let parties = try await parties(of: fault)
         let place = parties.all
-        state.withLock { $0.last = place }
+        // A change begins whenever the one before is complete, so it must not come between a fault and its `same`.
+        if case .change = fault {} else { state.withLock { $0.last = place } }
         onPlaced()
         let words = FaultText.begin(fault, at: Self.words(place))
         let concern = recorder.affect(nodes: place.nodes, at: system.now)
@@ -120,7 +123,7 @@ package final class FaultInjector: Sendable {
             return Parties(sides)
         case .loseRegion(let target), .rejoin(let target), .transfer(_, let target), .pull(_, let target):
             return Parties([try await resolve([target])])
-        case .mend, .disableKey, .storm, .overload: return Parties()
+        case .mend, .disableKey, .storm, .overload, .change: return Parties()
         }
     }
 
@@ -176,6 +179,10 @@ package final class FaultInjector: Sendable {
             let given = try await system.pull(
                 placement: placement, from: nodes, ciphertexts: loads.ciphertexts(of: placement))
             recorder.change { $0.leaks += given }
+        case .change(let change):
+            try await system.change(change)
+            let holders = placements.map(system.nodes(of:))
+            state.withLock { $0.holders = holders }
         }
         return {}
     }
@@ -276,7 +283,7 @@ extension Fault {
     /// Whether nothing of it goes on when it was performed. Of one that goes on, only its own undoing is an end.
     fileprivate var isOver: Bool {
         switch self {
-        case .start, .resume, .roll, .wipe, .rejoin, .transfer, .pull, .mend, .storm: true
+        case .start, .resume, .roll, .wipe, .rejoin, .transfer, .pull, .mend, .storm, .change: true
         default: false
         }
     }

@@ -29,6 +29,19 @@ enum FaultText {
             "\(clusters) API servers of \(placement) begin, \(seeds) seeds each"
         case .overload(let placement, let callers): "\(callers) callers of \(placement) in each region without pause"
         case .pull(let placement, _): "attempts to pull \(placement) to \(place)"
+        case .change(let change): text(of: change)
+        }
+    }
+
+    private static func text(of change: FederationChange) -> String {
+        switch change {
+        case .resize(let placement, let replicas): "\(replicas) replicas of \(placement)"
+        case .move(let placement, let regions): "move \(placement) to \(regions.joined(separator: ", "))"
+        case .replace(let old, let new): "replace \(old) with \(new)"
+        case .readdress(let node, let part): "new \(part) for \(node)"
+        case .install(let version): "install the \(version) programs"
+        case .completeUpgrade: "complete the upgrade"
+        case .rollOverAuthority: "roll the authority over"
         }
     }
 

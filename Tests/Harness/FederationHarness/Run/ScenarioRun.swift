@@ -8,6 +8,8 @@ package struct ScenarioRun: Sendable {
     private let progress: @Sendable (String) -> Void
     /// How late it may be known whom a fault is about: later it is another scenario.
     private static let latest = Duration.seconds(2)
+    /// How long the load goes on at least with what a change has left.
+    private static let afterChange = Duration.seconds(1)
 
     package init(
         _ scenario: Scenario, seed: UInt64, folder: String, progress: @escaping @Sendable (String) -> Void = { _ in }
@@ -47,7 +49,9 @@ package struct ScenarioRun: Sendable {
         let began = ContinuousClock.now
         monitor.start(folder: folder)
         await withDiscardingTaskGroup { group in
+            group.addTask { await performChanges(from: began, session) }
             for step in scenario.schedule {
+                if case .change = step.fault { continue }
                 try? await Task.sleep(until: began + step.at, clock: .continuous)
                 if Task.isCancelled { return }
                 let isReady = Gate()
@@ -62,6 +66,23 @@ package struct ScenarioRun: Sendable {
         await session.loads.stop()
         monitor.stop()
         session.recorder.change { $0.stalls = monitor.stalls }
+    }
+
+    /// Makes one change after the other, and none after one that failed. The load lasts until all are through.
+    private func performChanges(from began: ContinuousClock.Instant, _ session: ScenarioSession) async {
+        for step in scenario.schedule {
+            guard case .change = step.fault else { continue }
+            do {
+                try await Task.sleep(until: began + step.at, clock: .continuous)
+                let words = try await session.injector.begin(step.fault).words
+                session.recorder.note(RunRecord.Event(at: session.system.now, .note, "done: \(words)"))
+                progress(words)
+                try await Task.sleep(for: Self.afterChange)
+            } catch {
+                return session.recorder.mishap("at \(step.at): \(error)")
+            }
+            session.recorder.change { $0.scenario.length = max($0.scenario.length, .now - began) }
+        }
     }
 
     private func perform(

@@ -50,18 +50,18 @@ package final class ScenarioSession: Sendable {
     /// Runs the steps under load, and undoes what they did.
     ///
     /// - Parameter nodes: are to run afterwards; those that a fault took down if absent.
-    func run(starting nodes: [String]? = nil, _ steps: () async throws -> Void) async throws {
+    func run(starting nodes: @autoclosure () -> [String]? = nil, _ steps: () async throws -> Void) async throws {
         system.beginClock()
         loads.start()
         do {
             try await steps()
         } catch {
             await loads.stop()
-            await injector.undoAll(starting: nodes)
+            await injector.undoAll(starting: nodes())
             throw error
         }
         await loads.stop()
-        await injector.undoAll(starting: nodes)
+        await injector.undoAll(starting: nodes())
     }
 
     /// Ends all calls and the system.

@@ -16,7 +16,7 @@ package struct Scenario: Sendable, Equatable {
     package var topology: String
     package var distances: Distances
     package var loads: [Load]
-    /// How long the load goes on. The schedule's times count from its beginning.
+    /// How long the load goes on, unless changes take longer. The schedule's times count from its beginning.
     package var length: Duration
     /// In the order of their times.
     package var schedule: [ScheduledFault]
@@ -38,6 +38,11 @@ package struct Scenario: Sendable, Equatable {
         self.length = length
         self.schedule = schedule
         self.expectations = expectations
+    }
+
+    /// What the schedule changes of the federation, in order.
+    package var changes: [FederationChange] {
+        schedule.compactMap { if case .change(let change) = $0.fault { change } else { nil } }
     }
 }
 

@@ -66,6 +66,29 @@ package enum Fault: Sendable, Equatable {
     case overload(placement: String, callers: Int)
     /// An operator of one jurisdiction tries in every way to get material of the placement from a node outside it.
     case pull(placement: String, from: Target)
+    /// An operator changes the federation, when the changes before are complete.
+    case change(FederationChange)
+}
+
+/// What an operator does to a federation that works.
+package enum FederationChange: Sendable, Equatable {
+    /// The part of a node's address that changes.
+    package enum AddressPart: String, Sendable, CaseIterable { case host, ports }
+    /// Whose programs nodes run.
+    package enum Version: String, Sendable, CaseIterable { case released, built }
+
+    case resize(placement: String, replicas: Int)
+    /// Confines the replicas of a placement to these regions.
+    case move(placement: String, regions: [String])
+    /// A node that was never there takes the place of another, in the same region.
+    case replace(node: String, with: String)
+    case readdress(node: String, AddressPart)
+    /// Restarts one node after the other with these programs.
+    case install(Version)
+    /// Raises the feature level, which closes the way back.
+    case completeUpgrade
+    /// Every certificate is replaced by one of a new authority, and the former authority is trusted no more.
+    case rollOverAuthority
 }
 
 /// What a disk does wrong. Areas are folders of a node's data: `store` and `audit`.

@@ -5,6 +5,7 @@ enum FaultVerb: String, CaseIterable, Sendable {
     case slowDisk, failSync, fillDisk, freeDisk
     case stepClock, runClock, slowProcessor
     case wipe, rejoin, handOver, disableKey, storm, overload, pull
+    case resize, move, replace, readdress, install, complete, rollOver
 
     /// How a verb may be used.
     struct Rule {
@@ -47,6 +48,11 @@ enum FaultVerb: String, CaseIterable, Sendable {
         case .storm: Rule(keys: ["clusters", "seeds"], isAboutNodes: false)
         case .overload: Rule(keys: ["callers"], lasting: .maybe, isAboutNodes: false)
         case .pull: Rule(keys: ["from"])
+        case .resize, .move: Rule(keys: ["to"], isAboutNodes: false)
+        case .replace: Rule(keys: ["with"], isAboutNodes: false)
+        case .readdress: Rule(keys: ["new"], isAboutNodes: false)
+        case .install, .rollOver: Rule(isAboutNodes: false)
+        case .complete: Rule(after: [.install], isAboutNodes: false)
         }
     }
 

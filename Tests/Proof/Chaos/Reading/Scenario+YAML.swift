@@ -35,6 +35,7 @@ extension Scenario {
         let length = try length(fields.required("length"))
         let schedule = try fields.optional("schedule").map(reader.schedule) ?? []
         try ScheduleRules(subject: subject, length: length, loads: loads).check(schedule)
+        try reader.checkChanges(in: schedule)
         let expectations = ExpectationReader(subject: subject, loads: loads, schedule: schedule)
         return Scenario(
             name: name, title: try title(fields.required("title")),
@@ -123,14 +124,20 @@ package enum ScenarioFolder {
 
 /// Requirements of a scenario on the machine.
 extension Scenario {
-    /// Whether it needs a virtual network: for faults of the network, for loss, and for distances from 5 ms on. Shorter
-    /// distances, within a city, are left out where there is none.
+    /// Whether it needs a virtual network: for faults of the network, loss, new hosts, and distances from 5 ms on.
+    /// Shorter distances, within a city, are left out where there is none.
     package var needsNetwork: Bool {
         max(distances.between, distances.within) >= .milliseconds(5) || distances.loss > 0
             || schedule.contains { step in
-                if case .loseRegion = step.fault { true } else { step.fault.changesLinks }
+                switch step.fault {
+                case .loseRegion, .change(.readdress(_, .host)): true
+                default: step.fault.changesLinks
+                }
             }
     }
+
+    /// Whether it installs programs, and so begins with the released ones.
+    package var needsRelease: Bool { changes.contains(.install(.built)) || changes.contains(.install(.released)) }
 
     /// Whether it needs the library in nodes that causes faults of disks and clocks.
     package var needsFaultLibrary: Bool {

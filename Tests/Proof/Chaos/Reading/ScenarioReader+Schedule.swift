@@ -80,6 +80,38 @@ extension ScenarioReader {
         case .overload:
             .overload(placement: try placement(object), callers: try fields.required("callers").integer(in: 1...1000))
         case .pull: .pull(placement: try placement(object), from: try outsider(fields.required("from"), object))
+        case .resize, .move, .replace, .readdress, .install, .complete, .rollOver:
+            .change(try change(verb, object, fields))
+        }
+    }
+
+    private func change(
+        _ verb: FaultVerb, _ object: YAMLValue, _ fields: YAMLFields
+    ) throws(DocumentError) -> FederationChange {
+        switch verb {
+        case .resize:
+            return .resize(placement: try placement(object), replicas: try fields.required("to").integer(in: 3...5))
+        case .move: return .move(placement: try placement(object), regions: try fields.required("to").texts())
+        case .replace: return .replace(node: try object.text(), with: try fields.required("with").text())
+        case .readdress:
+            let part = try fields.required("new").word(FederationChange.AddressPart.self)
+            return .readdress(node: try object.text(), part)
+        case .install: return .install(try object.word(FederationChange.Version.self))
+        case .complete:
+            guard try object.text() == "upgrade" else { throw object.error("only the 'upgrade' can be completed") }
+            return .completeUpgrade
+        default:
+            guard try object.text() == "authority" else { throw object.error("only the 'authority' is rolled over") }
+            return .rollOverAuthority
+        }
+    }
+
+    /// Checks that each change leaves a valid topology, after those before it.
+    func checkChanges(in schedule: [ScheduleItem]) throws(DocumentError) {
+        var changed = topology
+        for item in schedule {
+            guard case .change(let change) = item.step.fault else { continue }
+            do { changed = try changed.after(change) } catch { throw item.value.error("\(error)") }
         }
     }
 

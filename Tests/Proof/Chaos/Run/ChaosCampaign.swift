@@ -81,7 +81,7 @@ package struct ChaosCampaign: Sendable {
             let programs = try ChaosPrograms.beside()
             switch scenario.subject {
             case .claviger:
-                stage = try FederationUnderTest(
+                stage = try await FederationUnderTest(
                     scenario: scenario, programs: programs, folder: folder.path, network: network, seed: seed)
             case .etcd:
                 stage = try EtcdUnderTest(
@@ -96,10 +96,11 @@ package struct ChaosCampaign: Sendable {
         }
         if settings.keeps { progress("  kept: \(folder.path)") }
         let play = ScenarioRun(scenario, seed: seed, folder: folder.path) { progress("  \($0)") }
+        let founders = stage.nodes.map { ($0, stage.region(of: $0)) }
         let record = await play.play(on: stage)
         let staleness = Self.staleness(in: scenario)
         let places = Dictionary(
-            stage.nodes.map { ($0, stage.region(of: $0)) }, uniquingKeysWith: { one, _ in one })
+            founders + stage.nodes.map { ($0, stage.region(of: $0)) }, uniquingKeysWith: { one, _ in one })
         return Self.report(of: record, places: places, staleness: staleness)
     }
 

@@ -6,19 +6,21 @@ package import TestSupport
 package struct ChaosPrograms: Sendable {
     package let daemon: String
     package let plugin: String
+    package let command: String
     package let etcd: String
 
-    /// Paths of the node, of the Kubernetes plugin and of etcd's server.
-    package init(daemon: String, plugin: String, etcd: String) {
+    /// Paths of the node, of the Kubernetes plugin, of `claviger` and of etcd's server.
+    package init(daemon: String, plugin: String, command: String, etcd: String) {
         self.daemon = daemon
         self.plugin = plugin
+        self.command = command
         self.etcd = etcd
     }
 
     /// Ours are beside `executable`, this program itself unless another is named; etcd is searched for in PATH.
     package static func beside(_ executable: String = "/proc/self/exe") throws -> ChaosPrograms {
         let own = try FederationPrograms(beside: executable)
-        return ChaosPrograms(daemon: own.daemon, plugin: own.plugin, etcd: inPath("etcd"))
+        return ChaosPrograms(daemon: own.daemon, plugin: own.plugin, command: own.command, etcd: inPath("etcd"))
     }
 
     /// Throws for the first program that the scenario needs and that is not there.
@@ -31,6 +33,8 @@ package struct ChaosPrograms: Sendable {
             scenario.loads.contains { $0.kind == .kubernetes }
             || scenario.schedule.contains { if case .storm = $0.fault { true } else { false } }
         if usesPlugin { try Self.check(plugin, "build it") }
+        if !scenario.changes.isEmpty { try Self.check(command, "build it") }
+        if scenario.needsRelease { _ = try Release.latest() }
     }
 
     private static func check(_ path: String, _ remedy: String) throws(TestFailure) {

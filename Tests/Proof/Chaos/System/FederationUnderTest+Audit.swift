@@ -12,7 +12,8 @@ extension FederationUnderTest {
 
     package func auditRows() async throws -> (rows: [RunRecord.AuditRow], unreadable: Set<String>) {
         var rows: [RunRecord.AuditRow] = []
-        for node in nodes {
+        // Nodes that were removed keep their records.
+        for node in federation.layout.nodeNames() {
             let directory = "\(federation.layout.node(node).dataPath)/audit"
             rows += try await blocking { try Self.rows(of: node, in: directory) }
         }

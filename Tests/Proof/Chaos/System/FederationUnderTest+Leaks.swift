@@ -19,15 +19,35 @@ extension FederationUnderTest {
         let search = LeakSearch(wanted: wanted)
         let placements = topology.placements.map(\.name)
         for placement in placements { try await checkSearch(search, placement) }
+        let former = state.withLock { $0.formerHolders }
         var leaks: [String] = []
+        for holder in former { leaks += try await remains(at: holder, search) }
         for node in nodes {
             let held = Set(placements.filter { nodes(of: $0).contains(node) })
+                .union(former.filter { $0.node == node }.map(\.placement))
             guard held.count < placements.count else { continue }
             leaks += try await searchDisk(of: node, search.search(outside: held))
             let brought = state.withLock { $0.brought }
             leaks += try await searchMemory(of: node, search.search(outside: held, except: brought))
         }
         return leaks
+    }
+
+    /// What a node had of a placement when its wipe was reported, and has now unless it holds the placement again.
+    private func remains(at holder: FormerHolder, _ search: LeakSearch) async throws -> [String] {
+        let (placement, name) = (holder.placement, holder.node)
+        let material = PlacementMaterial(
+            placement: placement, search: search.search(of: placement), cluster: topology.clusterID)
+        let (files, isBack) = (federation.layout.node(name), nodes(of: placement).contains(name))
+        return try await blocking {
+            let find = { try material.find(in: $0, of: holder.replica, passphrasePath: files.passphrasePath) }
+            let control = try find(holder.before)
+            guard !control.rows.isEmpty, !control.epochs.isEmpty else {
+                throw TestFailure("the search for leaks", "misses rows or epoch keys while \(name) held \(placement)")
+            }
+            return try ([holder.after] + (isBack ? [] : [files.dataPath])).map(find).flatMap { $0.rows + $0.epochs }
+                .map { "\(name), which left \(placement): \($0)" }
+        }
     }
 
     /// Names and ids of a placement's keys, as its holders have them.

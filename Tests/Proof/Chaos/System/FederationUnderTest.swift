@@ -22,11 +22,32 @@ package final class FederationUnderTest: FederationSystem {
         var slowedBefore: [String: UInt64] = [:]
         /// What was sent to nodes outside a placement by those who attack it: it may be found in their memory.
         var brought: [[UInt8]] = []
+        /// By placement, once the topology has changed: replicas stay where they are as long as they fit it.
+        var holders: [String: [String]] = [:]
+        var formerHolders: [FormerHolder] = []
+    }
+
+    /// What a node is started with.
+    final class Deployment: Sendable {
+        let federation: Mutex<LocalFederation>
+        let daemon: Mutex<String>
+
+        init(_ federation: LocalFederation, daemon: String) {
+            self.federation = Mutex(federation)
+            self.daemon = Mutex(daemon)
+        }
+
+        func launch(_ name: String, environment: [String: String]) throws -> DetachedProcess {
+            let federation = federation.withLock { $0 }
+            return try federation.launch(
+                federation.topology.existing(name), daemon: daemon.withLock { $0 }, environment: environment)
+        }
     }
 
     let scenario: Scenario
     let programs: ChaosPrograms
-    let federation: LocalFederation
+    let folder: String
+    let deployment: Deployment
     let network: SiteNetwork
     let callers: RegionClients
     let plugins: RegionPlugins
@@ -38,6 +59,7 @@ package final class FederationUnderTest: FederationSystem {
     let tenant: String
     let state = Mutex(State())
 
+    var federation: LocalFederation { deployment.federation.withLock { $0 } }
     package var topology: FederationTopology { federation.topology }
 
     /// Reads the scenario's topology and writes its own into the folder, which must be empty and have a short path: the
@@ -48,7 +70,7 @@ package final class FederationUnderTest: FederationSystem {
     ///   - seed: the run's, for names that tell runs apart.
     package init(
         scenario: Scenario, programs: ChaosPrograms, folder: String, network: VirtualNetwork?, seed: UInt64
-    ) throws {
+    ) async throws {
         try programs.check(for: scenario)
         let original = try FederationTopology.load(from: scenario.topology)
         let path = try RunTopology.write(original, isNetworked: network != nil, to: folder)
@@ -62,25 +84,27 @@ package final class FederationUnderTest: FederationSystem {
             numbers: Dictionary(uniqueKeysWithValues: nodes.map { ($0.name, $0.number) }))
         self.scenario = scenario
         self.programs = programs
-        self.federation = federation
+        self.folder = folder
+        let released = scenario.needsRelease ? try await Release.latest().programs() : nil
+        deployment = Deployment(federation, daemon: released?.daemon ?? programs.daemon)
         self.network = joined
         callers = RegionClients(regions: regions, on: joined)
-        plugins = RegionPlugins(federation, on: joined, program: programs.plugin)
+        plugins = RegionPlugins(federation, on: joined, program: released?.plugin ?? programs.plugin)
         tenant = "stage-\(String(seed, radix: 36))"
         var pages: [String: FaultPage] = [:]
         var processes: [NodeProcess] = []
-        for node in nodes {
-            let files = federation.layout.node(node.name)
+        let later = scenario.changes.compactMap { if case .replace(_, let name) = $0 { name } else { nil } }
+        for name in nodes.map(\.name) + later {
+            let files = federation.layout.node(name)
             var environment: [String: String] = [:]
             if FaultPage.libraryPath() != nil {
-                let page = "\(folder)/faults-\(node.name)"
-                pages[node.name] = try FaultPage(creating: page, notesSyncs: scenario.needsSyncNotes)
+                let page = "\(folder)/faults-\(name)"
+                pages[name] = try FaultPage(creating: page, notesSyncs: scenario.needsSyncNotes)
                 environment = FaultPage.environment(page: page, data: files.dataPath)
             }
-            let (daemon, variables) = (programs.daemon, environment)
             processes.append(
-                NodeProcess(node.name, logPath: files.logPath, clock: clock) {
-                    try federation.launch(node, daemon: daemon, environment: variables)
+                NodeProcess(name, logPath: files.logPath, clock: clock) { [deployment, environment] in
+                    try deployment.launch(name, environment: environment)
                 })
         }
         self.pages = pages
@@ -90,6 +114,10 @@ package final class FederationUnderTest: FederationSystem {
     // MARK: - What is where
 
     package var version: String { state.withLock { $0.version } }
+
+    package func nodes(of placement: String) -> [String] {
+        state.withLock { $0.holders[placement] } ?? chosenNodes(of: placement)
+    }
 
     package func observe(_ body: @escaping @Sendable (RunRecord.Event) -> Void) { clock.observe(body) }
 

@@ -43,7 +43,7 @@ package struct NetworkPlan: Sendable {
         }
     }
 
-    package let sites: [Site]
+    package var sites: [Site]
     package let distances: Distances
     /// The last one stands before the ones before it where both say how far hosts are apart.
     private var faults: [(number: Int, fault: NetworkFault)] = []

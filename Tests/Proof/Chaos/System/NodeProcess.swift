@@ -138,6 +138,18 @@ package final class NodeProcess: Sendable {
         }
     }
 
+    /// Runs what makes the process end by itself. Throws unless it has ended with status 0 soon after.
+    package func expectExit(within time: Duration = .seconds(30), after body: () async throws -> Void) async throws {
+        let process = state.withLock { state in
+            state.isEndAsked = true
+            return state.running
+        }
+        try await body()
+        _ = await eventually(within: time) { process?.status != nil }
+        guard let status = process?.status else { throw failure("has not ended after \(time)") }
+        guard status == 0 else { throw failure(Self.words(for: status)) }
+    }
+
     /// Ends it for good: it is not started any more.
     package func close(grace: Duration = .seconds(5)) {
         state.withLock { state in

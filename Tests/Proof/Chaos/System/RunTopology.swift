@@ -1,3 +1,4 @@
+package import FederationHarness
 import Files
 import LocalDeployment
 import TestSupport
@@ -32,7 +33,7 @@ package enum RunTopology {
     }
 
     /// The first block of free ports below those that the system gives to clients.
-    private static func onLoopback(
+    static func onLoopback(
         _ nodes: [FederationTopology.Node]
     ) throws(TestFailure) -> [FederationTopology.Node] {
         let host = "127.0.0.1"
@@ -52,17 +53,59 @@ package enum RunTopology {
 extension FederationTopology {
     /// The same federation on other nodes, or with other placements.
     func with(
-        regions: [Region]? = nil, nodes: [Node]? = nil, placements: [Placement]? = nil
+        regions: [Region]? = nil, nodes: [Node]? = nil, voters: [String]? = nil, placements: [Placement]? = nil
     ) throws(LocatedError) -> FederationTopology {
         try FederationTopology(
             clusterName: clusterName, clusterID: clusterID, trustDomain: trustDomain, operators: operators,
-            regions: regions ?? self.regions, nodes: nodes ?? self.nodes, directoryVoters: directoryVoters,
+            regions: regions ?? self.regions, nodes: nodes ?? self.nodes, directoryVoters: voters ?? directoryVoters,
             placements: placements ?? self.placements, timing: timing, source: clusterName)
+    }
+
+    /// The topology after a change. Throws if that is not valid.
+    ///
+    /// - Parameter address: gives a node that needs it a new host or new ports.
+    package func after(
+        _ change: FederationChange, address: (Node, FederationChange.AddressPart) throws -> Node = { node, _ in node }
+    ) throws -> FederationTopology {
+        switch change {
+        case .resize(let name, let replicas):
+            return try with(placements: placements.map { $0.name == name ? $0.with(replicas: replicas) : $0 })
+        case .move(let name, let regions):
+            return try with(placements: placements.map { $0.name == name ? $0.with(regions: regions) : $0 })
+        case .replace(let name, let successor):
+            let old = try existing(name)
+            guard node(named: successor) == nil else { throw TestFailure("'\(successor)' is not a new node") }
+            let new = Node(
+                name: successor, number: nodes.map(\.number).reduce(0, max) &+ 1, region: old.region, host: old.host,
+                peerPort: old.peerPort, apiPort: old.apiPort, metricsPort: old.metricsPort)
+            return try with(
+                nodes: nodes.map { $0 == old ? try address(new, .host) : $0 },
+                voters: directoryVoters.map { $0 == name ? successor : $0 })
+        case .readdress(let name, let part):
+            let old = try existing(name)
+            return try with(nodes: nodes.map { $0 == old ? try address(old, part) : $0 })
+        case .install, .completeUpgrade, .rollOverAuthority: return self
+        }
+    }
+
+    func existing(_ name: String) throws(TestFailure) -> Node {
+        guard let node = node(named: name) else { throw TestFailure("there is no node '\(name)'") }
+        return node
+    }
+}
+
+extension FederationTopology.Placement {
+    /// A region that holds nothing any more is not preferred either.
+    fileprivate func with(replicas: Int? = nil, regions: [String]? = nil) -> Self {
+        Self(
+            name: name, jurisdictions: jurisdictions, replicas: replicas ?? self.replicas,
+            leaderPreference: leaderPreference.filter { regions?.contains($0) ?? true }, survive: survive,
+            maxStaleness: maxStaleness, servePlaintextAt: servePlaintextAt, policy: policy, regions: regions ?? self.regions)
     }
 }
 
 extension FederationTopology.Node {
-    fileprivate func at(
+    func at(
         _ host: String, peerPort: UInt16, apiPort: UInt16, metricsPort: UInt16
     ) -> FederationTopology.Node {
         FederationTopology.Node(

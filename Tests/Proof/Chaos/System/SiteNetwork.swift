@@ -10,10 +10,12 @@ final class SiteNetwork: Sendable {
         static let nodes = 1
         static let clients = 2
         static let harness = 3
+        static let later = 4
     }
 
     private let network: VirtualNetwork?
-    private let hosts: [String: NetworkHost]
+    private let hosts = Mutex<[String: NetworkHost]>([:])
+    private let laterHosts = Atomic(0)
     private let plan: Mutex<NetworkPlan>
     /// Where the harness itself asks and commands from: near to all, and no fault is about it.
     private let harness: NetworkHost?
@@ -23,7 +25,6 @@ final class SiteNetwork: Sendable {
         self.network = network
         self.plan = Mutex(plan)
         guard let network else {
-            hosts = [:]
             harness = nil
             return
         }
@@ -42,7 +43,7 @@ final class SiteNetwork: Sendable {
             made[site.host] = try network.addHost(named: site.host, address: address)
         }
         harness = try network.addHost(named: "harness", address: "10.86.\(Block.harness).1")
-        hosts = made
+        hosts.withLock { [made] in $0 = made }
         apply(plan)
     }
 
@@ -55,7 +56,21 @@ final class SiteNetwork: Sendable {
     }
 
     /// Nil without a network of our own.
-    func host(of site: NetworkPlan.Site) -> NetworkHost? { hosts[site.host] }
+    func host(of site: NetworkPlan.Site) -> NetworkHost? { hosts.withLock { $0[site.host] } }
+
+    /// Gives a site, new or known, a host that was not there before. Returns its address; nil without a network of our
+    /// own.
+    func addHost(for site: NetworkPlan.Site) throws(TestFailure) -> String? {
+        guard let network else { return nil }
+        let number = laterHosts.add(1, ordering: .relaxed).newValue
+        let host = try network.addHost(named: "\(site.host).\(number)", address: "10.86.\(Block.later).\(number)")
+        hosts.withLock { $0[site.host] = host }
+        plan.withLock { plan in
+            if !plan.sites.contains(site) { plan.sites.append(site) }
+            apply(plan)
+        }
+        return host.address
+    }
 
     var harnessHost: NetworkHost? { harness }
 
@@ -97,7 +112,7 @@ final class SiteNetwork: Sendable {
     private func apply(_ plan: NetworkPlan) {
         guard let network else { return }
         for (way, condition) in plan.conditions {
-            let (from, to) = (way.from.host, way.to.host)
+            guard let from = host(of: way.from)?.name, let to = host(of: way.to)?.name else { continue }
             if network.condition(from: from, to: to) != condition { network.set(condition, from: from, to: to) }
         }
     }

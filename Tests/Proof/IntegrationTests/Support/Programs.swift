@@ -16,3 +16,7 @@ enum Programs {
     static var areBuilt: Bool { built.areComplete }
     static let absence: Comment = "SKIPPED: the programs are not in .build/release; run 'swift build -c release' first"
 }
+
+extension Release {
+    static let absence: Comment = "SKIPPED: there are no released programs and files in \(folder)"
+}

@@ -1,32 +1,40 @@
-import FederationHarness
 import Files
-import Foundation
-import LocalDeployment
+import FoundationEssentials
 import Synchronization
-import TestSupport
-import Testing
+package import TestSupport
 
 /// A released commit: its programs, and the files of a federation that they left behind. Both are kept beside the
 /// package, in a folder for each.
-struct Release: Sendable, CustomTestStringConvertible {
-    let commit: String
+package struct Release: Sendable, CustomStringConvertible {
+    package let commit: String
 
-    var testDescription: String { commit }
+    package var description: String { commit }
 
-    private static let folder = {
-        let parent = Programs.root.split(separator: "/", omittingEmptySubsequences: false).dropLast()
+    package static let folder = {
+        let parent = SourceTree.root.split(separator: "/", omittingEmptySubsequences: false).dropLast()
         return parent.joined(separator: "/") + "/shared/released"
     }()
 
     /// Every release that has both archives.
-    static let all: [Release] = {
+    package static let all: [Release] = {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
         return names.sorted().map(Release.init).filter {
             TextFile.exists($0.path("programs")) && TextFile.exists($0.path("federation"))
         }
     }()
-    static var arePresent: Bool { !all.isEmpty }
-    static let absence: Comment = "SKIPPED: there are no released programs and files in \(folder)"
+    package static var arePresent: Bool { !all.isEmpty }
+
+    /// The one whose programs were packed last.
+    package static func latest() throws(TestFailure) -> Release {
+        let packed = { (release: Release) in
+            let attributes = try? FileManager.default.attributesOfItem(atPath: release.path("programs"))
+            return attributes?[.modificationDate] as? Date ?? .distantPast
+        }
+        guard let latest = all.max(by: { packed($0) < packed($1) }) else {
+            throw TestFailure("there are no released programs in \(folder)")
+        }
+        return latest
+    }
 
     private func path(_ archive: String) -> String { "\(Self.folder)/\(commit)/\(archive).tar.xz" }
 
@@ -35,8 +43,8 @@ struct Release: Sendable, CustomTestStringConvertible {
     private static let unpacking = Mutex<Void>(())
 
     /// The released programs. They are unpacked once, beside those of the build.
-    func programs() async throws -> FederationPrograms {
-        let home = "\(Programs.root)/.build/released"
+    package func programs() async throws -> FederationPrograms {
+        let home = "\(SourceTree.root)/.build/released"
         let found = FederationPrograms(folder: "\(home)/\(commit)/bin")
         return try await blocking {
             // Suites run side by side.
@@ -52,7 +60,7 @@ struct Release: Sendable, CustomTestStringConvertible {
     }
 
     /// Unpacks the files of the stopped federation, and returns their folder below the directory.
-    func unpackFederation(into directory: String) async throws -> String {
+    package func unpackFederation(into directory: String) async throws -> String {
         try await blocking { try unpack("federation", into: directory) }
         return "\(directory)/fixture"
     }
