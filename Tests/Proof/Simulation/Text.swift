@@ -19,3 +19,6 @@ extension StringProtocol {
 
     var trimmedAtEnd: String { String(prefix(upTo: lastIndex { $0 != " " }.map(index(after:)) ?? startIndex)) }
 }
+
+/// The name of an enumeration's case, without its values.
+func caseName(of value: some Sendable) -> String { String("\(value)".prefix { $0 != "(" }) }

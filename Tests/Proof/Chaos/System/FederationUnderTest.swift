@@ -25,6 +25,8 @@ package final class FederationUnderTest: FederationSystem {
         /// By placement, once the topology has changed: replicas stay where they are as long as they fit it.
         var holders: [String: [String]] = [:]
         var formerHolders: [FormerHolder] = []
+        /// The folder of the authority, once it was rolled over.
+        var authority: String?
     }
 
     /// What a node is started with.

@@ -1,3 +1,4 @@
+import Files
 import LocalDeployment
 import Synchronization
 import TestSupport
@@ -52,6 +53,13 @@ final class RegionPlugins: Sendable {
             throw TestFailure("the plugin of '\(placement)' in \(region)", "was not started: no load there uses it")
         }
         return plugin.files.socketPath
+    }
+
+    /// How often each plugin has taken new files of its identity, by its log: it shows that nowhere else.
+    func renewals() throws -> [String: Int] {
+        try running.withLock { $0.values.map(\.files.logPath) }.reduce(into: [:]) { counts, log in
+            counts[log] = try TextFile.read(log, limit: 16 << 20).ranges(of: "the renewed identity is in use").count
+        }
     }
 
     /// Ends them, and kills those that do not within five seconds. Blocks.

@@ -25,6 +25,8 @@ final class SimulatedDisk: NodeStore {
     var slowness: UInt64?
     /// How long the last turn's write took, until the world asks.
     private var stalled: UInt64?
+    /// Groups that were ever removed from it.
+    private(set) var removed: Set<GroupID> = []
 
     init(_ backing: any SimulatedStore) {
         self.backing = backing
@@ -37,6 +39,7 @@ final class SimulatedDisk: NodeStore {
         let disk = SimulatedDisk(try backing.afterCrash(mode, random: &random))
         disk.isDamaged = isDamaged
         disk.level = level
+        disk.removed = removed
         return disk
     }
 
@@ -101,9 +104,15 @@ final class SimulatedDisk: NodeStore {
         }
     }
     func removeGroup(_ group: GroupID) throws(StorageError) {
+        removed.insert(group)
         try write { () throws(StorageError) in
             try backing.waiting { () throws(StorageError) in try store.removeGroup(group) }
         }
+    }
+    var isSwept: Bool { store.isSwept }
+    func removeTombstone(of group: GroupID) throws(StorageError) {
+        guard removed.contains(group) else { return try store.removeTombstone(of: group) }
+        try write { () throws(StorageError) in try store.removeTombstone(of: group) }
     }
 
     func log(of group: GroupID) throws(StorageError) -> any LogReader {

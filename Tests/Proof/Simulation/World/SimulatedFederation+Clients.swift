@@ -112,7 +112,7 @@ extension SimulatedFederation {
     }
 
     private func keyName(in group: GroupID) -> KeyName? {
-        guard let placement = plan.placements.first(where: { $0.group == group }) else { return nil }
+        guard let placement = plan.placements.first(where: { $0.group == group }), placement.name != SimulationPlan.unused else { return nil }
         return try? KeyName(parsing: "\(placement.name)/acme/k\(random.draw(below: 4))")
     }
 
@@ -207,6 +207,8 @@ extension SimulatedFederation {
                 case .client(let place): wrote(place, operation, result, at: node)
                 case .manager(let group): manager.answered(group, result)
                 case .intrusion: intruded(result)
+                case .controller(let group): node.busyUntil[group] = nil
+                case .removalWithKeys: checkRefusal(ofRemoval: result)
                 default: break
                 }
                 if case .success(let applied) = result {

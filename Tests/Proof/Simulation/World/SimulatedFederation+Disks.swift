@@ -11,6 +11,8 @@ extension SimulatedFederation {
 
     func putDisk(into node: SimulatedNode) {
         node.forgetful = nil
+        node.epochKeys = []
+        node.file = target.endpoints
         do {
             node.disk = SimulatedDisk(try plan.stores.make())
         } catch {
@@ -160,7 +162,7 @@ extension SimulatedFederation {
     /// Somebody raises the feature level of a placement before every node has the newer program.
     func raiseLevel() {
         let place = 1 + random.draw(below: plan.placements.count)
-        guard manager.work[place].operation == 0 else { return }
+        guard manager.work[place].operation == 0, !target.isUpgrading else { return }
         propose(
             KeyCommandCodec.encode(
                 KeyCommand(.raiseFeatureLevel(plan.newestFeatureLevel), header: SimulatedManager.header())), to: place)

@@ -9,6 +9,7 @@ extension SimulatedFederation {
     func manage() {
         if phase == .setup { finishSetup() }
         if phase == .healing { recoverNodes() }
+        if plan.isReconfigured, phase != .setup { runControllers() }
         rejoin()
         for node in nodes where node.mustBeWiped && isFoundOut(node) && mayLoseDisk(node) { wipe(node) }
         for place in manager.work.indices {
@@ -20,6 +21,8 @@ extension SimulatedFederation {
             if let first = work.setup.first {
                 manager.work[place].isSetupStep = true
                 propose(first, to: place)
+            } else if plan.isReconfigured {
+                if phase != .setup { applyTarget(place) }
             } else {
                 reconcile(place)
             }
@@ -39,7 +42,7 @@ extension SimulatedFederation {
         let place = manager.place(of: SimulationPlan.directory)
         if nodes.allSatisfy({ $0.directory.state.cluster == nil }) {
             if manager.work[place].setup.isEmpty {
-                manager.work[place].setup = [SimulatedManager.bootstrap(nodes, plan)]
+                manager.work[place].setup = [SimulatedManager.bootstrap(nodes, plan)] + SimulatedManager.directorySetup(plan)
             }
             return
         }
@@ -48,11 +51,12 @@ extension SimulatedFederation {
         troubleEnds = now + plan.trouble
         record(.management, nil, "the federation stands")
         schedule(at: now + 100_000_000) { self.injectFaults() }
+        if plan.isReconfigured { beginReconfigurations() }
     }
 
     // MARK: Requests
 
-    private func leader(of group: GroupID) -> SimulatedNode? {
+    func leader(of group: GroupID) -> SimulatedNode? {
         let leading = nodes.filter { $0.condition == .running && $0.published(of: group)?.isLeader == true }
         return leading.max { a, b in (a.published(of: group)?.term ?? .zero) < (b.published(of: group)?.term ?? .zero) }
     }
@@ -127,7 +131,7 @@ extension SimulatedFederation {
 
     private func shouldVote(_ replica: ReplicaID, _ group: GroupID) -> Bool {
         group != SimulationPlan.directory
-            || SimulatedNode.number(of: replica) <= SimulatedManager.directoryVoters(of: plan.nodes)
+            || target.voters.contains(SimulatedNode.number(of: replica))
     }
 
     private func isCaughtUp(_ replica: ReplicaID, _ status: GroupStatus) -> Bool {
@@ -192,7 +196,7 @@ extension SimulatedFederation {
         if phase == .healing, !work.isProbed { propose(probe(work.group), to: place, isProbe: true) }
     }
 
-    private func probe(_ group: GroupID) -> [UInt8] {
+    func probe(_ group: GroupID) -> [UInt8] {
         if group == SimulationPlan.directory {
             let region = Region(name: "probe", cloud: "aws", jurisdictions: ["EU"])
             return DirectoryCommandCodec.encode(DirectoryCommand(.putRegion(region), header: SimulatedManager.header()))
@@ -207,7 +211,9 @@ extension SimulatedFederation {
     func mayLoseDisk(_ node: SimulatedNode) -> Bool {
         guard manager.wiped == nil, !node.isTurnedAway, phase != .setup else { return false }
         guard nodes.allSatisfy({ !$0.mustBeWiped || $0 === node }) else { return false }
-        return manager.work.allSatisfy { work in
+        guard !plan.isReconfigured || node.mustBeWiped || pendingChange == nil else { return false }
+        guard nodes.contains(where: { $0 === node }) else { return false }
+        return manager.work.filter { !$0.desired.isEmpty }.allSatisfy { work in
             guard let known = checker.groups[work.group] else { return false }
             let members = known.membership.value
             // A member that has not applied the last change still counts by the one before.
@@ -287,7 +293,7 @@ extension SimulatedFederation {
     func missing(_ number: Int) -> String? {
         let node = node(number)
         if node.isTurnedAway || node.condition != .running { return "\(node.name) does not take part" }
-        for work in manager.work {
+        for work in manager.work where !work.desired.isEmpty {
             guard let members = checker.groups[work.group]?.membership.value else { continue }
             let isStale = members.replicas.contains { SimulatedNode.number(of: $0) == number && $0 != node.replica }
             let isMember =

@@ -12,19 +12,24 @@ struct SimulatedNetwork {
     private var cloggedUntil: [UInt64]
     /// By sender and receiver: when the last message arrives, so that a link without reordering keeps the order.
     private var lastArrival: [UInt64]
+    /// By sender and receiver: whether neither knows where the other listens.
+    private var unknown: [Bool]
     private let size: Int
 
     init(nodes: Int) {
         size = nodes + 1
         cuts = Array(repeating: 0, count: size * size)
+        unknown = Array(repeating: false, count: size * size)
         lastArrival = Array(repeating: 0, count: size * size)
         cloggedUntil = Array(repeating: 0, count: size)
     }
 
-    func isCut(_ from: Int, _ to: Int) -> Bool { cuts[from * size + to] > 0 }
+    func isCut(_ from: Int, _ to: Int) -> Bool { cuts[from * size + to] > 0 || unknown[from * size + to] }
+
+    mutating func setUnknown(_ from: Int, _ to: Int, _ isUnknown: Bool) { unknown[from * size + to] = isUnknown }
 
     /// Whether every message takes its ordinary time.
-    func isOpen(_ now: UInt64) -> Bool { !cuts.contains { $0 > 0 } && !cloggedUntil.contains { $0 > now } }
+    func isOpen(_ now: UInt64) -> Bool { !unknown.contains(true) && !cuts.contains { $0 > 0 } && !cloggedUntil.contains { $0 > now } }
 
     mutating func cut(_ from: Int, _ to: Int) { cuts[from * size + to] += 1 }
     mutating func mend(_ from: Int, _ to: Int) { cuts[from * size + to] = max(0, cuts[from * size + to] - 1) }
@@ -102,7 +107,7 @@ extension SimulatedFederation {
 
     func send(_ frames: [PeerFrame], to replica: ReplicaID, from node: SimulatedNode) {
         let number = SimulatedNode.number(of: replica)
-        guard (1...plan.nodes).contains(number) else { return }
+        guard (1...plan.machines).contains(number) else { return }
         let peer = self.node(number)
         // Only over a connection, and whoever connects has judged the other first.
         guard peer.condition != .down, peer.replica == replica, accepts(node, present(peer)) else { return }
@@ -294,7 +299,7 @@ extension SimulatedFederation {
         node.deliveries.removeAll(where: \.isOver)
         node.deliveries.append(delivery)
         let number = SimulatedNode.number(of: dispatch.to)
-        if !node.gate.maySend(dispatch.offer.group, to: dispatch.to) || !(1...plan.nodes).contains(number) {
+        if !node.gate.maySend(dispatch.offer.group, to: dispatch.to) || !(1...plan.machines).contains(number) {
             return fail(delivery)
         }
         schedule(at: now + plan.distance) { self.advance(delivery) }

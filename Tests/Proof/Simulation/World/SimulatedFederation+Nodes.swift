@@ -39,6 +39,8 @@ extension SimulatedFederation {
         node.judged = []
         node.replicas = []
         node.views = []
+        node.listening = []
+        node.busyUntil = [:]
         node.directory = DirectoryView()
         _ = node.answers.drain()
         let disk = node.disk
@@ -56,8 +58,8 @@ extension SimulatedFederation {
         node.peerDisks = PeerDiskRegistry(
             facts: (try? disk.facts(withPrefix: PeerDiskRegistry.prefix)) ?? [])
         node.peerDisks.consult { [directory = node.directory] number in
-            directory.state.node(number).map { entry in
-                PeerDiskRegistry.Entry(
+            directory.state.node(number).flatMap { entry in
+                entry.storeID.isEmpty ? nil : PeerDiskRegistry.Entry(
                     offer: RejoinOffer(incarnation: entry.incarnation, store: entry.storeID),
                     isTaken: entry.incarnation == 1 || !entry.sealingKey.isEmpty)
             }
@@ -96,13 +98,14 @@ extension SimulatedFederation {
     private func load(_ core: ShardCore<SimulatedOutbox>, on node: SimulatedNode) {
         if node.disk.isDamaged { return refuse(node) }
         do {
+            let published = try core.load { stored throws(ClusterError) in
+                (machine(for: stored.group, on: node), preference(for: stored.group))
+            }
+            // Loading gives a replica that has returned the term of its former one.
             for stored in try node.disk.groups() {
                 let log = try node.disk.store.log(of: stored.group)
                 guard node.forgotten.isEmpty else { continue }
                 checker.durability(stored, lastIndex: log.lastIndex, of: node.replica)
-            }
-            let published = try core.load { stored throws(ClusterError) in
-                (machine(for: stored.group, on: node), preference(for: stored.group))
             }
             for published in published { node.add(published) }
         } catch {
@@ -111,21 +114,23 @@ extension SimulatedFederation {
     }
 
     private func machine(for group: GroupID, on node: SimulatedNode) -> any ReplicatedStateMachine {
+        let level = node.isOutdated ? FeatureLevel.reconfiguration - 1 : node.featureLevel
         let inner: any ReplicatedStateMachine
         if group == SimulationPlan.directory {
-            inner = DirectoryReplica(view: node.directory)
+            inner = DirectoryReplica(view: node.directory, highestFeatureLevel: level)
         } else {
-            let replica = KeyReplica(highestFeatureLevel: node.featureLevel)
+            let replica = KeyReplica(highestFeatureLevel: level)
             node.views.removeAll { $0.group == group }
             node.views.append((group, replica.view))
             inner = replica
         }
         return CheckedStateMachine(
             inner, checker: checker, group: group, replica: node.replica,
-            mayHalt: node.featureLevel < plan.newestFeatureLevel)
+            mayHalt: !node.isOutdated && node.featureLevel < plan.newestFeatureLevel)
     }
 
     func preference(for group: GroupID) -> [ReplicaID] {
+        if plan.isReconfigured, group == SimulationPlan.directory { return [] }
         guard let first = manager.desired(group).first else { return [] }
         return [node(first).replica]
     }
@@ -153,11 +158,12 @@ extension SimulatedFederation {
                 checker.reached(append.group, log.lastIndex, append.hardState, by: replica)
             }
         }
-        node.disk.didApply = { [checker] applies in
+        node.disk.didApply = { [checker, unowned self] applies in
             for apply in applies {
                 checker.applied(apply.group, apply.applied)
                 if let membership = apply.membership {
                     let log = try? inner.log(of: apply.group)
+                    if plan.isReconfigured { observe(membership, of: apply.group, at: apply.applied.index) }
                     checker.membership(apply.group, membership, at: apply.applied.index, in: log, on: replica)
                 }
             }
@@ -229,7 +235,7 @@ extension SimulatedFederation {
     }
 
     func restart(_ node: SimulatedNode) {
-        guard node.condition == .down else { return }
+        guard node.condition == .down, nodes.contains(where: { $0 === node }) else { return }
         record(.restart, node, "as \(node.replica.label)")
         boot(node, after: node.crashMode)
     }

@@ -39,7 +39,7 @@ extension SimulatedFederation {
             fill(node, to: random.draw(below: 2) == 0 ? .low : .full)
             schedule(at: now + time) { self.fill(node, to: .good) }
         case .wipes: if mayLoseDisk(node), node.condition != .down { wipe(node) }
-        case .moves: move()
+        case .moves: if plan.isReconfigured { reconfigure(.replicaChanges) } else { move() }
         case .transfers: transfer()
         case .drains: drain(node)
         case .intrusions: intrude()
@@ -80,7 +80,7 @@ extension SimulatedFederation {
     /// Half of the time one node stands alone.
     private func partition(for time: UInt64) {
         let lonely = random.draw(below: 2) == 0 ? pickTarget() : nil
-        let sides = nodes.map { node in lonely.map { $0 === node } ?? (random.draw(below: 2) == 0) }
+        let sides = machines.map { node in lonely.map { $0 === node } ?? (random.draw(below: 2) == 0) }
         var ways: [(from: Int, to: Int)] = []
         for a in nodes {
             for b in nodes where sides[a.number - 1] != sides[b.number - 1] {
@@ -223,7 +223,8 @@ extension SimulatedFederation {
             return ("I25", "node \(down.name) is not back")
         }
         if let wiped = manager.wiped { return ("I25", missing(wiped.number) ?? "n\(wiped.number) is still missing") }
-        for work in manager.work {
+        if plan.isReconfigured, let pending = pendingChange { return ("I31", pending) }
+        for work in manager.work where !work.desired.isEmpty {
             if let problem = unhealedProblem(of: work) {
                 return (problem.0, "group \(work.group.rawValue): \(problem.1)")
             }

@@ -21,7 +21,11 @@ package final class SimulatedFederation {
     private var queue = EventQueue()
     /// Whether the operators had their turn just now.
     private var isManaged = false
+    /// Those in service.
     var nodes: [SimulatedNode] = []
+    /// By number: also those that are not added yet, or removed.
+    private(set) var machines: [SimulatedNode] = []
+    var target: TargetTopology
     var network: SimulatedNetwork
     var clients: [SimulatedClient] = []
     var manager: SimulatedManager
@@ -46,26 +50,33 @@ package final class SimulatedFederation {
         case offer(SnapshotDelivery)
         case chunk(SnapshotDelivery)
         case intrusion
+        case controller(GroupID)
+        case removalWithKeys
     }
 
     package init(plan: SimulationPlan, keeping: Trace.Keeping = .nothing) {
+        let plan = plan.completed
         self.plan = plan
+        target = TargetTopology(plan: plan)
         random = Randomness(seed: plan.draws)
-        network = SimulatedNetwork(nodes: plan.nodes)
+        network = SimulatedNetwork(nodes: plan.machines)
         manager = SimulatedManager(plan: plan)
-        trace = Trace(nodes: plan.nodes, keeping: keeping)
-        for number in 1...plan.nodes {
+        trace = Trace(nodes: plan.machines, keeping: keeping)
+        for number in 1...plan.machines {
             let rate = plan.faults.contains(.clockRates) ? UInt64(800 + random.draw(below: 401)) : 1000
             let clock = SimulatedClock(rate: rate, offset: UInt64(random.draw(below: 1_000_000_000)))
             let node = SimulatedNode(
                 number: number, region: plan.region(ofNode: number).name, clock: clock, storeID: newStoreID())
             if !plan.olderPrograms.contains(number) { node.featureLevel = plan.newestFeatureLevel }
-            nodes.append(node)
+            node.isOutdated = plan.faults.contains(.upgrades) && number <= plan.nodes
+            node.file = target.endpoints
+            machines.append(node)
         }
+        nodes = Array(machines.prefix(plan.nodes))
         for place in 0..<plan.clients { clients.append(SimulatedClient(number: place)) }
     }
 
-    func node(_ number: Int) -> SimulatedNode { nodes[number - 1] }
+    func node(_ number: Int) -> SimulatedNode { machines[number - 1] }
 
     func newStoreID() -> [UInt8] { (0..<16).map { _ in UInt8(truncatingIfNeeded: random.next()) } }
 

@@ -73,11 +73,37 @@ struct SimulatedManager {
                     operators: ["spiffe://simulation/operator/*"]), header: header()))
     }
 
+    /// Where nodes follow the directory, it has to know the placements and their groups.
+    static func directorySetup(_ plan: SimulationPlan) -> [[UInt8]] {
+        guard plan.isReconfigured else { return [] }
+        let level = FeatureLevel.reconfiguration - (plan.faults.contains(.upgrades) ? 1 : 0)
+        var bodies: [DirectoryCommand.Body] = [.raiseFeatureLevel(level)]
+        for placement in plan.placements {
+            guard let rule = rule(of: placement) else { continue }
+            let replicas = placement.holders.map { SimulatedNode.replica(of: $0, 1).rawValue }
+            let group = DirectoryGroup(id: placement.group.rawValue, placement: rule.name, replicas: replicas)
+            bodies += [.putPlacement(rule), .putGroup(group)]
+        }
+        return bodies.map(payload)
+    }
+
+    static func payload(_ body: DirectoryCommand.Body) -> [UInt8] {
+        DirectoryCommandCodec.encode(DirectoryCommand(body, header: header()))
+    }
+
+    static func payload(_ body: KeyCommand.Body) -> [UInt8] { KeyCommandCodec.encode(KeyCommand(body, header: header())) }
+
+    private static func rule(of placement: SimulationPlan.PlacementPlan) -> Placement? {
+        (try? PlacementName(placement.name)).map {
+            Placement(name: $0, allowedJurisdictions: placement.jurisdictions, replicas: placement.holders.count, survive: .node)
+        }
+    }
+
     static func directoryNode(_ node: SimulatedNode) -> DirectoryNode {
         DirectoryNode(
             name: node.name, number: UInt16(node.number), incarnation: node.incarnation, region: node.region,
-            storeID: node.storeID, sealingKey: [UInt8(node.number)], peerEndpoint: "\(node.name):1",
-            apiEndpoint: "\(node.name):2")
+            storeID: node.storeID, sealingKey: [UInt8(node.number)], peerEndpoint: node.file[node.number - 1].peer,
+            apiEndpoint: node.file[node.number - 1].api)
     }
 
     static func holder(_ number: Int, _ incarnation: UInt16, _ plan: SimulationPlan) -> Holder {
@@ -88,11 +114,8 @@ struct SimulatedManager {
     }
 
     private static func setup(_ placement: SimulationPlan.PlacementPlan, _ plan: SimulationPlan) -> [[UInt8]] {
-        guard let name = try? PlacementName(placement.name), let tenant = try? TenantName("acme") else { return [] }
+        guard let rule = rule(of: placement), let tenant = try? TenantName("acme") else { return [] }
         let regions = plan.regions.map { Region(name: $0.name, cloud: "aws", jurisdictions: [$0.jurisdiction]) }
-        let rule = Placement(
-            name: name, allowedJurisdictions: placement.jurisdictions, replicas: placement.holders.count,
-            survive: .node)
         let receipts = placement.holders.map {
             KeyCommand.Body.recordReceipt(.first, replica: SimulatedNode.replica(of: $0, 1).rawValue, digest: [1])
         }
@@ -107,6 +130,6 @@ struct SimulatedManager {
                         tenant: tenant, number: .first,
                         wrapped: WrappedKeyMaterial(bytes: [1, 2, 3], wrapping: .epoch(.first)), checkValue: [5])),
             ]
-        return bodies.map { KeyCommandCodec.encode(KeyCommand($0, header: header())) }
+        return bodies.map(payload)
     }
 }

@@ -128,6 +128,16 @@ final class SimulatedNode {
     var mustBeWiped = false
     /// Peers turn it away until it comes under its next incarnation.
     var isTurnedAway = false
+    /// Its program knows no feature level of changes.
+    var isOutdated = false
+    /// The groups whose epoch keys are on its disk.
+    var epochKeys: Set<GroupID> = []
+    /// Its topology file: the endpoints of all machines, in their order.
+    var file: [EndpointPair] = []
+    /// What its process listens at; it registers the last.
+    var listening: [EndpointPair] = []
+    /// By group: until when its controller waits for an answer.
+    var busyUntil: [GroupID: UInt64] = [:]
 
     var core: ShardCore<SimulatedOutbox>?
     var outbox: SimulatedOutbox

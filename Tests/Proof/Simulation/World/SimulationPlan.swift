@@ -45,6 +45,25 @@ package struct Faults: OptionSet, Hashable, Sendable {
     /// Some nodes run an older program, and somebody raises the feature level all the same.
     package static let mixedPrograms = Faults(rawValue: 1 << 22)
 
+    /// Placements grow, shrink and move by the directory, also to nodes that have wiped them before.
+    package static let replicaChanges = Faults(rawValue: 1 << 23)
+    /// Nodes are added, removed and replaced; some are dead for good by then.
+    package static let nodeChanges = Faults(rawValue: 1 << 24)
+    package static let voterChanges = Faults(rawValue: 1 << 25)
+    package static let addressChanges = Faults(rawValue: 1 << 26)
+    /// A placement without keys is removed, and somebody tries that with others.
+    package static let placementRemovals = Faults(rawValue: 1 << 27)
+    /// The federation begins below the feature level of changes. Nodes are upgraded and taken back until it is raised.
+    package static let upgrades = Faults(rawValue: 1 << 28)
+    /// A new certificate ends the connections of a node that runs on.
+    package static let certificateChanges = Faults(rawValue: 1 << 29)
+
+    /// What operators change. With any of these, nodes change members themselves, as their directories say.
+    package static let reconfigurations: Faults = [
+        .replicaChanges, .nodeChanges, .voterChanges, .addressChanges, .placementRemovals, .upgrades,
+        .certificateChanges,
+    ]
+
     package static let names: [(fault: Faults, name: String)] = [
         (.loss, "loss"), (.duplication, "duplication"), (.reordering, "reordering"), (.longDelays, "long-delays"),
         (.oneWayCuts, "one-way-cuts"), (.partitions, "partitions"), (.clogging, "clogging"), (.pauses, "pauses"),
@@ -52,8 +71,12 @@ package struct Faults: OptionSet, Hashable, Sendable {
         (.clockRates, "clock-rates"), (.wipes, "wipes"), (.moves, "moves"), (.transfers, "transfers"),
         (.drains, "drains"), (.intrusions, "intrusions"), (.shortLogs, "short-logs"), (.diskStalls, "disk-stalls"),
         (.bitRot, "bit-rot"), (.forgetfulDisks, "forgetful-disks"), (.mixedPrograms, "mixed-programs"),
+        (.replicaChanges, "replica-changes"), (.nodeChanges, "node-changes"), (.voterChanges, "voter-changes"),
+        (.addressChanges, "address-changes"), (.placementRemovals, "placement-removals"), (.upgrades, "upgrades"),
+        (.certificateChanges, "certificate-changes"),
     ]
 
+    var elements: [Faults] { Self.names.map(\.fault).filter(contains) }
     package var list: [String] { Self.names.filter { contains($0.fault) }.map(\.name) }
 }
 
@@ -144,12 +167,32 @@ package struct SimulationPlan: Hashable, Sendable {
         distance = UInt64(1 + random.draw(below: 40)) * 1_000_000
         var drawn: Faults = []
         let share = 1 + random.draw(below: 8)
-        for (fault, _) in Faults.names where random.draw(below: 8) < share { drawn.insert(fault) }
+        for (fault, _) in Faults.names where !Faults.reconfigurations.contains(fault) && random.draw(below: 8) < share { drawn.insert(fault) }
         faults = chosen ?? drawn
         if faults.contains(.mixedPrograms) { olderPrograms = (1...count).filter { _ in random.draw(below: 2) == 0 } }
         if random.draw(below: 2) == 0 { limits.append = [1, 600][random.draw(below: 2)] }
         if random.draw(below: 3) == 0 { limits.inflight = 1 + random.draw(below: 3) }
         if random.draw(below: 3) == 0 { limits.apply = 1 }
+        guard chosen == nil, random.draw(below: 2) == 0 else { return }
+        for fault in Faults.reconfigurations.elements where random.draw(below: 3) > 0 { faults.insert(fault) }
+    }
+
+    var isReconfigured: Bool { !faults.isDisjoint(with: .reconfigurations) }
+
+    /// The nodes, and those that may be added.
+    var machines: Int { nodes + (faults.contains(.nodeChanges) ? 3 : 0) }
+
+    /// The placement in which no client makes keys.
+    static let unused = "unused"
+
+    /// The plan with a placement that can be removed, and with groups numbered as a directory does it.
+    var completed: SimulationPlan {
+        guard isReconfigured, var unused = placements.first else { return self }
+        var plan = self
+        unused.name = Self.unused
+        if faults.contains(.placementRemovals) { plan.placements.append(unused) }
+        for place in plan.placements.indices { plan.placements[place].group = GroupID(UInt64(place + 2)) }
+        return plan
     }
 
     var draws: UInt64 { seed ^ luck &* 0xD134_2543_DE82_EF95 }

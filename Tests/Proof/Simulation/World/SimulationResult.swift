@@ -106,6 +106,9 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case stalenessRefused, stalenessRefusedUnderClockFault, readConfirmed, readTimedOut
     case outcomeUnknown, repeatedWithSameOutcome, outsiderWithheld, diskFullRefusal
     case quarantined, damageMet, diskStalled, steppedAside, haltedByOlderProgram, programReplaced
+    case replicasGrown, replicasShrunk, replicaMoved, changeSuperseded, leaderLeft, replicaWiped, replicaReturned
+    case nodeAdded, nodeRemoved, nodeReplaced, nodeAbandoned, votersChanged, portsChanged, hostChanged
+    case placementRemoved, removalRefused, nodeUpgraded, nodeDowngraded, upgradeCompleted, connectionsReset
     case droppedByLoss, duplicated, delivered, digestsCompared
     case historyOrdered, historyUnknown
 

@@ -1,0 +1,159 @@
+import Cluster
+import KeyModel
+import KeyReplication
+import Raft
+import Storage
+
+/// The controllers of each node. They act by the node's own copy of the directory, however far that lags. The steps of
+/// leaders are those of production; the loops around them are not, because those await.
+extension SimulatedFederation {
+    func runControllers() {
+        observeDirectory()
+        for node in nodes where node.condition == .running {
+            let state = node.directory.state
+            listen(at: node, state)
+            // A machine with an empty disk does nothing under its old id.
+            if let wiped = manager.wiped, wiped == (node.number, node.incarnation) { continue }
+            guard random.draw(below: 4) > 0 else { continue }
+            if isIdle(node, SimulationPlan.directory) { controlDirectory(at: node, state) }
+            for group in state.groups where isIdle(node, GroupID(group.id)) { control(group, at: node, state) }
+        }
+        if plan.faults.contains(.addressChanges) { dial() }
+    }
+
+    private func isIdle(_ node: SimulatedNode, _ group: GroupID) -> Bool {
+        node.condition == .running && node.busyUntil[group] ?? 0 <= now
+    }
+
+    // MARK: The directory
+
+    private func controlDirectory(at node: SimulatedNode, _ state: DirectoryState) {
+        let group = SimulationPlan.directory
+        guard node.place(of: group) != nil else { return create(group, Membership(), on: node) }
+        guard let entry = state.node(UInt16(node.number)) else { return }
+        if entry.isRemoved { return switchOff(node) }
+        if entry.replica == node.replica.rawValue, let own = node.listening.last, !entry.hasJoined || entry.endpoints != own {
+            var renewed = SimulatedManager.directoryNode(node)
+            renewed.endpoints = own
+            renewed.override = own == node.file[node.number - 1] ? nil : entry.override
+            return perform(.tellDirectory(.renewNode(renewed)), for: group, at: node)
+        }
+        guard let status = leadingStatus(of: group, at: node) else { return }
+        let step = MembershipPlan(directory: state, members: status.membership).next(from: status)
+        if step != .done, step != .wait { perform(.changeMembers(step), for: group, at: node) }
+    }
+
+    private func listen(at node: SimulatedNode, _ state: DirectoryState) {
+        var own = node.file[node.number - 1]
+        if let override = state.node(UInt16(node.number))?.override, override.replaced == own { own = override.assigned }
+        if node.listening.last != own { node.listening.append(own) }
+    }
+
+    /// Two nodes are connected if one of them knows where the other listens, by its directory or its file.
+    private func dial() {
+        let finds = machines.map { node in
+            let state = node.directory.state
+            return machines.map { peer in
+                peer.listening.contains { $0 == node.file[peer.number - 1] || $0 == state.node(UInt16(peer.number))?.endpoints }
+            }
+        }
+        for a in nodes.map(\.number) {
+            for b in nodes.map(\.number) where a != b { network.setUnknown(a, b, !finds[a - 1][b - 1] && !finds[b - 1][a - 1]) }
+        }
+    }
+
+    // MARK: Placements
+
+    private func control(_ row: DirectoryGroup, at node: SimulatedNode, _ state: DirectoryState) {
+        let group = GroupID(row.id)
+        if let departure = row.departure(of: UInt16(node.number)), departure.state == .released {
+            return wipe(group, at: node, departure)
+        }
+        guard node.place(of: group) != nil, let view = node.view(of: group) else {
+            guard row.replicas.contains(node.replica.rawValue) else { return }
+            return create(group, Membership(voters: row.version == 1 ? row.replicas.map { ReplicaID($0) } : []), on: node)
+        }
+        if let status = leadingStatus(of: group, at: node) {
+            node.inbox.append(.preferLeaders(group, preference(for: group)))
+            if let step = LeaderStep(for: row, in: state, view: view, status: status) {
+                return perform(step, for: group, at: node)
+            }
+        }
+        fetchEpochKey(of: group, at: node, view)
+    }
+
+    /// The replica, the epoch key and the confirmation are a step each, so that crashes come between them.
+    private func wipe(_ group: GroupID, at node: SimulatedNode, _ departure: Departure) {
+        if node.place(of: group) != nil {
+            checkWipe(of: group, at: node)
+            record(.management, node, about: group, "wipes its replica")
+            node.replicas.removeAll { $0.group == group }
+            node.views.removeAll { $0.group == group }
+            turn(node, [.removeGroup(group) { _ in }])
+        } else if node.epochKeys.remove(group) == nil, node.disk.isSwept {
+            let done = DirectoryCommand.Body.confirmWipe(group: group.rawValue, node: departure.node, version: departure.version)
+            perform(.tellDirectory(done), for: group, at: node)
+        }
+    }
+
+    /// A holder asks one peer at a time, so its log is often there long before its key.
+    private func fetchEpochKey(of group: GroupID, at node: SimulatedNode, _ view: KeyView) {
+        let own = node.replica.rawValue
+        guard view.holder(own) != nil else { return }
+        if !node.epochKeys.contains(group) {
+            let peer = nodes[random.draw(below: nodes.count)]
+            guard peer.condition == .running, peer.epochKeys.contains(group), peer.view(of: group)?.holder(own) != nil,
+                !network.isCut(node.number, peer.number), !network.isCut(peer.number, node.number)
+            else { return }
+            node.epochKeys.insert(group)
+        }
+        guard view.epochs.contains(where: { $0.isMissing(at: own) }) else { return }
+        perform(.propose(.recordReceipt(.first, replica: own, digest: [1])), for: group, at: node)
+    }
+
+    // MARK: Steps
+
+    private func leadingStatus(of group: GroupID, at node: SimulatedNode) -> GroupStatus? {
+        guard node.published(of: group)?.isLeader == true, let status = node.core?.status(of: group) else { return nil }
+        for match in status.matches { checker.matchWasDurable(group, leader: node.replica, match) }
+        return status
+    }
+
+    private func perform(_ step: LeaderStep, for group: GroupID, at node: SimulatedNode) {
+        record(.management, node, about: group, step.words)
+        node.busyUntil[group] = now + 3_000_000_000
+        switch step {
+        case .propose(let body): submit(SimulatedManager.payload(body), to: group, at: node, for: .controller(group))
+        case .tellDirectory(let body):
+            submit(SimulatedManager.payload(body), to: SimulationPlan.directory, at: node, for: .controller(group))
+        case .changeMembers(.change(let changes)):
+            let operation = newOperation()
+            operations[operation] = .controller(group)
+            if changes.count > 1 { events.note(.jointEntered) }
+            let change = MembershipChange(changes: changes)
+            turn(node, [.changeMembership(group, change, deadline: deadline(at: node), node.answer(to: operation))])
+        case .changeMembers(.handOver(let successors)):
+            events.note(.leaderLeft)
+            node.busyUntil[group] = now + 500_000_000
+            turn(node, [.transferLeadership(group, to: successors[random.draw(below: successors.count)]) { _ in }])
+        case .changeMembers: node.busyUntil[group] = nil
+        }
+    }
+
+    func submit(_ payload: [UInt8], to group: GroupID, at node: SimulatedNode, for purpose: Purpose) {
+        let operation = newOperation()
+        operations[operation] = purpose
+        turn(node, [.propose(group, payload, deadline: deadline(at: node), node.answer(to: operation))])
+    }
+}
+
+extension LeaderStep {
+    fileprivate var words: String {
+        switch self {
+        case .propose(let body): caseName(of: body)
+        case .tellDirectory(let body): caseName(of: body)
+        case .changeMembers(.change(let changes)): changes.map { "\($0.kind) \($0.replica.label)" }.joined(separator: ", ")
+        case .changeMembers(let step): caseName(of: step)
+        }
+    }
+}
