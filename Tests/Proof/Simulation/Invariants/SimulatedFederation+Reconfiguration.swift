@@ -42,7 +42,7 @@ extension SimulatedFederation {
     func observeDirectory() {
         let before = target.directory
         for node in nodes where node.condition != .down {
-            let index = node.directory.applied.index.rawValue
+            let index = node.directory.position.index.rawValue
             if index > target.directoryIndex { (target.directory, target.directoryIndex) = (node.directory.state, index) }
         }
         if before.cluster != nil {

@@ -73,13 +73,12 @@ extension SimulatedFederation {
             guard row.replicas.contains(node.replica.rawValue) else { return }
             return create(group, Membership(voters: row.version == 1 ? row.replicas.map { ReplicaID($0) } : []), on: node)
         }
-        if let status = leadingStatus(of: group, at: node) {
-            node.inbox.append(.preferLeaders(group, preference(for: group)))
-            if let step = LeaderStep(for: row, in: state, view: view, status: status) {
-                return perform(step, for: group, at: node)
-            }
+        guard let status = leadingStatus(of: group, at: node) else { return }
+        node.inbox.append(.preferLeaders(group, preference(for: group)))
+        if let step = LeaderStep(for: row, in: state, view: view, status: status) {
+            perform(step, for: group, at: node)
         }
-        fetchEpochKey(of: group, at: node, view)
+        deliverEpochKey(of: group, from: node, view)
     }
 
     /// The replica, the epoch key and the confirmation are a step each, so that crashes come between them.
@@ -96,19 +95,19 @@ extension SimulatedFederation {
         }
     }
 
-    /// A holder asks one peer at a time, so its log is often there long before its key.
-    private func fetchEpochKey(of group: GroupID, at node: SimulatedNode, _ view: KeyView) {
-        let own = node.replica.rawValue
-        guard view.holder(own) != nil else { return }
-        if !node.epochKeys.contains(group) {
-            let peer = nodes[random.draw(below: nodes.count)]
-            guard peer.condition == .running, peer.epochKeys.contains(group), peer.view(of: group)?.holder(own) != nil,
-                !network.isCut(node.number, peer.number), !network.isCut(peer.number, node.number)
-            else { return }
-            node.epochKeys.insert(group)
-        }
-        guard view.epochs.contains(where: { $0.isMissing(at: own) }) else { return }
-        perform(.propose(.recordReceipt(.first, replica: own, digest: [1])), for: group, at: node)
+    /// The leader tries one holder at a time, so a log is often there long before its key.
+    private func deliverEpochKey(of group: GroupID, from leader: SimulatedNode, _ view: KeyView) {
+        let holders = view.holders
+        guard leader.condition == .running, leader.epochKeys.contains(group), !holders.isEmpty else { return }
+        let replica = holders[random.draw(below: holders.count)].replica
+        let node = node(SimulatedNode.number(of: ReplicaID(replica)))
+        guard view.epochs.contains(where: { $0.isMissing(at: replica) }), node.condition == .running,
+            node.replica.rawValue == replica, node.view(of: group)?.holder(replica) != nil,
+            !network.isCut(leader.number, node.number)
+        else { return }
+        node.epochKeys.insert(group)
+        guard !network.isCut(node.number, leader.number) else { return }
+        perform(.propose(.recordReceipt(.first, replica: replica, digest: [1])), for: group, at: leader)
     }
 
     // MARK: Steps

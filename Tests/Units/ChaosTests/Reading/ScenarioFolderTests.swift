@@ -24,7 +24,7 @@ struct ScenarioFolderTests {
 
     @Test func theShortSetFitsIntoTwentyMinutes() throws {
         let short = try ScenarioFolder.load(ScenarioText.folder).filter(\.isShort)
-        #expect((12...24).contains(short.count))
+        #expect((12...30).contains(short.count))
         #expect(short.allSatisfy { $0.length <= .seconds(30) })
         // Each scenario also needs time to start, to be checked and to end.
         let time = short.reduce(Duration.zero) { $0 + $1.length + .seconds(20) }

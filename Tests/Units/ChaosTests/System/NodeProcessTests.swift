@@ -36,6 +36,16 @@ struct NodeProcessTests {
         return words.count > 2 ? String(words[2]) : ""
     }
 
+    @Test("An end that is expected must come, and with status 0") func expectedExit() async throws {
+        for (script, time, isGood) in [("exit 0", 30.0, true), ("exit 3", 30, false), ("exec sleep 60", 0.05, false)] {
+            let process = Self.process(script, Notes())
+            defer { process.kill() }
+            _ = try process.start { true }
+            let end: Void? = try? await process.expectExit(within: .seconds(time)) {}
+            #expect((end != nil) == isGood, "\(script)")
+        }
+    }
+
     @Test("It is started when it does not run, and told so when it is ready")
     func start() throws {
         let notes = Notes()

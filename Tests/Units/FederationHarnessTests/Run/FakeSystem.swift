@@ -90,6 +90,11 @@ final class FakeSystem: SystemUnderTest {
     func wipe(_ nodes: [String]) async throws { try note("wipe", nodes) }
     func rejoin(_ node: String) async throws { try note("rejoin", [node]) }
     func transfer(placement: String, to node: String) async throws { try note("transfer", [node]) }
+    func change(_ change: FederationChange) async throws {
+        try note("\(change)")
+        try await Task.sleep(for: .milliseconds(50))
+        try note("changed")
+    }
 
     func disturb(_ fault: NetworkFault) throws -> Int {
         try note("disturb")

@@ -35,8 +35,27 @@ struct SimulatedFederationTests {
     ]
 
     @Test("What was mended stays mended", arguments: regressions.map(\.seed)) func staysMended(seed: UInt64) {
-        let result = SeedRun.result(of: seed)
+        let result = SeedRun.result(of: seed, faults: SimulationPlan(seed: seed).faults.subtracting(.reconfigurations))
         #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation))")
+    }
+
+    /// What each kind of reconfiguration must bring about.
+    static let changes: [(fault: Faults, events: [RareEvent])] = [
+        (.replicaChanges, [.replicasGrown, .replicasShrunk, .replicaMoved, .changeSuperseded, .leaderLeft, .replicaWiped, .replicaReturned]),
+        (.nodeChanges, [.nodeAdded, .nodeRemoved, .nodeReplaced, .nodeAbandoned]),
+        (.voterChanges, [.votersChanged]), (.addressChanges, [.portsChanged, .hostChanged]),
+        (.placementRemovals, [.placementRemoved, .removalRefused]),
+        (.upgrades, [.nodeUpgraded, .nodeDowngraded, .upgradeCompleted]), (.certificateChanges, [.connectionsReset]),
+    ]
+
+    @Test("Each kind of reconfiguration takes effect", arguments: changes)
+    func reconfiguration(fault: Faults, events: [RareEvent]) {
+        var totals = SimulationTotals()
+        for seed: UInt64 in 1...20 where events.contains(where: totals.events.missing.contains) {
+            totals.add(SeedRun.result(of: seed, faults: [fault, .loss]))
+        }
+        #expect(totals.failures == 0)
+        #expect(events.filter(totals.events.missing.contains) == [])
     }
 
     @Test("The same holds on the real store over disks that forget what was not synced", arguments: 1...4)
@@ -76,7 +95,7 @@ struct SimulatedFederationTests {
     }
 
     @Test("With all faults together every rare event happens within few seeds") func rareEvents() {
-        let everything = Faults.names.reduce(into: Faults()) { $0.insert($1.fault) }
+        let everything = Faults.names.reduce(into: Faults()) { $0.insert($1.fault) }.subtracting(.reconfigurations)
         var totals = SimulationTotals()
         for seed: UInt64 in 1...30 { totals.add(SeedRun.result(of: seed, faults: everything)) }
         #expect(totals.failures == 0)
@@ -84,7 +103,7 @@ struct SimulatedFederationTests {
         let rarest: Set<RareEvent> = [
             .leaderCrashInJoint, .outsiderWithheld, .stalenessRefusedUnderClockFault, .quarantined,
         ]
-        #expect(totals.events.missing.filter { !rarest.contains($0) } == [])
+        #expect(totals.events.missing.filter { !rarest.contains($0) && !Self.changes.flatMap(\.events).contains($0) } == [])
     }
 
     @Test("The report tells how long all federations lived together, and how fast that went") func report() {
