@@ -309,7 +309,7 @@ package struct KeyRequest: Hashable, Sendable {
         case .enableKey(let name): (action, key) = (.enable, name)
         case .setTags(let name, let tags): (action, key) = (.setTags(tags), name)
         case .initialize, .admitHolder, .removeHolder, .updatePlacement, .beginEpoch, .recordReceipt, .activateEpoch,
-            .retireEpoch, .putTenantKey, .putPolicy, .deletePolicy, .raiseFeatureLevel:
+            .retireEpoch, .putTenantKey, .putPolicy, .deletePolicy, .raiseFeatureLevel, .assignReplicas, .close:
             return nil
         }
         self.init(action, of: key, principal: command.header.principal, idempotency: command.header.idempotency)
