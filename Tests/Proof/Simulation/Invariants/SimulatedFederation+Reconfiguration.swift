@@ -46,7 +46,7 @@ extension SimulatedFederation {
             if index > target.directoryIndex { (target.directory, target.directoryIndex) = (node.directory.state, index) }
         }
         if before.cluster != nil {
-            if !before.allowsChanges, target.directory.allowsChanges { events.note(.upgradeCompleted) }
+            if !before.canReconfigure, target.directory.canReconfigure { events.note(.upgradeCompleted) }
             for group in before.groups { count(from: group, to: target.directory.group(group.id)) }
             for entry in target.directory.nodes { count(from: before.node(entry.number), to: entry) }
         }

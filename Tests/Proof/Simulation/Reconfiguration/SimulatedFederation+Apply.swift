@@ -21,7 +21,7 @@ extension SimulatedFederation {
     }
 
     private var commands: [DirectoryCommand.Body] {
-        if target.directory.allowsChanges { return nodeCommands + groupCommands }
+        if target.directory.canReconfigure { return nodeCommands + groupCommands }
         return groupCommands + (target.isUpgrading ? [] : [.raiseFeatureLevel(FeatureLevel.reconfiguration)])
     }
 

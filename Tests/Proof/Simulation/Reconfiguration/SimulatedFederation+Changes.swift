@@ -27,7 +27,7 @@ extension SimulatedFederation {
 
     func reconfigure(_ kind: Faults) {
         if kind == .certificateChanges { return resetConnections(of: nodes[random.draw(below: nodes.count)]) }
-        guard target.directory.allowsChanges, manager.wiped == nil, !nodes.contains(where: \.mustBeWiped) else { return }
+        guard target.directory.canReconfigure, manager.wiped == nil, !nodes.contains(where: \.mustBeWiped) else { return }
         trace.absorb(UInt64(kind.rawValue))
         switch kind {
         case .replicaChanges: changeReplicas()

@@ -26,7 +26,3 @@ struct TargetTopology {
         isUpgrading = plan.faults.contains(.upgrades)
     }
 }
-
-extension DirectoryState {
-    var allowsChanges: Bool { cluster?.featureLevel ?? 0 >= FeatureLevel.reconfiguration }
-}

@@ -185,13 +185,24 @@ package struct SimulationPlan: Hashable, Sendable {
     /// The placement in which no client makes keys.
     static let unused = "unused"
 
-    /// The plan with a placement that can be removed, and with groups numbered as a directory does it.
+    /// The plan with a placement that can be removed, and with groups that a directory accepts: numbered without gaps,
+    /// of three replicas at least.
     var completed: SimulationPlan {
         guard isReconfigured, var unused = placements.first else { return self }
         var plan = self
         unused.name = Self.unused
         if faults.contains(.placementRemovals) { plan.placements.append(unused) }
-        for place in plan.placements.indices { plan.placements[place].group = GroupID(UInt64(place + 2)) }
+        for (place, placement) in plan.placements.enumerated() {
+            let others = (1...nodes).filter { permits(placement, node: $0) && !placement.holders.contains($0) }
+            let holders = (placement.holders + others).prefix(max(3, placement.holders.count)).sorted()
+            guard holders.count >= 3 else {
+                // A plan that was made as small as this has no room for changes.
+                plan = self
+                plan.faults.subtract(.reconfigurations)
+                return plan
+            }
+            (plan.placements[place].group, plan.placements[place].holders) = (GroupID(UInt64(place + 2)), holders)
+        }
         return plan
     }
 
