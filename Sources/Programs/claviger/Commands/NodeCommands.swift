@@ -6,7 +6,7 @@ import ProgramSupport
 struct NodeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "node", abstract: "Adds and removes nodes, and takes them out of service and back.",
-        subcommands: [Remove.self, Replace.self, Drain.self, Rejoin.self])
+        subcommands: [Add.self, Join.self, Remove.self, Replace.self, Drain.self, Rejoin.self])
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
