@@ -1,4 +1,4 @@
-# One node opens other ports, and closes the old ones by a restart; the others move to new hosts. In the end no address
+# One node opens other ports while it runs; then all move to new hosts in turn. In the end no address
 # answers that peers, clients and plugins were started with.
 title: Every node gets another address
 promises: [R7]
@@ -10,12 +10,12 @@ load:
   - lifecycle: {placement: eu, rate: 20, clients: 2, keys: 4}
   - crypto: {placement: eu, rate: 100}
   - kubernetes: {placement: eu, rate: 30}
-length: 18s
+length: 16s
 schedule:
   - {at: 2s, readdress: eu-north, new: ports}
   - {at: 5s, readdress: eu-west, new: host}
   - {at: 8s, readdress: eu-central, new: host}
-  - {at: 15s, roll: eu-north}
+  - {at: 11s, readdress: eu-north, new: host}
 expect:
   kubernetesErrors: 0
   cryptoErrors: 0

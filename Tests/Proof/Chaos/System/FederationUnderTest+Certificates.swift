@@ -28,7 +28,8 @@ extension FederationUnderTest {
             ["ca", "serve", "--ca", authority, "--listen", "\(host):\(port)"]
             + topology.nodes.flatMap { ["--endpoint", $0.apiEndpoint] }
         try await claviger([
-            "node", "add", name, "--region", node.region, "--ca", authority, "--signer", "\(host):\(port)", "--out", token,
+            "node", "add", name, "--region", node.region, "--ca", authority, "--signer", "\(host):\(port)", "--out",
+            token,
         ])
         let (network, command) = (network, programs.command)
         let spawn = { @Sendable in try DetachedProcess.spawn(command, arguments: serve, log: log) }

@@ -45,7 +45,9 @@ extension FederationUnderTest {
     @discardableResult
     func claviger(_ arguments: [String]) async throws -> String {
         let end = try await runCommand(arguments)
-        guard end.code == 0 else { throw TestFailure("claviger \(arguments.prefix(2).joined(separator: " "))", "\(end)") }
+        guard end.code == 0 else {
+            throw TestFailure("claviger \(arguments.prefix(2).joined(separator: " "))", "\(end)")
+        }
         return end.text
     }
 
@@ -85,7 +87,8 @@ extension FederationUnderTest {
             for node in known.nodes where left.contains(node.name) {
                 guard let before = before[node.name], let after = after[node.name] else { continue }
                 let holder = FormerHolder(
-                    node: node.name, replica: ReplicaID(node: node.number, incarnation: UInt16(node.incarnation)).rawValue,
+                    node: node.name,
+                    replica: ReplicaID(node: node.number, incarnation: UInt16(node.incarnation)).rawValue,
                     placement: placement.name, before: before, after: after)
                 state.withLock { $0.formerHolders.append(holder) }
                 clock.tell(.note, "\(node.name) has left \(placement.name)", nodes: [node.name])
@@ -172,7 +175,8 @@ extension FederationUnderTest {
         }
         try await expectOfAll("works with the \(version) programs") { status in
             let command = try Data(contentsOf: URL(filePath: "/proc/\(try processes[status.node].pid ?? 0)/cmdline"))
-            return command.starts(with: daemon.utf8) && status.groups.allSatisfy { $0.stopped.isEmpty && !$0.leader.isEmpty }
+            return command.starts(with: daemon.utf8)
+                && status.groups.allSatisfy { $0.stopped.isEmpty && !$0.leader.isEmpty }
         }
     }
 }

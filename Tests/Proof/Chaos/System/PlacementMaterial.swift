@@ -27,15 +27,20 @@ package struct PlacementMaterial: Sendable {
         self.cluster = cluster
     }
 
-    private static func parts(of data: String) throws -> [String] {
-        try FileManager.default.contentsOfDirectory(atPath: data).filter { $0 != "audit" }.sorted()
+    /// Paths below the folder. The store's reserve is large, and space that nothing is written to.
+    private static func files(in data: String) throws -> [String] {
+        try FileManager.default.subpathsOfDirectory(atPath: data).sorted().filter { path in
+            var isDirectory = false
+            return !path.hasPrefix("audit/") && path != "store/reserve"
+                && FileManager.default.fileExists(atPath: "\(data)/\(path)", isDirectory: &isDirectory) && !isDirectory
+        }
     }
 
     /// Copies what `find` looks at. Blocks, and throws when a running node removes a file meanwhile.
     static func copy(_ data: String, to folder: String) throws {
         if TextFile.exists(folder) { try FileManager.default.removeItem(atPath: folder) }
-        try PrivateFile.makeDirectory(folder)
-        for part in try parts(of: data) {
+        for part in try files(in: data) {
+            try PrivateFile.makeDirectory(URL(filePath: "\(folder)/\(part)").deletingLastPathComponent().path)
             try FileManager.default.copyItem(atPath: "\(data)/\(part)", toPath: "\(folder)/\(part)")
         }
     }
@@ -45,7 +50,7 @@ package struct PlacementMaterial: Sendable {
         in data: String, of replica: UInt64, passphrasePath: String
     ) throws -> (rows: [String], epochs: [String]) {
         var findings = CanaryFindings()
-        for part in try Self.parts(of: data) { try search.search("\(data)/\(part)", into: &findings) }
+        for part in try Self.files(in: data) { try search.search("\(data)/\(part)", into: &findings) }
         let rows = Dictionary(grouping: findings.hits, by: \.path).map { "\($0.value[0].label) in \($0.key)" }
         // Epoch keys are sealed, so no search of bytes would show them. Either copy is opened by itself.
         var passphrase = Array(try TextFile.read(passphrasePath, limit: 4096).utf8)
@@ -55,7 +60,9 @@ package struct PlacementMaterial: Sendable {
             let stored = try EpochStoreFile.decode(
                 Array(try Data(contentsOf: URL(filePath: path))), cluster: cluster,
                 replica: replica, path: path, seal: seal)
-            epochs += stored.entries.keys.filter { $0.placement == placement }.map { "epoch key \($0.epoch) in \(path)" }
+            epochs += stored.entries.keys.filter { $0.placement == placement }.map {
+                "epoch key \($0.epoch) in \(path)"
+            }
         }
         return (rows.sorted(), epochs.sorted())
     }

@@ -98,7 +98,8 @@ extension FederationTopology.Placement {
     /// A region that holds nothing any more is not preferred either.
     fileprivate func with(replicas: Int? = nil, regions: [String]? = nil) -> Self {
         Self(
-            name: name, jurisdictions: jurisdictions, replicas: replicas ?? self.replicas, regions: regions ?? self.regions,
+            name: name, jurisdictions: jurisdictions, replicas: replicas ?? self.replicas,
+            regions: regions ?? self.regions,
             leaderPreference: leaderPreference.filter { regions?.contains($0) ?? true }, survive: survive,
             maxStaleness: maxStaleness, servePlaintextAt: servePlaintextAt, policy: policy)
     }

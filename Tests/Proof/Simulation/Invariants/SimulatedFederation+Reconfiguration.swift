@@ -16,7 +16,8 @@ extension SimulatedFederation {
         for voter in members.voters where !known.value.allVoters.contains(voter) {
             let node = node(SimulatedNode.number(of: voter))
             checker.require(
-                node.epochKeys.contains(group), "I28", "group \(group.rawValue): \(voter.label) votes without the epoch key")
+                node.epochKeys.contains(group), "I28",
+                "group \(group.rawValue): \(voter.label) votes without the epoch key")
             if node.disk.removed.contains(group) { events.note(.replicaReturned) }
         }
     }
@@ -26,7 +27,8 @@ extension SimulatedFederation {
         guard let members = checker.groups[group]?.membership.value, !manager.desired(group).isEmpty else { return }
         checker.require(
             !members.contains(node.replica), "I29",
-            "group \(group.rawValue): \(node.name) wipes its replica while members are \(InvariantChecker.text(members))")
+            "group \(group.rawValue): \(node.name) wipes its replica while members are \(InvariantChecker.text(members))"
+        )
     }
 
     /// I29: a placement with keys is not removed.
@@ -43,7 +45,9 @@ extension SimulatedFederation {
         let before = target.directory
         for node in nodes where node.condition != .down {
             let index = node.directory.position.index.rawValue
-            if index > target.directoryIndex { (target.directory, target.directoryIndex) = (node.directory.state, index) }
+            if index > target.directoryIndex {
+                (target.directory, target.directoryIndex) = (node.directory.state, index)
+            }
         }
         if before.cluster != nil {
             if !before.canReconfigure, target.directory.canReconfigure { events.note(.upgradeCompleted) }
@@ -67,7 +71,8 @@ extension SimulatedFederation {
 
     private func count(from old: DirectoryGroup, to new: DirectoryGroup?) {
         guard let new else { return events.note(.placementRemoved) }
-        for departure in new.departures where departure.state == .wiped && old.departure(of: departure.node) != departure {
+        for departure in new.departures
+        where departure.state == .wiped && old.departure(of: departure.node) != departure {
             events.note(.replicaWiped)
         }
         guard !old.isSettled, !new.replicas.isEmpty else { return }

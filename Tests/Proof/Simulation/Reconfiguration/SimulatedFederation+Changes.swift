@@ -27,7 +27,9 @@ extension SimulatedFederation {
 
     func reconfigure(_ kind: Faults) {
         if kind == .certificateChanges { return resetConnections(of: nodes[random.draw(below: nodes.count)]) }
-        guard target.directory.canReconfigure, manager.wiped == nil, !nodes.contains(where: \.mustBeWiped) else { return }
+        guard target.directory.canReconfigure, manager.wiped == nil, !nodes.contains(where: \.mustBeWiped) else {
+            return
+        }
         trace.absorb(UInt64(kind.rawValue))
         switch kind {
         case .replicaChanges: changeReplicas()
@@ -61,7 +63,8 @@ extension SimulatedFederation {
         let free = candidates(for: group, among: staying)
         let other = holders.count == 3 ? 5 : 3
         let size = random.draw(below: 2) == 0 && other <= holders.count + free.count ? other : holders.count
-        let added = choose(size == holders.count ? min(size, 1 + random.draw(below: 3)) : max(0, size - holders.count), of: free)
+        let added = choose(
+            size == holders.count ? min(size, 1 + random.draw(below: 3)) : max(0, size - holders.count), of: free)
         manager.work[place].desired = choose(size - added.count, of: holders) + added
         record(.management, nil, about: group, "should be on \(manager.work[place].desired)")
     }
@@ -133,13 +136,16 @@ extension SimulatedFederation {
         let host = "\(node.name)-\(now / 1_000_000)"
         target.endpoints[node.number - 1] = EndpointPair(peer: "\(host):1", api: "\(host):2")
         record(.management, node, "should be at \(host)")
-        guard random.draw(below: 2) == 0 else { return }
+        // The others learn of the new host by the directory, which needs a majority without this node for that.
+        let hasDeadMember = target.dead.contains { target.directory.node(UInt16($0))?.isRemoved == false }
+        guard random.draw(below: 2) == 0, !hasDeadMember else { return }
         node.file = target.endpoints
         crash(node, isSeen: true, restartAfter: 300_000_000)
     }
 
     func isRegistered(_ number: Int) -> Bool {
-        target.directory.node(UInt16(number)).map { $0.hasJoined && $0.endpoints == target.endpoints[number - 1] } ?? false
+        target.directory.node(UInt16(number)).map { $0.hasJoined && $0.endpoints == target.endpoints[number - 1] }
+            ?? false
     }
 
     // MARK: Programs and certificates
@@ -147,7 +153,10 @@ extension SimulatedFederation {
     /// Restarts one node with the other program, until all have the new one.
     private func upgrade() {
         let outdated = nodes.filter(\.isOutdated)
-        guard !outdated.isEmpty else { return target.isUpgrading = false }
+        guard !outdated.isEmpty else {
+            target.isUpgrading = false
+            return
+        }
         schedule(at: now + UInt64(50 + random.draw(below: 300)) * 1_000_000) { self.upgrade() }
         guard now >= quietUntil else { return }
         let choice = phase == .trouble && random.draw(below: 3) == 0 ? nodes : outdated

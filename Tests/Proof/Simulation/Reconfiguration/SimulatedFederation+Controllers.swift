@@ -32,7 +32,9 @@ extension SimulatedFederation {
         guard node.place(of: group) != nil else { return create(group, Membership(), on: node) }
         guard let entry = state.node(UInt16(node.number)) else { return }
         if entry.isRemoved { return switchOff(node) }
-        if entry.replica == node.replica.rawValue, let own = node.listening.last, !entry.hasJoined || entry.endpoints != own {
+        if entry.replica == node.replica.rawValue, let own = node.listening.last,
+            !entry.hasJoined || entry.endpoints != own
+        {
             var renewed = SimulatedManager.directoryNode(node)
             renewed.endpoints = own
             renewed.override = own == node.file[node.number - 1] ? nil : entry.override
@@ -45,20 +47,30 @@ extension SimulatedFederation {
 
     private func listen(at node: SimulatedNode, _ state: DirectoryState) {
         var own = node.file[node.number - 1]
-        if let override = state.node(UInt16(node.number))?.override, override.replaced == own { own = override.assigned }
+        if let override = state.node(UInt16(node.number))?.override, override.replaced == own {
+            own = override.assigned
+        }
         if node.listening.last != own { node.listening.append(own) }
     }
 
-    /// Two nodes are connected if one of them knows where the other listens, by its directory or its file.
+    /// A node sends only to peers of which it knows where they listen: by its file, its directory, or the directory of a
+    /// peer that it reaches by those two.
     private func dial() {
-        let finds = machines.map { node in
+        let listed = nodes.map { node in
             let state = node.directory.state
-            return machines.map { peer in
-                peer.listening.contains { $0 == node.file[peer.number - 1] || $0 == state.node(UInt16(peer.number))?.endpoints }
+            return nodes.map { peer in
+                let entry = state.node(UInt16(peer.number))
+                return peer.listening.contains { $0 == entry?.endpoints || $0 == entry?.override?.assigned }
             }
         }
-        for a in nodes.map(\.number) {
-            for b in nodes.map(\.number) where a != b { network.setUnknown(a, b, !finds[a - 1][b - 1] && !finds[b - 1][a - 1]) }
+        for (a, node) in nodes.enumerated() {
+            let known = nodes.indices.filter {
+                listed[a][$0] || nodes[$0].listening.contains(node.file[nodes[$0].number - 1])
+            }
+            for (b, peer) in nodes.enumerated() where a != b {
+                let isFound = known.contains { $0 == b || nodes[$0].condition == .running && listed[$0][b] }
+                network.setUnknown(node.number, peer.number, !isFound)
+            }
         }
     }
 
@@ -71,7 +83,8 @@ extension SimulatedFederation {
         }
         guard node.place(of: group) != nil, let view = node.view(of: group) else {
             guard row.replicas.contains(node.replica.rawValue) else { return }
-            return create(group, Membership(voters: row.version == 1 ? row.replicas.map { ReplicaID($0) } : []), on: node)
+            return create(
+                group, Membership(voters: row.version == 1 ? row.replicas.map { ReplicaID($0) } : []), on: node)
         }
         guard let status = leadingStatus(of: group, at: node) else { return }
         node.inbox.append(.preferLeaders(group, preference(for: group)))
@@ -90,7 +103,8 @@ extension SimulatedFederation {
             node.views.removeAll { $0.group == group }
             turn(node, [.removeGroup(group) { _ in }])
         } else if node.epochKeys.remove(group) == nil, node.disk.isSwept {
-            let done = DirectoryCommand.Body.confirmWipe(group: group.rawValue, node: departure.node, version: departure.version)
+            let done = DirectoryCommand.Body.confirmWipe(
+                group: group.rawValue, node: departure.node, version: departure.version)
             perform(.tellDirectory(done), for: group, at: node)
         }
     }
@@ -151,7 +165,8 @@ extension LeaderStep {
         switch self {
         case .propose(let body): caseName(of: body)
         case .tellDirectory(let body): caseName(of: body)
-        case .changeMembers(.change(let changes)): changes.map { "\($0.kind) \($0.replica.label)" }.joined(separator: ", ")
+        case .changeMembers(.change(let changes)):
+            changes.map { "\($0.kind) \($0.replica.label)" }.joined(separator: ", ")
         case .changeMembers(let step): caseName(of: step)
         }
     }

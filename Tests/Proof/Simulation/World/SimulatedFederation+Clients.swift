@@ -112,7 +112,9 @@ extension SimulatedFederation {
     }
 
     private func keyName(in group: GroupID) -> KeyName? {
-        guard let placement = plan.placements.first(where: { $0.group == group }), placement.name != SimulationPlan.unused else { return nil }
+        guard let placement = plan.placements.first(where: { $0.group == group }),
+            placement.name != SimulationPlan.unused
+        else { return nil }
         return try? KeyName(parsing: "\(placement.name)/acme/k\(random.draw(below: 4))")
     }
 

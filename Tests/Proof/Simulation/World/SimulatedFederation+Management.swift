@@ -42,7 +42,8 @@ extension SimulatedFederation {
         let place = manager.place(of: SimulationPlan.directory)
         if nodes.allSatisfy({ $0.directory.state.cluster == nil }) {
             if manager.work[place].setup.isEmpty {
-                manager.work[place].setup = [SimulatedManager.bootstrap(nodes, plan)] + SimulatedManager.directorySetup(plan)
+                manager.work[place].setup =
+                    [SimulatedManager.bootstrap(nodes, plan)] + SimulatedManager.directorySetup(plan)
             }
             return
         }

@@ -12,7 +12,7 @@ struct SimulatedNetwork {
     private var cloggedUntil: [UInt64]
     /// By sender and receiver: when the last message arrives, so that a link without reordering keeps the order.
     private var lastArrival: [UInt64]
-    /// By sender and receiver: whether neither knows where the other listens.
+    /// By sender and receiver: whether the sender does not know where the other listens.
     private var unknown: [Bool]
     private let size: Int
 
@@ -29,7 +29,9 @@ struct SimulatedNetwork {
     mutating func setUnknown(_ from: Int, _ to: Int, _ isUnknown: Bool) { unknown[from * size + to] = isUnknown }
 
     /// Whether every message takes its ordinary time.
-    func isOpen(_ now: UInt64) -> Bool { !unknown.contains(true) && !cuts.contains { $0 > 0 } && !cloggedUntil.contains { $0 > now } }
+    func isOpen(_ now: UInt64) -> Bool {
+        !unknown.contains(true) && !cuts.contains { $0 > 0 } && !cloggedUntil.contains { $0 > now }
+    }
 
     mutating func cut(_ from: Int, _ to: Int) { cuts[from * size + to] += 1 }
     mutating func mend(_ from: Int, _ to: Int) { cuts[from * size + to] = max(0, cuts[from * size + to] - 1) }

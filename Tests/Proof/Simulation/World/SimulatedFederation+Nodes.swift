@@ -39,7 +39,7 @@ extension SimulatedFederation {
         node.judged = []
         node.replicas = []
         node.views = []
-        node.listening = []
+        node.listening = [node.file[node.number - 1]]
         node.busyUntil = [:]
         node.directory = DirectoryView()
         _ = node.answers.drain()
@@ -59,9 +59,11 @@ extension SimulatedFederation {
             facts: (try? disk.facts(withPrefix: PeerDiskRegistry.prefix)) ?? [])
         node.peerDisks.consult { [directory = node.directory] number in
             directory.state.node(number).flatMap { entry in
-                entry.storeID.isEmpty ? nil : PeerDiskRegistry.Entry(
-                    offer: RejoinOffer(incarnation: entry.incarnation, store: entry.storeID),
-                    isTaken: entry.incarnation == 1 || !entry.sealingKey.isEmpty)
+                entry.storeID.isEmpty
+                    ? nil
+                    : PeerDiskRegistry.Entry(
+                        offer: RejoinOffer(incarnation: entry.incarnation, store: entry.storeID),
+                        isTaken: entry.incarnation == 1 || !entry.sealingKey.isEmpty)
             }
         }
         let core = ShardCore(configuration: configuration(of: node), store: disk, outbox: node.outbox) { _ in

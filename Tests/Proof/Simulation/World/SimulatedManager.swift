@@ -91,11 +91,15 @@ struct SimulatedManager {
         DirectoryCommandCodec.encode(DirectoryCommand(body, header: header()))
     }
 
-    static func payload(_ body: KeyCommand.Body) -> [UInt8] { KeyCommandCodec.encode(KeyCommand(body, header: header())) }
+    static func payload(_ body: KeyCommand.Body) -> [UInt8] {
+        KeyCommandCodec.encode(KeyCommand(body, header: header()))
+    }
 
     private static func rule(of placement: SimulationPlan.PlacementPlan) -> Placement? {
         (try? PlacementName(placement.name)).map {
-            Placement(name: $0, allowedJurisdictions: placement.jurisdictions, replicas: placement.holders.count, survive: .node)
+            Placement(
+                name: $0, allowedJurisdictions: placement.jurisdictions, replicas: placement.holders.count,
+                survive: .node)
         }
     }
 

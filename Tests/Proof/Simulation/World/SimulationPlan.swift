@@ -167,7 +167,9 @@ package struct SimulationPlan: Hashable, Sendable {
         distance = UInt64(1 + random.draw(below: 40)) * 1_000_000
         var drawn: Faults = []
         let share = 1 + random.draw(below: 8)
-        for (fault, _) in Faults.names where !Faults.reconfigurations.contains(fault) && random.draw(below: 8) < share { drawn.insert(fault) }
+        for (fault, _) in Faults.names where !Faults.reconfigurations.contains(fault) && random.draw(below: 8) < share {
+            drawn.insert(fault)
+        }
         faults = chosen ?? drawn
         if faults.contains(.mixedPrograms) { olderPrograms = (1...count).filter { _ in random.draw(below: 2) == 0 } }
         if random.draw(below: 2) == 0 { limits.append = [1, 600][random.draw(below: 2)] }

@@ -10,10 +10,12 @@ struct ScenarioChangeTests {
             "resize: eu, to: 3", "move: eu, to: [eu-west, eu-north, eu-east]", "replace: eu-west, with: new",
             "readdress: new, new: host", "install: built", "complete: upgrade", "rollOver: authority",
         ]
-        let scenario = try ScenarioText.parse(ScenarioText.with(schedule: items.map { "at: 1s, \($0)" }, topology: "five"))
+        let scenario = try ScenarioText.parse(
+            ScenarioText.with(schedule: items.map { "at: 1s, \($0)" }, topology: "five"))
         #expect(
             scenario.changes == [
-                .resize(placement: "eu", replicas: 3), .move(placement: "eu", regions: ["eu-west", "eu-north", "eu-east"]),
+                .resize(placement: "eu", replicas: 3),
+                .move(placement: "eu", regions: ["eu-west", "eu-north", "eu-east"]),
                 .replace(node: "eu-west", with: "new"), .readdress(node: "new", .host), .install(.built),
                 .completeUpgrade, .rollOverAuthority,
             ])

@@ -41,7 +41,13 @@ struct SimulatedFederationTests {
 
     /// What each kind of reconfiguration must bring about.
     static let changes: [(fault: Faults, events: [RareEvent])] = [
-        (.replicaChanges, [.replicasGrown, .replicasShrunk, .replicaMoved, .changeSuperseded, .leaderLeft, .replicaWiped, .replicaReturned]),
+        (
+            .replicaChanges,
+            [
+                .replicasGrown, .replicasShrunk, .replicaMoved, .changeSuperseded, .leaderLeft, .replicaWiped,
+                .replicaReturned,
+            ]
+        ),
         (.nodeChanges, [.nodeAdded, .nodeRemoved, .nodeReplaced, .nodeAbandoned]),
         (.voterChanges, [.votersChanged]), (.addressChanges, [.portsChanged, .hostChanged]),
         (.placementRemovals, [.placementRemoved, .removalRefused]),
@@ -103,7 +109,8 @@ struct SimulatedFederationTests {
         let rarest: Set<RareEvent> = [
             .leaderCrashInJoint, .outsiderWithheld, .stalenessRefusedUnderClockFault, .quarantined,
         ]
-        #expect(totals.events.missing.filter { !rarest.contains($0) && !Self.changes.flatMap(\.events).contains($0) } == [])
+        #expect(
+            totals.events.missing.filter { !rarest.contains($0) && !Self.changes.flatMap(\.events).contains($0) } == [])
     }
 
     @Test("The report tells how long all federations lived together, and how fast that went") func report() {
