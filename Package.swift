@@ -172,16 +172,15 @@ let package = Package(
                 "CPlatform", "CFuzzer", "Bytes", "Files", "UnaryGRPC", "Raft", "KeyModel", "ClientAPI", "YAMLGuard",
                 "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Authority", "Storage", "Peering", "Cluster",
                 "KeyReplication", "KeyOperations", "NodeEndpoints", "KubernetesKMS", "Addressing", "Enrollment",
-                "Adversary", "InMemoryTables", nio,
-                nioHPACK, nioSSL, protobuf,
+                "Adversary", "InMemoryTables", nio, nioHPACK, nioSSL, protobuf,
             ]),
 
         .target(
             name: "Chaos",
             dependencies: [
-                "CChaos", "CFaultPage", "Sovereignty", "Files", "UnaryGRPC", "KeyModel", "ClientAPI", "EtcdClient",
-                "YAMLGuard", "Audit", "Topology", "Identity", "LocalDeployment", "Verification", "Simulation",
-                "FederationHarness", "TestSupport", nio, nioPosix, protobuf,
+                "CChaos", "CFaultPage", "Sovereignty", "Files", "UnaryGRPC", "KeyModel", "KeyCrypto", "Raft",
+                "ClientAPI", "EtcdClient", "YAMLGuard", "Audit", "Topology", "Identity", "LocalDeployment",
+                "Verification", "Simulation", "FederationHarness", "TestSupport", nio, nioPosix, protobuf,
             ]),
 
         // 8: programs
@@ -191,8 +190,7 @@ let package = Package(
                 "CPlatform", "Bytes", "Addressing", "Files", "UnaryGRPC", "Raft", "KeyModel", "Telemetry",
                 "ProgramSupport", "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Storage", "Peering", "Cluster",
                 "KeyReplication", "KeyOperations", "NodeEndpoints", "Enrollment", nio, nioPosix, logging, lifecycle,
-                signals,
-                arguments,
+                signals, arguments,
             ]),
         .executableTarget(
             name: "claviger",
@@ -277,8 +275,7 @@ let package = Package(
             name: "KeyOperationsTests",
             dependencies: [
                 "Addressing", "Raft", "KeyModel", "Wire", "KeyCrypto", "Audit", "Topology", "Storage", "Peering",
-                "Cluster",
-                "KeyReplication", "KeyOperations", "TestSupport", logging,
+                "Cluster", "KeyReplication", "KeyOperations", "TestSupport", logging,
             ]),
         .testTarget(
             name: "NodeEndpointsTests",
@@ -311,7 +308,7 @@ let package = Package(
         .testTarget(
             name: "ChaosTests",
             dependencies: [
-                "CChaos", "CFaultPage", "Files", "KeyModel", "Topology", "LocalDeployment", "Verification",
+                "CChaos", "CFaultPage", "Files", "KeyModel", "KeyCrypto", "Topology", "LocalDeployment", "Verification",
                 "Simulation", "FederationHarness", "Chaos", "TestSupport",
             ]),
         .testTarget(name: "YAMLGuardTests", dependencies: ["YAMLGuard"]),

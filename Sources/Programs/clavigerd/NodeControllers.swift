@@ -48,7 +48,8 @@ struct NodeControllers: Sendable {
             logger.debug("directory controller", metadata: [LogKey.errorReason: "\(problem)"])
         }
         hints = LeaderHints(service: keys, network: resources.network)
-        addresses = AddressBook(service: keys, configured: settings.peers) { [network = resources.network] peers in
+        addresses = AddressBook(service: keys, own: PeerAddress(node), configured: settings.peers) {
+            [network = resources.network] peers in
             do {
                 try network.update(peers: peers)
             } catch {

@@ -41,9 +41,7 @@ struct NodeSettings: Sendable {
 
     /// The other nodes, as the topology file has them.
     var peers: [PeerAddress] {
-        topology.nodes.filter { $0.name != node.name }.map {
-            PeerAddress(name: $0.name, region: $0.region, number: $0.number, host: $0.host, port: Int($0.peerPort))
-        }
+        topology.nodes.filter { $0.name != node.name }.map(PeerAddress.init)
     }
 
     /// What an operator does about a disk whose content can no longer be trusted.
@@ -54,6 +52,12 @@ struct NodeSettings: Sendable {
     var secretsPath: String { "\(data)/secrets" }
     /// The key that takes a passphrase's place in development.
     var developmentSealPath: String { "\(secretsPath)/dev-seal.key" }
+}
+
+extension PeerAddress {
+    init(_ node: FederationTopology.Node) {
+        self.init(name: node.name, region: node.region, number: node.number, host: node.host, port: Int(node.peerPort))
+    }
 }
 
 /// Why a node did not start or cannot go on; one sentence for an operator.

@@ -1,4 +1,5 @@
 import ClientAPI
+import FederationHarness
 import Files
 import Foundation
 import KubernetesKMS

@@ -89,6 +89,22 @@ struct TopologyChangeTests {
         }
     }
 
+    @Test("A node that starts at another address is found, and a new placement works when `apply` ends")
+    func startedElsewhere() async throws {
+        try await ChangingFederation.run { changing, _ in
+            let port = try changing.base.node("eu-north").peerPort
+            let text = changing.original.replacing("peerPort: \(port)", with: "peerPort: \(changing.sparePort)")
+            try #require(changing.base.process("eu-north").crash())
+            try await changing.view(text).start("eu-north")
+            try await changing.apply(text + "  new: {jurisdictions: [EU]}\n")
+            let policy =
+                "statements: [{id: a, effect: allow, "
+                + "principals: ['spiffe://claviger.local/operator/admin'], actions: [manage]}]"
+            try await changing.expect(["policy", "put", "new", "first", changing.file(policy)], saying: "first")
+            try await changing.expect(["key", "create", "new/acme/first"], saying: "new/acme/first")
+        }
+    }
+
     @Test("A node that was away finds a leader that joined meanwhile")
     func wasAway() async throws {
         try await ChangingFederation.run { changing, client in

@@ -8,7 +8,7 @@ import Sovereignty
 import Synchronization
 
 extension PeerService {
-    /// Asks a node where the others are, and whether the federation has been founded without the one that asks.
+    /// Tells a node where the caller is, and asks where the others are and whether the federation has been founded.
     package static let addressBook = PeerService(rawValue: 22)
 }
 
@@ -29,18 +29,31 @@ package final class AddressBook: Sendable {
     }
 
     private let service: KeyService
+    private let own: PeerAddress
     private let configured: [PeerAddress]
     private let update: @Sendable ([PeerAddress]) -> Void
     private let hinted = Mutex<[PeerAddress]>([])
+    /// By number: where peers say that they are. One that was started elsewhere hears no leader until it is dialed there.
+    private let claimed = Mutex<[UInt16: PeerAddress]>([:])
 
-    /// `configured` are the peers of the topology file; `update` gives the network another list.
-    package init(service: KeyService, configured: [PeerAddress], update: @escaping @Sendable ([PeerAddress]) -> Void) {
+    /// `own` and `configured` are the nodes of the topology file; `update` gives the network another list.
+    package init(
+        service: KeyService, own: PeerAddress, configured: [PeerAddress],
+        update: @escaping @Sendable ([PeerAddress]) -> Void
+    ) {
         self.service = service
+        self.own = own
         self.configured = configured
         self.update = update
         update(peers)
-        service.cluster.network.serve(.addressBook) { [weak service] peer, _ in
-            guard let service else { throw KMSError(.overloaded, "the node is shutting down") }
+        service.cluster.network.serve(.addressBook) { [weak self] peer, body in
+            guard let self else { throw KMSError(.overloaded, "the node is shutting down") }
+            let service = self.service
+            if let claim = try Hint(decoding: body).peers.first,
+                (claim.number, claim.name, claim.region) == (peer.replica.node, peer.name, peer.region)
+            {
+                claimed.withLock { $0[claim.number] = claim }
+            }
             let state = service.directory.state
             if state.canReconfigure { return Hint(isFounded: true, peers: Self.registered(in: state)).encoded }
             let own = await service.cluster.statuses().first { $0.group == DirectoryController.group }
@@ -49,8 +62,10 @@ package final class AddressBook: Sendable {
     }
 
     private var peers: [PeerAddress] {
-        Self.merge(service.directory.state, with: hinted.withLock { $0 }, configured: configured)
-            .filter { $0.number != service.cluster.replica.node && $0.name != service.node }
+        let state = service.directory.state
+        let claims = state.canReconfigure ? claimed.withLock { $0.values.sorted { $0.number < $1.number } } : []
+        return Self.merge(state, with: claims + hinted.withLock { $0 }, configured: configured)
+            .filter { $0.number != own.number && $0.name != own.name }
     }
 
     /// Works until cancelled.
@@ -71,12 +86,13 @@ package final class AddressBook: Sendable {
     /// The hints of all connected peers that answer.
     package func askPeers() async -> [Hint] {
         let network = service.cluster.network
+        let body = Hint(isFounded: false, peers: [own]).encoded
         let hints = await withTaskGroup(of: Hint?.self) { tasks in
             for peer in service.cluster.diskAcceptance.accepted where network.isConnected(to: peer) {
                 tasks.addTask {
                     do {
                         return try Hint(
-                            decoding: await network.call(.addressBook, on: peer, body: [1], timeout: .seconds(2)))
+                            decoding: await network.call(.addressBook, on: peer, body: body, timeout: .seconds(2)))
                     } catch PeeringError.refused where network.isConnected(to: peer) {
                         // A program without this service knows no other members than the founders.
                         return Hint(isFounded: false, peers: [])

@@ -32,11 +32,23 @@ struct TopologyCommand: ParsableCommand {
             let file = try topology.read()
             try await topology.federation.reconfigure { client in
                 let plan = try await file.plan(client, abandoning: change.abandon)
+                let founded = try await client.describeFederation().placements.filter { $0.group != 0 }.map(\.name)
                 try await plan.carryOut(within: change.wait, on: topology.federation.output) {
                     try await client.applyTopology(file.text, dryRun: false, repeats: true, abandoning: change.abandon)
                 } finally: {
+                    try await awaitPlacements(
+                        file.topology.placements.map(\.name).filter { !founded.contains($0) }, client)
                     try await InitialPolicies(client: client, topology: file.topology).store()
                 }
+            }
+        }
+
+        /// Returns when new placements work, so that the next command can use them.
+        private func awaitPlacements(_ names: [String], _ client: FailoverClient) async throws {
+            let limit = ContinuousClock.now + .seconds(change.wait)
+            while !names.isEmpty, let waiting = try await FederationSurvey.take(client).unready(names).first {
+                guard .now < limit else { throw CommandFailure("the topology is applied, but not ready: \(waiting)") }
+                try await Task.sleep(for: .milliseconds(100))
             }
         }
     }

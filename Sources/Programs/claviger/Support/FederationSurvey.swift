@@ -66,6 +66,19 @@ struct FederationSurvey: Sendable {
         return leader.isEmpty ? placement.leader : leader
     }
 
+    /// The placements that cannot serve keys yet at every holder that answers, each with the reason.
+    func unready(_ names: [String]) -> [String] {
+        names.compactMap { name in
+            guard let placement = placement(named: name), !leader(of: placement).isEmpty else {
+                return "\(name) (no leader)"
+            }
+            let hasKeys = placement.holders.compactMap(answer(of:)).allSatisfy { holder in
+                holder.inventory.epochs.contains { $0.placement == name && !$0.epochs.isEmpty }
+            }
+            return hasKeys ? nil : "\(name) (no epoch key)"
+        }
+    }
+
     func placement(named name: String) -> Claviger_V1_Placement? { federation.placements.first { $0.name == name } }
 
     func region(named name: String) -> Claviger_V1_Region? { federation.regions.first { $0.name == name } }

@@ -115,31 +115,14 @@ struct LocalApply {
     private func wait(_ client: FailoverClient) async throws {
         try await until("every placement is ready") {
             do {
-                let waiting = try await Self.unready(federation.topology.placements.map(\.name), client)
+                let waiting = try await FederationSurvey.take(client).unready(
+                    federation.topology.placements.map(\.name))
                 return waiting.isEmpty ? nil : "waiting for \(waiting.joined(separator: ", "))"
             } catch let error as ClientError {
                 return error.description
             }
         }
         Console.progress("placements ready: \(federation.topology.placements.map(\.name).joined(separator: ", "))")
-    }
-
-    /// The placements without a leader, or whose leader has no epoch key yet.
-    private static func unready(_ names: [String], _ client: FailoverClient) async throws -> [String] {
-        let survey = try await FederationSurvey.take(client)
-        var waiting: [String] = []
-        for name in names {
-            guard let placement = survey.placement(named: name),
-                let leader = survey.answer(of: survey.leader(of: placement))
-            else {
-                waiting.append("\(name) (no leader)")
-                continue
-            }
-            if !leader.inventory.epochs.contains(where: { $0.placement == name && !$0.epochs.isEmpty }) {
-                waiting.append("\(name) (no epoch key)")
-            }
-        }
-        return waiting
     }
 
     /// Errors that waiting does not cure.
