@@ -47,6 +47,8 @@ extension PeerEngine {
             link.outbound = connection
         }
         if link.session == nil {
+            // A new process may listen elsewhere: a refused dial says nothing of it before it has answered one.
+            link.hasAnswered = connection.dialed != nil
             link.session = PeerLink.Session(identity: identity, process: connection.process)
             outboxes.open(link.address.number, for: identity.replica)
             meter.update { $0.connectedPeers += 1 }

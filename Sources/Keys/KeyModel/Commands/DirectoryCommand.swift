@@ -36,7 +36,7 @@ package struct DirectoryCommand: Hashable, Sendable {
         /// `reconfiguration` on, as `unrevoke`.
         case revoke(subject: String, reason: String, after: String)
         case unrevoke(subject: String)
-        /// A node that may join, without store and sealing key. From feature level `reconfiguration` on, as what follows.
+        /// A node that may join, without store and key. From feature level `reconfiguration` on, as what follows.
         case announceNode(DirectoryNode)
         /// Where a node shall be reached. The node registers the endpoints when it listens there.
         case assignEndpoints(number: UInt16, EndpointPair)

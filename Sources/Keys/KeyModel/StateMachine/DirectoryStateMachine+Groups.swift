@@ -48,7 +48,7 @@ extension DirectoryStateMachine {
         return group.version + 1
     }
 
-    /// Notes who leaves. A node that is released may be wiping at this moment, so it cannot come back before it is done.
+    /// Notes who leaves. A released node may be wiping at this moment, so it cannot come back before it is done.
     private static func beginChange(of group: inout DirectoryGroup, to replicas: [UInt64]) throws(KMSError) {
         guard !group.replicas.isEmpty else {
             throw KMSError(.invalidKeyState, "placement \(group.placement) is being removed")

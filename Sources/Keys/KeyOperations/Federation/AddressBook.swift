@@ -33,7 +33,7 @@ package final class AddressBook: Sendable {
     private let configured: [PeerAddress]
     private let update: @Sendable ([PeerAddress]) -> Void
     private let hinted = Mutex<[PeerAddress]>([])
-    /// By number: where peers say that they are. One that was started elsewhere hears no leader until it is dialed there.
+    /// By number: where peers say that they are. One that moved hears no leader until it is dialed there.
     private let claimed = Mutex<[UInt16: PeerAddress]>([:])
 
     /// `own` and `configured` are the nodes of the topology file; `update` gives the network another list.

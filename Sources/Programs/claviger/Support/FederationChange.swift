@@ -54,7 +54,7 @@ struct FederationChange: Encodable {
         try checkObstacles()
     }
 
-    /// Prints the plan first, so that a person knows what was under way if the change fails; then each step that is done.
+    /// Prints the plan first, so that a person knows what was under way if the change fails; then each step.
     func carryOut(
         within seconds: Int, on output: Output, call: () async throws -> Answer, finally: () async throws -> Void = {}
     ) async throws {
