@@ -113,6 +113,7 @@ final class PeerEngine: @unchecked Sendable {
         link.dialing = nil
         dialing?.end(.closed, saying: .goodbye)
         link.redial?.cancel()
+        link.redial = nil
         dial(link)
     }
 
