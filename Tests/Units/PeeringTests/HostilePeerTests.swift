@@ -66,7 +66,8 @@ struct HostilePeerTests {
                 await client.send((0..<count).map { _ in UInt8.random(in: 0...255) })
                 _ = try await client.ended()
             }
-            #expect(node.network.statistics.refusals.values.reduce(0, +) >= 4)
+            // The client may see the end before the node has counted it.
+            #expect(await eventually { node.network.statistics.refusals.values.reduce(0, +) >= 4 })
         }
     }
 
