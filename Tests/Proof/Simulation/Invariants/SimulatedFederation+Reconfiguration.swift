@@ -27,7 +27,7 @@ extension SimulatedFederation {
         guard let members = checker.groups[group]?.membership.value, !manager.desired(group).isEmpty else { return }
         checker.require(
             !members.contains(node.replica), "I29",
-            "group \(group.rawValue): \(node.name) wipes its replica while members are \(InvariantChecker.text(members))"
+            "group \(group.rawValue): \(node.name) wipes its replica as one of \(InvariantChecker.text(members))"
         )
     }
 

@@ -53,8 +53,8 @@ extension SimulatedFederation {
         if node.listening.last != own { node.listening.append(own) }
     }
 
-    /// A node sends only to peers of which it knows where they listen: by its file, its directory, or the directory of a
-    /// peer that it reaches by those two.
+    /// A node sends only to peers of which it knows where they listen: by its file, its directory, or the directory of
+    /// a peer that it reaches by those two.
     private func dial() {
         let listed = nodes.map { node in
             let state = node.directory.state

@@ -56,7 +56,7 @@ struct ScenarioMistakeTests {
         "schedule[1]: nothing happens; one of 'kill', 'end', 'start', 'pause', 'resume', 'roll', 'lose', 'losePower', "
         + "'cut', 'cutOneWay', 'split', 'flap', 'link', 'mend', 'slowDisk', 'failSync', 'fillDisk', 'freeDisk', "
         + "'stepClock', 'runClock', 'slowProcessor', 'wipe', 'rejoin', 'handOver', 'disableKey', 'storm', 'overload', "
-        + "'pull' is needed"
+        + "'pull', 'resize', 'move', 'replace', 'readdress', 'install', 'complete', 'rollOver' is needed"
     static let share = "'0.95' is not a share; write it as 95%, at most 100%"
     static let fixed = Set(Measure.always.map(\.measure))
     static let measures = Measure.allCases.filter { !fixed.contains($0) }.map(\.rawValue).joined(separator: ", ")
