@@ -135,7 +135,11 @@ package final class ShardCore<Outbox: ShardOutbox> {
         group.stopped = error
         group.published.publishStopped()
         let waiting = group.drainWaiters()
-        for proposal in waiting.proposals { complete(proposal.completion, .failure(error)) }
+        for proposal in waiting.proposals {
+            // The other replicas of a group that leaves this node may still commit it.
+            let mayCommit = error == .noSuchGroup(group.id) && proposal.proposedAs != nil
+            complete(proposal.completion, .failure(mayCommit ? .outcomeUnknown : error))
+        }
         for read in waiting.reads { complete(read.completion, .failure(error)) }
         switch error {
         case .quarantined(let reason):

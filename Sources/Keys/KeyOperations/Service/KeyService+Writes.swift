@@ -90,7 +90,7 @@ extension KeyService {
     static func kmsError(_ error: ClusterError, wasProposed: Bool) -> KMSError {
         switch error {
         case .noSuchGroup, .halted, .quarantined:
-            KMSError(.noLeader, "this node does not serve the group now", cause: error)
+            KMSError(wasProposed ? .outcomeUnknown : .noLeader, "this node does not serve the group now", cause: error)
         case .outcomeUnknown: KMSError(.outcomeUnknown, "the outcome of the write is not known", cause: error)
         case .tooLarge: KMSError(.invalidRequest, "the request is too large", cause: error)
         case .overloaded: KMSError(.overloaded, "too many writes are waiting", cause: error)
