@@ -96,12 +96,14 @@ struct TopologyChangeTests {
             let text = changing.original.replacing("peerPort: \(port)", with: "peerPort: \(changing.sparePort)")
             try #require(changing.base.process("eu-north").crash())
             try await changing.view(text).start("eu-north")
-            try await changing.apply(text + "  new: {jurisdictions: [EU]}\n")
             let policy =
                 "statements: [{id: a, effect: allow, "
                 + "principals: ['spiffe://claviger.local/operator/admin'], actions: [manage]}]"
+            try await changing.apply(
+                text + "  new: {jurisdictions: [EU]}\n  own: {jurisdictions: [EU], policy: \"\(policy)\"}\n")
             try await changing.expect(["policy", "put", "new", "first", changing.file(policy)], saying: "first")
             try await changing.expect(["key", "create", "new/acme/first"], saying: "new/acme/first")
+            try await changing.expect(["key", "create", "own/acme/first"], saying: "own/acme/first")
         }
     }
 

@@ -58,7 +58,8 @@ struct FederationOptions: ParsableArguments {
                 "\(layout.root): there is no local federation; use 'claviger local up', or --endpoint and --identity")
         }
         return try await FailoverClient.connect(
-            to: endpoints.isEmpty ? try FederationTopology.load(from: layout.topologyPath).endpoints : endpoints,
+            to: endpoints.isEmpty
+                ? try layout.endpoints(of: FederationTopology.load(from: layout.topologyPath)) : endpoints,
             as: identity ?? layout.identity(named: "admin"), preferredRegions: preferredRegions,
             timeout: .seconds(Int64(timeout)), attemptTimeout: attemptTimeout, asksOthers: !only)
     }
@@ -109,6 +110,15 @@ extension LocalLayout {
     /// The directory of an option, of the environment, or `.local`.
     init(named directory: String?) throws {
         try self.init(directory ?? EnvironmentVariable.directory.value ?? ".local")
+    }
+
+    /// Where the nodes are. An edited topology may not be applied yet: then the former endpoints count too, and all
+    /// are without names, so that the client follows the nodes.
+    func endpoints(of topology: FederationTopology) -> [ClientEndpoint] {
+        guard let applied = try? FederationTopology.load(from: appliedTopologyPath),
+            applied.endpoints != topology.endpoints
+        else { return topology.endpoints }
+        return (applied.endpoints + topology.endpoints).map { ClientEndpoint(host: $0.host, port: $0.port) }
     }
 
     /// The topology that was last used in the directory, or the one that a checkout has.

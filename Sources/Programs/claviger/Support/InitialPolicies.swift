@@ -36,12 +36,17 @@ struct InitialPolicies {
         let limit = ContinuousClock.now + time
         for (placement, text) in documents {
             while true {
+                var isKnown = false
                 do throws(ClientError) {
                     guard try await client.listPolicies(placement: placement).isEmpty else { break }
+                    isKnown = true
                     _ = try await client.putPolicy(placement: placement, name: Self.name, document: text)
                     break
                 } catch {
-                    guard Self.isTemporary(error), ContinuousClock.now < limit else {
+                    // The client itself refuses a placement until its next look at the federation.
+                    guard Self.isTemporary(error) || error.code == .invalidRequest && !isKnown,
+                        ContinuousClock.now < limit
+                    else {
                         throw CommandFailure(
                             "the topology is applied, but policy \(Self.name) of placement \(placement) is not stored: "
                                 + "\(error)")

@@ -17,12 +17,8 @@ struct LocalApply {
         let text = try TextFile.read(federation.topologyPath, limit: FederationTopology.fileLimit)
         let former = try formerFederation()
         if let former { try resume(former) } else { try daemon.start([], of: federation) }
-        // Without names, so that the client follows nodes that move.
-        let seeds = former.map {
-            ($0.topology.endpoints + topology.endpoints).map { ClientEndpoint(host: $0.host, port: $0.port) }
-        }
         let client = try await FailoverClient.connect(
-            to: seeds ?? topology.endpoints, as: federation.layout.identity(named: "admin"),
+            to: federation.layout.endpoints(of: topology), as: federation.layout.identity(named: "admin"),
             attemptTimeout: FederationChange.attemptTimeout)
         try await client.use { client in
             let change = try await plan(text, client)
