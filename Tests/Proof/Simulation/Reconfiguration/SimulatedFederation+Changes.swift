@@ -12,6 +12,8 @@ extension SimulatedFederation {
         for placement in plan.placements {
             for number in placement.holders { node(number).epochKeys.insert(placement.group) }
         }
+        // The first upgrade may stop the only node that has applied the whole setup.
+        observeDirectory()
         if target.isUpgrading { upgrade() }
         let kinds = plan.faults.intersection(.reconfigurations).subtracting(.upgrades).elements
         for kind in kinds { repeatChange(kind, every: kind == .replicaChanges ? 1000 : 4000) }
