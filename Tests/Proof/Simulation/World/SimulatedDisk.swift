@@ -110,6 +110,12 @@ final class SimulatedDisk: NodeStore {
         }
     }
     var isSwept: Bool { store.isSwept }
+    /// Only for a sweep that had to wait: other merges happen when the disk settles.
+    func updateCompaction() {
+        guard !isDead, !store.isSwept else { return }
+        try? backing.waiting { () throws(StorageError) in store.updateCompaction() }
+        backing.settle()
+    }
     func removeTombstone(of group: GroupID) throws(StorageError) {
         guard removed.contains(group) else { return try store.removeTombstone(of: group) }
         try write { () throws(StorageError) in try store.removeTombstone(of: group) }
