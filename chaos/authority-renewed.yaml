@@ -1,7 +1,7 @@
 # Nodes, plugins and operators come to trust a new authority, get certificates of it, and stop trusting the former one.
 # No process is restarted.
 title: The certificate authority is rolled over
-promises: [R7]
+promises: [R15]
 short: yes
 topology: ../topology/three.yaml
 distances: {within: 250us, between: 500us}
