@@ -11,6 +11,8 @@ package struct InMemoryKeyTable: KeyTable, Equatable, Sendable {
     private var tenantRows = SortedRows<TenantName, Tenant>()
     private var keyRows = SortedRows<KeyID, Key>()
     private var names = SortedRows<KeyName, KeyID>()
+    private var lifecycleRow = LifecycleRecord()
+    private var usageRows = SortedRows<KeyID, KeyUsage>()
     private var policyRows = SortedRows<RowBytes, Policy>()
     private var records = SortedRows<RowBytes, IdempotencyRecord>()
     private var recordOrder = SortedRows<UInt64, RowBytes>()
@@ -32,6 +34,7 @@ package struct InMemoryKeyTable: KeyTable, Equatable, Sendable {
     package func epochStatus() -> EpochStatus { epochPointers }
     package mutating func setEpochStatus(_ status: EpochStatus) { epochPointers = status }
     package func epoch(_ number: EpochNumber) -> Epoch? { epochRows[number] }
+    package func openEpochs() -> [Epoch] { epochRows.rows.filter(\.isOpen) }
     package mutating func put(_ epoch: Epoch) { epochRows[epoch.number] = epoch }
 
     package func tenant(_ name: TenantName) -> Tenant? { tenantRows[name] }
@@ -44,6 +47,14 @@ package struct InMemoryKeyTable: KeyTable, Equatable, Sendable {
         keyRows[key.id] = key
         names[key.name] = key.id
     }
+    package func versionCount(under number: TenantKeyNumber, of tenant: TenantName) -> Int {
+        keyRows.rows.filter { $0.tenant == tenant }.flatMap(\.versions).count { $0.tenantKey == number }
+    }
+
+    package func lifecycle() -> LifecycleRecord { lifecycleRow }
+    package mutating func setLifecycle(_ record: LifecycleRecord) { lifecycleRow = record }
+    package func usage(of key: KeyID) -> KeyUsage? { usageRows[key] }
+    package mutating func put(_ usage: KeyUsage) { usageRows[usage.key] = usage }
 
     package func policy(named name: String) -> Policy? { policyRows[RowBytes(name)] }
     package func policies() -> [Policy] { policyRows.rows }

@@ -5,19 +5,40 @@ package enum Action: String, Hashable, Sendable, CaseIterable {
     case putPolicy, getPolicy, explainPolicy
     /// Of the whole cluster: no key is concerned.
     case applyTopology, readCluster, manageNodes, transferLeadership
+
+    /// From feature level `keyLifecycle` on, as what follows.
+    case sign, verify, generateMac, verifyMac, deriveSharedSecret, encapsulate, decapsulate, getPublicKey
+    case generateDataKey, generateDataKeyWithoutPlaintext, generateDataKeyPair, generateDataKeyPairWithoutPlaintext
+    case generateRandom, reEncryptFrom, reEncryptTo, importKey, exportKey
+    case deactivateKey, compromiseKey, setKeyFloor, setRotation, getKeyUsage
+    case scheduleDestruction, cancelDestruction, destroyKey, manageEpochs, describeEpochs
 }
 
 /// Names for sets of actions. Managing does not include using: an administrator of keys is no user of them unless
 /// another statement says so.
 package enum ActionGroup: String, Hashable, Sendable, CaseIterable {
-    case use, manage, admin, read
+    case use, manage, admin, read, destroy
 
     package var actions: [Action] {
         switch self {
-        case .use: [.encrypt, .decrypt]
-        case .manage: [.createKey, .rotateKey, .disableKey, .enableKey, .tagKey]
-        case .admin: [.putPolicy, .applyTopology, .manageNodes, .transferLeadership]
-        case .read: [.describeKey, .listKeys, .getPolicy, .explainPolicy, .readCluster]
+        case .use:
+            [
+                .encrypt, .decrypt, .sign, .verify, .generateMac, .verifyMac, .deriveSharedSecret, .encapsulate,
+                .decapsulate, .getPublicKey, .generateDataKey, .generateDataKeyWithoutPlaintext, .generateDataKeyPair,
+                .generateDataKeyPairWithoutPlaintext, .generateRandom, .reEncryptFrom, .reEncryptTo,
+            ]
+        case .manage:
+            [
+                .createKey, .rotateKey, .disableKey, .enableKey, .tagKey, .importKey, .deactivateKey, .compromiseKey,
+                .setKeyFloor, .setRotation, .cancelDestruction,
+            ]
+        case .admin: [.putPolicy, .applyTopology, .manageNodes, .transferLeadership, .manageEpochs]
+        case .read:
+            [
+                .describeKey, .listKeys, .getPolicy, .explainPolicy, .readCluster, .getPublicKey, .getKeyUsage,
+                .describeEpochs,
+            ]
+        case .destroy: [.scheduleDestruction, .cancelDestruction, .destroyKey]
         }
     }
 }

@@ -57,23 +57,7 @@ package final class CompiledPolicies: Sendable {
 extension Action {
     /// Where the action stands in `allCases`.
     fileprivate var position: Int {
-        switch self {
-        case .encrypt: 0
-        case .decrypt: 1
-        case .createKey: 2
-        case .describeKey: 3
-        case .listKeys: 4
-        case .rotateKey: 5
-        case .disableKey: 6
-        case .enableKey: 7
-        case .tagKey: 8
-        case .putPolicy: 9
-        case .getPolicy: 10
-        case .explainPolicy: 11
-        case .applyTopology: 12
-        case .readCluster: 13
-        case .manageNodes: 14
-        case .transferLeadership: 15
-        }
+        // SAFETY: a case without a payload is stored as its position, in one byte. Comparing cases compares texts.
+        Int(unsafeBitCast(self, to: UInt8.self))
     }
 }

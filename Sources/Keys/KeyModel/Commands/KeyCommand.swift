@@ -41,6 +41,10 @@ package struct KeyCommand: Hashable, Sendable {
         case assignReplicas(ReplicaAssignment, regions: [Region])
         /// Ends a placement that has no key.
         case close
+
+        /// From feature level `keyLifecycle` on, as what follows.
+        case lifecycle(LifecycleCommand)
+        case maintenance(MaintenanceCommand)
     }
 
     /// A tenant's key, wrapped under an epoch.
@@ -69,15 +73,17 @@ package struct KeyCommand: Hashable, Sendable {
     package struct CreateKey: Hashable, Sendable {
         package var id: KeyID
         package var name: KeyName
-        package var algorithm: Algorithm
+        package var specification: KeySpecification
         /// Under the tenant's newest key.
         package var wrapped: WrappedKeyMaterial
         package var tags: [KeyTag]
+        /// The end of imported material, in milliseconds since 1970.
+        package var expiresAt: Int64?
 
         package init(id: KeyID, name: KeyName, algorithm: Algorithm, wrapped: WrappedKeyMaterial, tags: [KeyTag] = []) {
             self.id = id
             self.name = name
-            self.algorithm = algorithm
+            specification = KeySpecification(algorithm)
             self.wrapped = wrapped
             self.tags = tags
         }

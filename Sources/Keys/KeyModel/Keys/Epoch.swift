@@ -21,6 +21,12 @@ package struct Epoch: Hashable, Sendable {
     /// Milliseconds since 1970.
     package let createdAt: Int64
     package var activatedAt: Int64?
+    /// Whether a later epoch wraps. This and what follows from feature level `keyLifecycle` on.
+    package var isSuperseded = false
+    /// The replicas that have confirmed that their rows need the key no more; sorted.
+    package var rewrapConfirmations: [UInt64] = []
+    /// The holders at the time of its retirement.
+    package var wipes: [Wipe] = []
 
     package init(
         number: EpochNumber, state: State = .pending, keyCheckValue: [UInt8], receipts: [EpochReceipt] = [],
@@ -35,9 +41,15 @@ package struct Epoch: Hashable, Sendable {
         self.activatedAt = activatedAt
     }
 
+    /// Whether the key wraps something or is going to. Only then is it handed from node to node.
+    package var isNeeded: Bool { state != .retired && (!isSuperseded || tenantKeys > 0) }
+
+    /// Whether a holder may still have the key.
+    package var isOpen: Bool { state != .retired || wipes.contains { $0.confirmedAt == nil } }
+
     /// Whether the epoch wraps keys that the replica could not open.
     package func isMissing(at replica: UInt64) -> Bool {
-        state == .active && !receipts.contains { $0.replica == replica }
+        state == .active && isNeeded && !receipts.contains { $0.replica == replica }
     }
 
     /// Why the epoch may not become active yet, or nil. Receipts count for holders of now only: a majority of them (and

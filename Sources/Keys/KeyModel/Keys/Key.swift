@@ -5,7 +5,7 @@ package struct Key: Hashable, Sendable {
 
     package let id: KeyID
     package let name: KeyName
-    package let algorithm: Algorithm
+    package var specification: KeySpecification
     /// Milliseconds since 1970.
     package let createdAt: Int64
     /// Counts the changes of the key from 1: writers name the one they saw, so that two do not undo each other.
@@ -17,6 +17,10 @@ package struct Key: Hashable, Sendable {
     /// By tag key.
     package var tags: [KeyTag]
     package var isEnabled: Bool
+    /// The oldest version that may be used. Older ones are archived.
+    package var floor = KeyVersionNumber.first
+    /// Nil where the tenant's default holds.
+    package var rotation: RotationPolicy?
 
     package init(
         id: KeyID, name: KeyName, algorithm: Algorithm, createdAt: Int64, generation: UInt64 = 1,
@@ -24,7 +28,7 @@ package struct Key: Hashable, Sendable {
     ) {
         self.id = id
         self.name = name
-        self.algorithm = algorithm
+        specification = KeySpecification(algorithm)
         self.createdAt = createdAt
         self.generation = generation
         self.primary = primary
@@ -35,7 +39,10 @@ package struct Key: Hashable, Sendable {
 
     package var placement: PlacementName { name.placement }
     package var tenant: TenantName { name.tenant }
-    package var purpose: KeyPurpose { algorithm.purpose }
+    package var algorithm: Algorithm { specification.algorithm }
+    package var purpose: KeyPurpose { specification.purpose }
+    package var isExportable: Bool { specification.isExportable }
+    package var isImported: Bool { specification.isImported }
 
     /// The version with this number, or nil.
     package func version(_ number: KeyVersionNumber) -> KeyVersion? {
@@ -50,11 +57,24 @@ package struct Key: Hashable, Sendable {
         versions.last.flatMap { $0.state == .preActive && $0.number > primary ? $0 : nil }
     }
 
-    /// Whether the version may be used so now: the key is enabled, the version's state allows it, and only the primary
-    /// version protects.
+    /// Whether nothing but an end date could be an obstacle.
     package func permits(_ use: KeyUse, version number: KeyVersionNumber) -> Bool {
-        guard isEnabled, let version = version(number), version.state.permits(use) else { return false }
-        return use == .process || number == primary
+        obstacle(to: use, version: number, at: 0) == nil
+    }
+
+    /// Why the version may not be used so at this time (milliseconds since 1970), or nil.
+    package func obstacle(
+        to use: KeyUse, version number: KeyVersionNumber, at now: Int64, allowingCompromised: Bool = false
+    ) -> String? {
+        guard let position = position(of: number) else { return "there is no such version" }
+        let state = versions[position].state
+        guard state.permits(use) || allowingCompromised && use == .process && state == .compromised else {
+            return "it is \(state.text)"
+        }
+        guard isEnabled else { return "the key is disabled" }
+        guard number >= floor else { return "it is below the key's floor, version \(floor)" }
+        if let expiry = versions[position].expiry, now >= expiry.date { return "it has expired" }
+        return use == .process || number == primary ? nil : "version \(primary) is the primary one"
     }
 
     /// Where the version stands in `versions`.
@@ -74,6 +94,12 @@ package struct KeyVersion: Hashable, Sendable {
     /// Milliseconds since 1970.
     package let createdAt: Int64
     package var activatedAt: Int64?
+    /// This and what follows from feature level `keyLifecycle` on.
+    package var deactivatedAt: Int64?
+    package var compromisedAt: Int64?
+    /// The end of imported material: it is refused from that date, and destroyed.
+    package var expiry: Deadline?
+    package var destruction: Destruction?
 
     package init(
         number: KeyVersionNumber, state: KeyState, wrapped: WrappedKeyMaterial?, createdAt: Int64,
@@ -85,22 +111,17 @@ package struct KeyVersion: Hashable, Sendable {
         self.createdAt = createdAt
         self.activatedAt = activatedAt
     }
-}
 
-/// What a key is made of. The raw values are shown to callers.
-package enum Algorithm: String, Hashable, Sendable, CaseIterable {
-    /// 256-bit symmetric key for message encryption.
-    case aes256 = "aes-256"
-
-    /// What a key of this algorithm is for. One key never serves two purposes.
-    package var purpose: KeyPurpose {
-        switch self {
-        case .aes256: .encryptDecrypt
-        }
+    /// The number of the tenant key that opens it; nil once destroyed.
+    package var tenantKey: TenantKeyNumber? {
+        if case .tenantKey(let number) = wrapped?.wrapping { number } else { nil }
     }
-}
 
-/// What a key may be used for.
-package enum KeyPurpose: String, Hashable, Sendable, CaseIterable {
-    case encryptDecrypt = "encrypt/decrypt"
+    /// The first of them that is reached destroys the version.
+    package var deadlines: [Deadline] {
+        guard state != .destroyed else { return [] }
+        let expiring = expiry.map { [$0] } ?? []
+        guard case .pendingDestruction(let date, _) = state, let destruction else { return expiring }
+        return expiring + [Deadline(date: date, elapsed: destruction.dueElapsed)]
+    }
 }

@@ -27,25 +27,41 @@ package enum KeyState: Hashable, Sendable {
         }
     }
 
-    /// The state after `transition` at `now` (milliseconds since 1970), or nil where the table has no such row.
-    package func after(_ transition: KeyTransition, at now: Int64) -> KeyState? {
+    /// Whether the version is destroyed or waits for that.
+    package var isEnding: Bool {
+        if case .pendingDestruction = self { true } else { self == .destroyed }
+    }
+
+    /// For messages.
+    package var text: String {
+        switch self {
+        case .preActive: "pending"
+        case .active: "active"
+        case .suspended: "disabled"
+        case .deactivated: "deactivated"
+        case .compromised: "compromised"
+        case .pendingDestruction: "scheduled for destruction"
+        case .destroyed: "destroyed"
+        }
+    }
+
+    /// The state after `transition`, or nil where the table has no such row.
+    package func after(_ transition: KeyTransition) -> KeyState? {
         switch (self, transition) {
         case (.preActive, .activate), (.suspended, .resume): .active
         case (.active, .suspend): .suspended
-        case (.active, .deactivate), (.suspended, .deactivate): .deactivated
+        case (.preActive, .deactivate), (.active, .deactivate), (.suspended, .deactivate): .deactivated
         case (.preActive, .compromise), (.active, .compromise), (.suspended, .compromise), (.deactivated, .compromise):
             .compromised
         case (.pendingDestruction(let deadline, false), .compromise):
             .pendingDestruction(deadline: deadline, compromised: true)
         // Only what is out of use may be destroyed (KMIP 2.1, section 4.57).
         case (.preActive, .scheduleDestruction(let deadline)), (.deactivated, .scheduleDestruction(let deadline)):
-            deadline > now ? .pendingDestruction(deadline: deadline, compromised: false) : nil
+            .pendingDestruction(deadline: deadline, compromised: false)
         case (.compromised, .scheduleDestruction(let deadline)):
-            deadline > now ? .pendingDestruction(deadline: deadline, compromised: true) : nil
-        case (.pendingDestruction(let deadline, let compromised), .cancelDestruction):
-            now < deadline ? (compromised ? .compromised : .deactivated) : nil
-        case (.pendingDestruction(let deadline, _), .destroy):
-            now >= deadline ? .destroyed : nil
+            .pendingDestruction(deadline: deadline, compromised: true)
+        case (.pendingDestruction(_, let compromised), .cancelDestruction): compromised ? .compromised : .deactivated
+        case (.pendingDestruction, .destroy): .destroyed
         default: nil
         }
     }

@@ -1,8 +1,10 @@
 /// A tenant in one placement: the keys that wrap its key versions.
 package struct Tenant: Hashable, Sendable {
     package let name: TenantName
-    /// By number, from 1; the last one wraps new key versions.
+    /// By number. The last one wraps new key versions; the others go when no version needs them.
     package var keys: [TenantKey]
+    /// For its AES keys that have no policy of their own.
+    package var rotation: RotationPolicy?
 
     package init(name: TenantName, keys: [TenantKey]) {
         self.name = name
@@ -22,6 +24,8 @@ package struct TenantKey: Hashable, Sendable {
     package let checkValue: [UInt8]
     /// Milliseconds since 1970.
     package let createdAt: Int64
+    /// Whether it may open a destroyed version in old files. Then no later epoch ever wraps it.
+    package var isOutgoing = false
 
     package init(number: TenantKeyNumber, wrapped: WrappedKeyMaterial, checkValue: [UInt8], createdAt: Int64) {
         self.number = number

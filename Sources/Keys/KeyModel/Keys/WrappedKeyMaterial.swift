@@ -10,6 +10,8 @@ package struct WrappedKeyMaterial: Hashable, Sendable, CustomStringConvertible {
 
     /// Largest wrap that is taken, in bytes.
     package static let largest = 1024
+    /// The same for the private half of a key pair.
+    package static let largestPrivateKey = 4096
 
     package let bytes: [UInt8]
     package let wrapping: Wrapping

@@ -7,8 +7,10 @@ package enum FeatureLevel {
     package static let guardedCommands: UInt32 = 2
     /// Nodes, voters and replicas that come and go, and the list of refused certificates.
     package static let reconfiguration: UInt32 = 3
+    /// All algorithms, states and destruction, turnover of epochs, usage, approvals, grants and limits.
+    package static let keyLifecycle: UInt32 = 4
     /// The newest behaviour which this program knows.
-    package static let highest = reconfiguration
+    package static let highest = keyLifecycle
 
     /// Throws unless the level in force has the behaviour.
     package static func require(_ wanted: UInt32, inForce level: UInt32) throws(KMSError) {

@@ -53,6 +53,12 @@ extension KeyStateMachine {
         if let obstacle = epoch.obstacle(holders: table.holders(), placement: record.placement) {
             throw KMSError(.invalidKeyState, obstacle)
         }
+        if table.featureLevel() >= FeatureLevel.keyLifecycle {
+            for var old in table.epochsInUse() where old.number < number && !old.isSuperseded {
+                old.isSuperseded = true
+                table.put(old)
+            }
+        }
         epoch.state = .active
         epoch.activatedAt = now
         table.put(epoch)
@@ -71,6 +77,16 @@ extension KeyStateMachine {
         }
         guard epoch.tenantKeys == 0 else {
             throw KMSError(.invalidKeyState, "\(epoch.tenantKeys) tenant keys still need epoch \(number)")
+        }
+        if epoch.state == .active, table.featureLevel() >= FeatureLevel.keyLifecycle {
+            let holders = table.holders()
+            if let silent = holders.first(where: { !epoch.rewrapConfirmations.contains($0.replica) }) {
+                throw KMSError(.invalidKeyState, "node \(silent.node) has not confirmed the rewrap of epoch \(number)")
+            }
+            guard table.epochsInUse().first?.number == number else {
+                throw KMSError(.invalidKeyState, "an epoch before \(number) is not retired")
+            }
+            (epoch.receipts, epoch.rewrapConfirmations, epoch.wipes) = ([], [], holders.map { Wipe($0) })
         }
         epoch.state = .retired
         table.put(epoch)
@@ -108,7 +124,7 @@ extension KeyStateMachine {
     private static func addKey(_ command: KeyCommand.PutTenantKey, to tenant: inout Tenant, now: Int64) throws(KMSError)
     {
         guard tenant.keys.count < 1000 else { throw KMSError(.quotaExceeded, "a tenant has at most 1000 keys") }
-        guard command.number.rawValue == UInt32(tenant.keys.count) + 1 else {
+        guard Int(command.number.rawValue) == Int(tenant.current?.number.rawValue ?? 0) + 1 else {
             throw tenant.key(command.number) == nil
                 ? KMSError(.generationConflict, "the tenant has \(tenant.keys.count) keys")
                 : KMSError(.alreadyExists, "the tenant has key \(command.number) already")
@@ -131,6 +147,11 @@ extension KeyStateMachine {
         guard tenant.keys[place].checkValue == command.checkValue else {
             throw KMSError(.corruption, "the new wrap does not hold the same tenant key")
         }
+        if table.featureLevel() >= FeatureLevel.keyLifecycle {
+            guard place == tenant.keys.count - 1, !table.lifecycle().isOutgoing(tenant.keys[place]) else {
+                throw KMSError(.generationConflict, "tenant key \(command.number) is on its way out")
+            }
+        }
         tenant.keys[place].wrapped = command.wrapped
         if var old = table.epoch(replaced), old.tenantKeys > 0 {
             old.tenantKeys -= 1
@@ -138,7 +159,7 @@ extension KeyStateMachine {
         }
     }
 
-    private static func epoch<Table: KeyTable>(_ number: EpochNumber, in table: inout Table) throws(KMSError) -> Epoch {
+    static func epoch<Table: KeyTable>(_ number: EpochNumber, in table: inout Table) throws(KMSError) -> Epoch {
         guard let epoch = table.epoch(number) else { throw KMSError(.keyNotFound, "there is no epoch \(number)") }
         return epoch
     }

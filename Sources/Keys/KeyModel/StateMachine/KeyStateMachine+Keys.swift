@@ -11,12 +11,20 @@ extension KeyStateMachine {
             throw KMSError(.alreadyExists, "the key \(command.name) exists already")
         }
         guard table.key(command.id) == nil else { throw KMSError(.alreadyExists, "the key id was used before") }
-        try check(command.wrapped, tenant: command.name.tenant, in: &table)
-        let version = KeyVersion(
+        try command.specification.check(featureLevel: table.featureLevel())
+        let algorithm = command.specification.algorithm
+        try check(command.wrapped, of: algorithm, tenant: command.name.tenant, in: &table)
+        var version = KeyVersion(
             number: .first, state: .active, wrapped: command.wrapped, createdAt: now, activatedAt: now)
-        let key = Key(
-            id: command.id, name: command.name, algorithm: command.algorithm, createdAt: now, versions: [version],
-            tags: tags)
+        if let end = command.expiresAt {
+            guard command.specification.isImported, end > now, end < Milliseconds.latest else {
+                throw KMSError(.invalidRequest, "an end date is for imported keys, and lies in the future")
+            }
+            version.expiry = Deadline(after: end - now, now: now, in: table.lifecycle())
+        }
+        var key = Key(
+            id: command.id, name: command.name, algorithm: algorithm, createdAt: now, versions: [version], tags: tags)
+        key.specification = command.specification
         table.put(key)
         return .created(key)
     }
@@ -29,12 +37,13 @@ extension KeyStateMachine {
             throw KMSError(.generationConflict, "the key changed meanwhile: its generation is \(key.generation)")
         }
         guard key.isEnabled else { throw KMSError(.invalidKeyState, "the key \(name) is disabled") }
+        try checkRotatable(key)
         // A version that nothing was protected with yet is as new as another one would be.
         if key.pendingVersion != nil { return .updated(key) }
         guard key.versions.count < Key.mostVersions else {
             throw KMSError(.quotaExceeded, "a key has at most \(Key.mostVersions) versions")
         }
-        try check(wrapped, tenant: name.tenant, in: &table)
+        try check(wrapped, of: key.algorithm, tenant: name.tenant, in: &table)
         key.versions.append(
             KeyVersion(
                 number: KeyVersionNumber(UInt32(key.versions.count) + 1), state: .preActive, wrapped: wrapped,
@@ -51,7 +60,7 @@ extension KeyStateMachine {
         }
         if key.primary == number, key.versions[position].state == .active { return .updated(key) }
         guard key.isEnabled else { throw KMSError(.invalidKeyState, "the key \(name) is disabled") }
-        guard let state = key.versions[position].state.after(.activate, at: now) else {
+        guard let state = key.versions[position].state.after(.activate) else {
             throw KMSError(.invalidKeyState, "version \(number) of the key \(name) cannot become active")
         }
         guard number > key.primary else {
@@ -60,9 +69,9 @@ extension KeyStateMachine {
         key.versions[position].state = state
         key.versions[position].activatedAt = now
         // What protected before only opens from here on.
-        if let before = key.position(of: key.primary), let rest = key.versions[before].state.after(.deactivate, at: now)
-        {
+        if let before = key.position(of: key.primary), let rest = key.versions[before].state.after(.deactivate) {
             key.versions[before].state = rest
+            if table.featureLevel() >= FeatureLevel.keyLifecycle { key.versions[before].deactivatedAt = now }
         }
         key.primary = number
         return try update(&key, in: &table)
@@ -87,7 +96,16 @@ extension KeyStateMachine {
         return try update(&key, in: &table)
     }
 
-    private static func update<Table: KeyTable>(_ key: inout Key, in table: inout Table) throws(KMSError)
+    static func checkRotatable(_ key: Key) throws(KMSError) {
+        guard !key.isImported else {
+            throw KMSError(.invalidKeyState, "the key \(key.name) is imported: import new material under another name")
+        }
+        guard !key.versions.allSatisfy(\.state.isEnding) else {
+            throw KMSError(.invalidKeyState, "the key \(key.name) is destroyed or scheduled for destruction")
+        }
+    }
+
+    static func update<Table: KeyTable>(_ key: inout Key, in table: inout Table) throws(KMSError)
         -> CommandOutcome
     {
         let (generation, isFull) = key.generation.addingReportingOverflow(1)
@@ -111,11 +129,12 @@ extension KeyStateMachine {
     }
 
     /// New material comes under the tenant's newest key: an older one may be on its way out.
-    private static func check<Table: KeyTable>(
-        _ wrapped: WrappedKeyMaterial, tenant name: TenantName, in table: inout Table
+    static func check<Table: KeyTable>(
+        _ wrapped: WrappedKeyMaterial, of algorithm: Algorithm, tenant name: TenantName, in table: inout Table
     ) throws(KMSError) {
-        guard (1...WrappedKeyMaterial.largest).contains(wrapped.bytes.count) else {
-            throw KMSError(.invalidRequest, "a wrap has 1 to \(WrappedKeyMaterial.largest) bytes")
+        let largest = algorithm == .aes256 ? WrappedKeyMaterial.largest : WrappedKeyMaterial.largestPrivateKey
+        guard (1...largest).contains(wrapped.bytes.count) else {
+            throw KMSError(.invalidRequest, "a wrap has 1 to \(largest) bytes")
         }
         guard case .tenantKey(let number) = wrapped.wrapping else {
             throw KMSError(.invalidRequest, "a key version is wrapped under a tenant key")
@@ -124,7 +143,8 @@ extension KeyStateMachine {
             throw KMSError(.generationConflict, "the tenant \(name) has no key yet")
         }
         guard current.number == number else {
-            throw KMSError(.generationConflict, "the tenant \(name) wraps with key \(current.number) now")
+            let code: KMSError.Code = table.featureLevel() >= FeatureLevel.keyLifecycle ? .stale : .generationConflict
+            throw KMSError(code, "the tenant \(name) wraps with key \(current.number) now")
         }
         guard let epoch = current.epoch, table.epoch(epoch)?.state == .active else {
             throw KMSError(.invalidKeyState, "the epoch of the tenant's key is not active")

@@ -67,14 +67,15 @@ extension KeyStateMachine {
         -> CommandOutcome
     {
         let record = try placement(of: &table)
-        guard table.holder(replica) != nil else { return .accepted }
+        guard let holder = table.holder(replica) else { return .accepted }
         guard table.holders().count > 1 else {
             throw KMSError(.invalidRequest, "the last holder cannot be removed: every key would be lost")
         }
-        if let assignment = record.assignment {
-            guard !assignment.replicas.contains(replica) else {
-                throw KMSError(.generationConflict, "the holder is assigned to the group")
-            }
+        guard record.assignment?.replicas.contains(replica) != true else {
+            throw KMSError(.generationConflict, "the holder is assigned to the group")
+        }
+        if table.featureLevel() >= FeatureLevel.keyLifecycle { try release(holder, of: record, in: &table) }
+        if record.assignment != nil {
             // Its keys will be wiped: if it comes back, it has to receive them again.
             for var epoch in table.epochsInUse() {
                 epoch.receipts.removeAll { $0.replica == replica }

@@ -40,6 +40,8 @@ package enum KeyStateMachine {
             table.remove(record)
         }
         let outcome = outcome(of: command, now: now, in: &table, enforcement)
+        // The proposer wraps anew and repeats the request under the same key.
+        if case .rejected(.stale, _) = outcome { return outcome }
         table.put(
             IdempotencyRecord(
                 principal: command.header.principal, key: idempotency.key, requestDigest: idempotency.requestDigest,
@@ -53,10 +55,18 @@ package enum KeyStateMachine {
     ) -> CommandOutcome {
         do {
             try checkGeneration(command, in: &table)
-            return try dispatch(command.body, now: now, in: &table, enforcement)
+            let date = date(of: command.header, clock: now, in: &table)
+            return try dispatch(command.body, now: date, in: &table, enforcement)
         } catch {
             return .rejected(error.code, error.message)
         }
+    }
+
+    /// The time that a command writes into rows and judges dates by. The group's clock never runs back, so a single
+    /// jump leaves it ahead for good: where it is far ahead, the proposer's counts.
+    private static func date<Table: KeyTable>(of header: CommandHeader, clock: Int64, in table: inout Table) -> Int64 {
+        guard table.featureLevel() >= FeatureLevel.keyLifecycle else { return clock }
+        return min(clock - header.proposedAt > Milliseconds.minute ? header.proposedAt : clock, Milliseconds.latest)
     }
 
     private static func dispatch<Table: KeyTable>(
@@ -89,6 +99,8 @@ package enum KeyStateMachine {
         case .raiseFeatureLevel(let level): return try raiseFeatureLevel(level, in: &table)
         case .assignReplicas(let assignment, let regions): return try assign(assignment, regions: regions, in: &table)
         case .close: return try close(&table)
+        case .lifecycle(let command): return try apply(command, now: now, in: &table)
+        case .maintenance(let command): return try apply(command, now: now, in: &table)
         }
     }
 
@@ -130,7 +142,9 @@ package enum KeyStateMachine {
         guard expected != 0 else { return }
         try FeatureLevel.require(FeatureLevel.guardedCommands, inForce: table.featureLevel())
         switch command.body {
-        case .disableKey(let name), .enableKey(let name), .setTags(let name, _):
+        case .disableKey(let name), .enableKey(let name), .setTags(let name, _),
+            .lifecycle(.changeState(let name, _, _)), .lifecycle(.setFloor(let name, _)),
+            .lifecycle(.setRotation(let name, _)):
             let key = try key(name, in: &table)
             guard key.generation == expected else {
                 throw KMSError(.generationConflict, "the key changed meanwhile: its generation is \(key.generation)")

@@ -23,6 +23,8 @@ package protocol KeyTable {
     mutating func epochStatus() -> EpochStatus
     mutating func setEpochStatus(_ status: EpochStatus)
     mutating func epoch(_ number: EpochNumber) -> Epoch?
+    /// Those whose key a holder may still have, by number.
+    mutating func openEpochs() -> [Epoch]
     mutating func put(_ epoch: Epoch)
 
     mutating func tenant(_ name: TenantName) -> Tenant?
@@ -33,6 +35,13 @@ package protocol KeyTable {
     mutating func hasKeys() -> Bool
     /// Name and id of a key never change.
     mutating func put(_ key: Key)
+    /// How many versions are wrapped under a tenant's key.
+    mutating func versionCount(under number: TenantKeyNumber, of tenant: TenantName) -> Int
+
+    mutating func lifecycle() -> LifecycleRecord
+    mutating func setLifecycle(_ record: LifecycleRecord)
+    mutating func usage(of key: KeyID) -> KeyUsage?
+    mutating func put(_ usage: KeyUsage)
 
     mutating func policy(named name: String) -> Policy?
     /// By name.
@@ -51,9 +60,7 @@ package protocol KeyTable {
 
 extension KeyTable {
     /// The epochs that are not retired, by number.
-    package mutating func epochsInUse() -> [Epoch] {
-        (0..<epochStatus().last.rawValue).compactMap { epoch(EpochNumber($0 + 1)) }.filter { $0.state != .retired }
-    }
+    package mutating func epochsInUse() -> [Epoch] { openEpochs().filter { $0.state != .retired } }
 }
 
 /// The rule of the group's placement and the regions it is judged by.

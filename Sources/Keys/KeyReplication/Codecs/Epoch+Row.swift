@@ -12,6 +12,8 @@ extension Epoch: StoredRow {
             },
             tenantKeys: proto.tenantKeys, createdAt: proto.createdAt,
             activatedAt: proto.hasActivatedAt ? proto.activatedAt : nil)
+        (isSuperseded, rewrapConfirmations) = (proto.superseded, proto.rewrapConfirmations)
+        wipes = try proto.wipes.map(Wipe.init(_:))
     }
 
     package var proto: ProtoEpochRow {
@@ -29,6 +31,7 @@ extension Epoch: StoredRow {
         row.tenantKeys = tenantKeys
         row.createdAt = createdAt
         if let activatedAt { row.activatedAt = activatedAt }
+        (row.superseded, row.rewrapConfirmations, row.wipes) = (isSuperseded, rewrapConfirmations, wipes.map(\.proto))
         return row
     }
 }
@@ -73,10 +76,13 @@ extension Tenant: StoredRow {
         self.init(
             name: try legal(proto.name, TenantName.init(_:)),
             keys: try proto.keys.map { key throws(CodecError) in
-                TenantKey(
+                var read = TenantKey(
                     number: TenantKeyNumber(key.number), wrapped: try WrappedKeyMaterial(key.wrapped),
                     checkValue: [UInt8](key.checkValue), createdAt: key.createdAt)
+                read.isOutgoing = key.outgoing
+                return read
             })
+        if proto.hasRotation { rotation = RotationPolicy(proto.rotation) }
     }
 
     package var proto: ProtoTenantRow {
@@ -88,8 +94,10 @@ extension Tenant: StoredRow {
             key.wrapped = $0.wrapped.proto
             key.checkValue = .init($0.checkValue)
             key.createdAt = $0.createdAt
+            key.outgoing = $0.isOutgoing
             return key
         }
+        if let rotation { row.rotation = rotation.proto }
         return row
     }
 }

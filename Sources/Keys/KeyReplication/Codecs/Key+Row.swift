@@ -10,6 +10,9 @@ extension Key: StoredRow {
             createdAt: proto.createdAt, generation: proto.generation, primary: KeyVersionNumber(proto.primary),
             versions: try proto.versions.map(KeyVersion.init(_:)), tags: proto.tags.map(KeyTag.init(_:)),
             isEnabled: proto.enabled)
+        if proto.hasSpecification { try specification.read(proto.specification) }
+        floor = KeyVersionNumber(max(1, proto.floor))
+        if proto.hasRotation { rotation = RotationPolicy(proto.rotation) }
     }
 
     package var proto: ProtoKeyRow {
@@ -25,6 +28,9 @@ extension Key: StoredRow {
         row.versions = versions.map(\.proto)
         row.tags = tags.map(\.proto)
         row.enabled = isEnabled
+        if let rest = specification.proto { row.specification = rest }
+        if floor != .first { row.floor = floor.rawValue }
+        if let rotation { row.rotation = rotation.proto }
         return row
     }
 }
@@ -35,6 +41,10 @@ extension KeyVersion {
             number: KeyVersionNumber(proto.number), state: try KeyState(proto.state),
             wrapped: proto.hasWrapped ? try WrappedKeyMaterial(proto.wrapped) : nil, createdAt: proto.createdAt,
             activatedAt: proto.hasActivatedAt ? proto.activatedAt : nil)
+        if proto.hasDeactivatedAt { deactivatedAt = proto.deactivatedAt }
+        if proto.hasCompromisedAt { compromisedAt = proto.compromisedAt }
+        if proto.hasExpiry { expiry = Deadline(date: proto.expiry.date, elapsed: proto.expiry.elapsed) }
+        if proto.hasDestruction { destruction = try Destruction(proto.destruction) }
     }
 
     var proto: ProtoKeyVersionRow {
@@ -44,6 +54,10 @@ extension KeyVersion {
         if let wrapped { row.wrapped = wrapped.proto }
         row.createdAt = createdAt
         if let activatedAt { row.activatedAt = activatedAt }
+        if let deactivatedAt { row.deactivatedAt = deactivatedAt }
+        if let compromisedAt { row.compromisedAt = compromisedAt }
+        if let expiry { (row.expiry.date, row.expiry.elapsed) = (expiry.date, expiry.elapsed) }
+        if let destruction { row.destruction = destruction.proto }
         return row
     }
 }
@@ -82,17 +96,11 @@ extension KeyState {
 
 extension Algorithm {
     init(number: UInt32) throws(CodecError) {
-        switch number {
-        case 1: self = .aes256
-        default: throw CodecError("an algorithm is not known")
-        }
+        guard (1...Self.allCases.count).contains(Int(number)) else { throw CodecError("an algorithm is not known") }
+        self = Self.allCases[Int(number) - 1]
     }
 
-    var number: UInt32 {
-        switch self {
-        case .aes256: 1
-        }
-    }
+    var number: UInt32 { UInt32(Self.allCases.prefix { $0 != self }.count) + 1 }
 }
 
 extension KeyTag {

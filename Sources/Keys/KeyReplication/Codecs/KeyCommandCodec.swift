@@ -81,6 +81,8 @@ extension KeyCommand.Body {
         case .assignReplicas(let row):
             self = .assignReplicas(ReplicaAssignment(row.assignment), regions: try row.regions.map(Region.init(_:)))
         case .close: self = .close
+        case .lifecycle(let row): self = .lifecycle(try LifecycleCommand(row))
+        case .maintenance(let row): self = .maintenance(try MaintenanceCommand(row))
         }
     }
 
@@ -115,6 +117,8 @@ extension KeyCommand.Body {
         case .assignReplicas(let assignment, let regions):
             return .assignReplicas(.with { ($0.assignment, $0.regions) = (assignment.proto, regions.map(\.proto)) })
         case .close: return .close(true)
+        case .lifecycle(let command): return .lifecycle(command.proto)
+        case .maintenance(let command): return .maintenance(command.proto)
         }
     }
 }
@@ -153,12 +157,16 @@ extension KeyCommand.CreateKey {
         self.init(
             id: named.id, name: named.name, algorithm: try Algorithm(number: proto.algorithm),
             wrapped: try WrappedKeyMaterial(proto.wrapped), tags: proto.tags.map(KeyTag.init(_:)))
+        if proto.hasSpecification { try specification.read(proto.specification) }
+        if proto.hasExpiresAt { expiresAt = proto.expiresAt }
     }
 
     var proto: ProtoKeyCommandRow.CreateKey {
         var row = ProtoKeyCommandRow.CreateKey()
         row.name = NamedKey(name: name, id: id).proto
-        row.algorithm = algorithm.number
+        row.algorithm = specification.algorithm.number
+        if let rest = specification.proto { row.specification = rest }
+        if let expiresAt { row.expiresAt = expiresAt }
         row.wrapped = wrapped.proto
         row.tags = tags.map(\.proto)
         return row

@@ -24,7 +24,7 @@ package enum LeaderStep: Hashable, Sendable {
             self = .propose(command)
             return
         }
-        let epochs = view.epochs
+        let epochs = view.openEpochs
         let waiting = group.replicas.filter { replica in epochs.contains { $0.isMissing(at: replica) } }
         let plan = MembershipPlan(voters: group.replicas.map { ReplicaID($0) }, waiting: waiting.map { ReplicaID($0) })
         let step = plan.next(from: status)
@@ -36,9 +36,18 @@ package enum LeaderStep: Hashable, Sendable {
             self = .propose(.removeHolder(replica: former.replica))
         } else if !group.isSettled {
             self = .tellDirectory(.settleGroup(id: group.id, version: group.version))
+        } else if let wiped = view.lifecycle.formerHolders.first(where: { Self.hasWiped($0.wipe, group, state) }) {
+            self = .propose(.maintenance(.confirmDeparture(replica: wiped.wipe.replica)))
         } else {
             return nil
         }
+    }
+
+    /// Whether the directory knows of a wipe that the group does not. A node speaks for its present disk only.
+    private static func hasWiped(_ wipe: Wipe, _ group: DirectoryGroup, _ state: DirectoryState) -> Bool {
+        let node = ReplicaID(wipe.replica).node
+        return wipe.confirmedAt == nil && group.departure(of: node)?.state == .wiped
+            && state.node(node)?.replica == wipe.replica
     }
 
     /// What the group's rows must say before its members change.

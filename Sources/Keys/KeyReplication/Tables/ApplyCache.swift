@@ -15,6 +15,9 @@ final class ApplyCache {
 
     /// Changed since the last commit.
     private(set) var keys: [KeyID: KeyEntry] = [:]
+    var tenants: [TenantName: Tenant] = [:]
+    var epochs = SortedRows<EpochNumber, Epoch>()
+    var usage: [KeyID: KeyUsage] = [:]
     private var names: [KeyName: KeyID] = [:]
     /// Kinds of rarely changed rows that were changed since the last commit: these are read from the transaction.
     private var changed: [RowKey.Kind] = []
@@ -29,6 +32,13 @@ final class ApplyCache {
         names[key.name] = key.id
     }
 
+    func versionCount(under number: TenantKeyNumber, of tenant: TenantName) -> Int {
+        let count = { (entry: KeyEntry?) in entry?.key.versions.count { $0.tenantKey == number } ?? 0 }
+        return keys.values.reduce(view.versionCount(under: number, of: tenant)) { sum, entry in
+            entry.key.tenant == tenant ? sum + count(entry) - count(view.key(entry.key.id)) : sum
+        }
+    }
+
     func hasChanged(_ kind: RowKey.Kind) -> Bool { changed.contains(kind) }
     func change(_ kind: RowKey.Kind) { if !changed.contains(kind) { changed.append(kind) } }
 
@@ -36,6 +46,7 @@ final class ApplyCache {
     func committed() {
         keys.removeAll(keepingCapacity: true)
         names.removeAll(keepingCapacity: true)
+        (tenants, epochs, usage) = ([:], SortedRows(), [:])
         changed.removeAll(keepingCapacity: true)
         damage = damage ?? view.damage
     }

@@ -57,22 +57,21 @@ struct StoredKeyTable: KeyTable {
         rows.put(status, at: RowKey.single(.epochStatus))
     }
 
-    mutating func epoch(_ number: EpochNumber) -> Epoch? {
-        cache.hasChanged(.epoch) ? rows.row(RowKey.number(.epoch, number.rawValue)) : cache.view.epoch(number)
+    mutating func epoch(_ number: EpochNumber) -> Epoch? { cache.epochs[number] ?? cache.view.epoch(number) }
+    mutating func openEpochs() -> [Epoch] {
+        let unchanged = cache.view.openEpochs.filter { cache.epochs[$0.number] == nil }
+        return (unchanged + cache.epochs.rows.filter(\.isOpen)).sorted { $0.number < $1.number }
     }
     mutating func put(_ epoch: Epoch) {
-        cache.change(.epoch)
+        cache.epochs[epoch.number] = epoch
         rows.put(epoch, at: RowKey.number(.epoch, epoch.number.rawValue))
     }
 
     // MARK: Tenants and keys
 
-    mutating func tenant(_ name: TenantName) -> Tenant? {
-        guard cache.hasChanged(.tenants) else { return cache.view.tenant(name) }
-        return rows.bucket(RowKey.digest(.tenants, name.rawValue.utf8)).first { $0.name == name }
-    }
+    mutating func tenant(_ name: TenantName) -> Tenant? { cache.tenants[name] ?? cache.view.tenant(name) }
     mutating func put(_ tenant: Tenant) {
-        cache.change(.tenants)
+        cache.tenants[tenant.name] = tenant
         rows.put(tenant, inBucket: RowKey.digest(.tenants, tenant.name.rawValue.utf8)) { $0.name == tenant.name }
     }
 
@@ -89,6 +88,27 @@ struct StoredKeyTable: KeyTable {
         guard isNew else { return }
         let named = NamedKey(name: key.name, id: key.id)
         rows.put(named, inBucket: RowKey.digest(.keyNames, key.name.description.utf8)) { $0.name == key.name }
+    }
+
+    mutating func versionCount(under number: TenantKeyNumber, of tenant: TenantName) -> Int {
+        cache.versionCount(under: number, of: tenant)
+    }
+
+    // MARK: Lifecycle
+
+    mutating func lifecycle() -> LifecycleRecord {
+        guard cache.hasChanged(.lifecycle) else { return cache.view.lifecycle }
+        return rows.row(RowKey.single(.lifecycle)) ?? LifecycleRecord()
+    }
+    mutating func setLifecycle(_ record: LifecycleRecord) {
+        cache.change(.lifecycle)
+        rows.put(record, at: RowKey.single(.lifecycle))
+    }
+
+    mutating func usage(of key: KeyID) -> KeyUsage? { cache.usage[key] ?? cache.view.usage(of: key) }
+    mutating func put(_ usage: KeyUsage) {
+        cache.usage[usage.key] = usage
+        rows.put(usage, at: RowKey.id(.usage, usage.key.bytes))
     }
 
     // MARK: Policies

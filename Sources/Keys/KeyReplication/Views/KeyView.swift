@@ -23,6 +23,35 @@ package final class KeyView: Sendable {
         state.withLock { $0.page(prefix: prefix, after: after, limit: limit) }
     }
 
+    /// At most `limit` keys of a tenant in order of their names, after `after` where given.
+    package func keys(of tenant: TenantName, after: KeyName?, limit: Int) -> [KeyEntry] {
+        state.withLock { $0.page(of: tenant, after: after, limit: limit) }
+    }
+
+    // MARK: - Lifecycle
+
+    package var lifecycle: LifecycleRecord { state.withLock { $0.lifecycle } }
+    /// Keys with a version that waits for its destruction or has an end date, by id.
+    package var keysWithDeadline: [Key] { state.withLock { $0.withDeadline.rows } }
+    /// Those whose key a holder may still have, by number.
+    package var openEpochs: [Epoch] { state.withLock { $0.openEpochs.rows } }
+    package func usage(of key: KeyID) -> KeyUsage? { state.withLock { $0.usage[key] } }
+
+    /// How many versions are wrapped under a tenant's key.
+    package func versionCount(under number: TenantKeyNumber, of tenant: TenantName) -> Int {
+        state.withLock { $0.versionCounts[.init(tenant: tenant, number: number)] ?? 0 }
+    }
+
+    /// Nil unless the version is destroyed or scheduled for that.
+    package func receipt(for version: KeyVersion) -> DestructionReceipt? {
+        guard let destruction = version.destruction else { return nil }
+        return state.withLock {
+            DestructionReceipt(
+                destruction, epoch: $0.epochs[destruction.lastEpoch], holders: $0.holders.rows,
+                formerHolders: $0.lifecycle.formerHolders)
+        }
+    }
+
     // MARK: - The rest
 
     package func tenant(_ name: TenantName) -> Tenant? { state.withLock { $0.tenants[name] } }

@@ -4,6 +4,11 @@ import Raft
 
 /// What stands behind a `KeyView`'s lock. Dictionaries answer look-ups; whatever is listed is sorted.
 struct KeyViewState: Sendable {
+    struct TenantKeyName: Hashable {
+        let tenant: TenantName
+        let number: TenantKeyNumber
+    }
+
     private(set) var keys: [KeyID: KeyEntry] = [:]
     private(set) var names: [KeyName: KeyEntry] = [:]
     /// Keys with a version that waits for its activation: few, and only for a moment.
@@ -12,6 +17,11 @@ struct KeyViewState: Sendable {
     private(set) var order: [KeyName] = []
     private(set) var tenants: [TenantName: Tenant] = [:]
     private(set) var epochs = SortedRows<EpochNumber, Epoch>()
+    private(set) var openEpochs = SortedRows<EpochNumber, Epoch>()
+    private(set) var withDeadline = SortedRows<KeyID, Key>()
+    private(set) var versionCounts: [TenantKeyName: Int] = [:]
+    private(set) var usage: [KeyID: KeyUsage] = [:]
+    private(set) var lifecycle = LifecycleRecord()
     private(set) var holders = SortedRows<UInt64, Holder>()
     private(set) var epochStatus = EpochStatus()
     private(set) var policies = CompiledPolicies([])
@@ -39,6 +49,11 @@ struct KeyViewState: Sendable {
             place += 1
         }
         return page
+    }
+
+    func page(of tenant: TenantName, after: KeyName?, limit: Int) -> [KeyEntry] {
+        let start = firstPlace { name in after.map { name <= $0 } ?? (name.tenant < tenant) }
+        return order[start...].prefix(limit).prefix { $0.tenant == tenant }.compactMap { names[$0] }
     }
 
     // MARK: - Following
@@ -81,7 +96,13 @@ struct KeyViewState: Sendable {
             if let value {
                 let epoch = try Epoch(bytes: value)
                 epochs[epoch.number] = epoch
+                openEpochs[epoch.number] = epoch.isOpen ? epoch : nil
             }
+        case .lifecycle: if let value { lifecycle = try LifecycleRecord(bytes: value) }
+        case .usage:
+            guard let value else { break }
+            let row = try KeyUsage(bytes: value)
+            usage[row.key] = row
         case .holder: try takeHolder(key, value)
         case .epochStatus:
             epochStatus = try value.map { bytes throws(CodecError) in try EpochStatus(bytes: bytes) } ?? EpochStatus()
@@ -112,20 +133,35 @@ struct KeyViewState: Sendable {
 
     private mutating func put(_ entry: KeyEntry) {
         let name = entry.key.name
-        if names.updateValue(entry, forKey: name) == nil {
+        count(entry.key, by: 1)
+        if let before = names.updateValue(entry, forKey: name) {
+            count(before.key, by: -1)
+        } else {
             if isLoading { order.append(name) } else { order.insert(name, at: place(of: name)) }
         }
         keys[entry.key.id] = entry
         pending[name] = entry.key.pendingVersion == nil ? nil : entry.key
+        withDeadline[entry.key.id] = entry.key.versions.allSatisfy(\.deadlines.isEmpty) ? nil : entry.key
+    }
+
+    private mutating func count(_ key: Key, by step: Int) {
+        for version in key.versions {
+            guard let number = version.tenantKey else { continue }
+            let name = TenantKeyName(tenant: key.tenant, number: number)
+            let sum = versionCounts[name, default: 0] + step
+            versionCounts[name] = sum == 0 ? nil : sum
+        }
     }
 
     /// Position of the first name that is not before `name`.
-    private func place(of name: KeyName) -> Int {
+    private func place(of name: KeyName) -> Int { firstPlace { $0 < name } }
+
+    private func firstPlace(behind isBefore: (KeyName) -> Bool) -> Int {
         var low = 0
         var high = order.count
         while low < high {
             let middle = low + (high - low) / 2
-            if order[middle] < name { low = middle + 1 } else { high = middle }
+            if isBefore(order[middle]) { low = middle + 1 } else { high = middle }
         }
         return low
     }

@@ -11,15 +11,18 @@ import Testing
         .activate, .suspend, .resume, .deactivate, .compromise, .scheduleDestruction(deadline: 200), .cancelDestruction,
         .destroy,
     ]
-    /// Rows: states; columns: transitions, at time 50, before every deadline.
+    /// Rows: states; columns: transitions.
     static let before: [[KeyState?]] = [
-        [.active, nil, nil, nil, .compromised, .pendingDestruction(deadline: 200, compromised: false), nil, nil],
+        [
+            .active, nil, nil, .deactivated, .compromised, .pendingDestruction(deadline: 200, compromised: false), nil,
+            nil,
+        ],
         [nil, .suspended, nil, .deactivated, .compromised, nil, nil, nil],
         [nil, nil, .active, .deactivated, .compromised, nil, nil, nil],
         [nil, nil, nil, nil, .compromised, .pendingDestruction(deadline: 200, compromised: false), nil, nil],
         [nil, nil, nil, nil, nil, .pendingDestruction(deadline: 200, compromised: true), nil, nil],
-        [nil, nil, nil, nil, .pendingDestruction(deadline: 100, compromised: true), nil, .deactivated, nil],
-        [nil, nil, nil, nil, nil, nil, .compromised, nil],
+        [nil, nil, nil, nil, .pendingDestruction(deadline: 100, compromised: true), nil, .deactivated, .destroyed],
+        [nil, nil, nil, nil, nil, nil, .compromised, .destroyed],
         [nil, nil, nil, nil, nil, nil, nil, nil],
     ]
 
@@ -27,19 +30,9 @@ import Testing
     func table(row: Int) {
         for (column, transition) in Self.transitions.enumerated() {
             #expect(
-                Self.states[row].after(transition, at: 50) == Self.before[row][column],
+                Self.states[row].after(transition) == Self.before[row][column],
                 "\(Self.states[row]) \(transition)")
         }
-    }
-
-    @Test("Destruction happens at the deadline and not before; cancelling works until then")
-    func deadline() {
-        let pending = KeyState.pendingDestruction(deadline: 100, compromised: false)
-        #expect(pending.after(.destroy, at: 99) == nil)
-        #expect(pending.after(.destroy, at: 100) == .destroyed)
-        #expect(pending.after(.cancelDestruction, at: 99) == .deactivated)
-        #expect(pending.after(.cancelDestruction, at: 100) == nil)
-        #expect(KeyState.deactivated.after(.scheduleDestruction(deadline: 50), at: 50) == nil)
     }
 
     @Test("Only active protects; what is about to be or was active processes, too", arguments: states)

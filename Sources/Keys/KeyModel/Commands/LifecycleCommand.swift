@@ -1,0 +1,78 @@
+/// What callers ask about the life of keys. Lengths of time are in milliseconds.
+package enum LifecycleCommand: Hashable, Sendable {
+    /// Of one version, or of all that can change so.
+    case changeState(KeyName, version: KeyVersionNumber?, StateChange)
+    case setFloor(KeyName, KeyVersionNumber)
+    /// Nil leaves it to the tenant's default.
+    case setRotation(KeyName, RotationPolicy?)
+    case setTenantRotation(TenantName, RotationPolicy)
+    /// Nil leaves a setting as it is.
+    case configure(epochPeriod: Int64?, backupRetention: Int64?)
+    case requestTurnover(tenantKeys: Bool)
+    /// An operator's word that the disk of a former holder is destroyed.
+    case attestWipe(replica: UInt64, by: String)
+
+    /// What can be asked of a version. `evenIfUsed` overrides the refusal to destroy what was used lately.
+    package enum StateChange: Hashable, Sendable {
+        case deactivate, compromise
+        case scheduleDestruction(wait: Int64, evenIfUsed: Bool)
+        case cancelDestruction
+        /// Before its deadline.
+        case destroy(evenIfUsed: Bool)
+    }
+
+    /// Whether the command destroys early, or weakens what protects keys or what receipts promise.
+    package func lowersProtection<Table: KeyTable>(in table: inout Table) -> Bool {
+        switch self {
+        case .changeState(_, _, .destroy), .attestWipe: return true
+        case .changeState(_, _, .scheduleDestruction(let wait, _)):
+            return wait < Destruction.waitingDays.lowerBound * Milliseconds.day
+        case .changeState, .requestTurnover: return false
+        case .setFloor(let name, let floor): return table.key(named: name).map { floor < $0.floor } ?? false
+        case .setRotation(let name, let policy):
+            guard var key = table.key(named: name) else { return false }
+            let tenant = table.tenant(name.tenant)
+            let before = RotationPolicy(of: key, tenant: tenant)
+            key.rotation = policy
+            return RotationPolicy(of: key, tenant: tenant).isLooser(than: before)
+        case .setTenantRotation(let name, let policy):
+            return policy.isLooser(than: table.tenant(name)?.rotation ?? RotationPolicy())
+        case .configure(let period, let retention):
+            let present = table.lifecycle().settings
+            return period ?? 0 > present.epochPeriod || retention ?? .max < present.backupRetention
+        }
+    }
+}
+
+/// What holders do of their own accord. Each may stand in the log twice or late.
+package enum MaintenanceCommand: Hashable, Sendable {
+    /// Advances `LifecycleRecord.elapsed` to this value.
+    case tick(Int64)
+    /// Destroys the versions whose deadline is reached.
+    case destroyDue(KeyName)
+    /// Items that are out of date are left out.
+    case rewrap([Rewrap])
+    case confirmRewrap(EpochNumber, replica: UInt64)
+    case confirmWipe(EpochNumber, replica: UInt64)
+    /// A former holder has wiped all that it had.
+    case confirmDeparture(replica: UInt64)
+    case recordUsage([KeyUsage])
+}
+
+/// One step of moving keys out from under an old epoch.
+package enum Rewrap: Hashable, Sendable {
+    /// The same version under the tenant's newest key.
+    package struct Version: Hashable, Sendable {
+        package let number: KeyVersionNumber
+        package let wrapped: WrappedKeyMaterial
+
+        package init(number: KeyVersionNumber, wrapped: WrappedKeyMaterial) {
+            self.number = number
+            self.wrapped = wrapped
+        }
+    }
+
+    case tenantKey(KeyCommand.PutTenantKey)
+    case versions(KeyID, [Version])
+    case dropTenantKey(TenantName, TenantKeyNumber)
+}

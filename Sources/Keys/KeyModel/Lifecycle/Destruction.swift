@@ -1,0 +1,47 @@
+/// The end of a version, from the moment when it is scheduled. Times are in milliseconds.
+package struct Destruction: Hashable, Sendable {
+    /// The waiting periods that callers may choose.
+    package static let waitingDays: ClosedRange<Int64> = 7...90
+    package static let defaultWaitingDays: Int64 = 30
+
+    package var unusableSince: Int64
+    /// The `elapsed` of its deadline; the date is in the version's state.
+    package var dueElapsed: Int64 = 0
+    /// Whether the version protected until then, and does so again if this is cancelled.
+    package var wasActive = false
+    package var destroyedAt: Int64?
+    /// Once destroyed: the last epoch whose key may lead to a wrap of the version.
+    package var lastEpoch = EpochNumber(0)
+    /// Once destroyed: the placement's setting at that time.
+    package var backupRetention: Int64 = 0
+
+    package init(unusableSince: Int64) { self.unusableSince = unusableSince }
+}
+
+/// How far a version is gone. Dates are milliseconds since 1970, and nil while they are open.
+package struct DestructionReceipt: Hashable, Sendable {
+    package let destruction: Destruction
+    /// Every replica that has or had a way to open the version since it was destroyed.
+    package let holders: [Wipe]
+
+    /// `epoch` is the destruction's last one. Epochs are retired and wiped in order, so it speaks for all before it.
+    package init(_ destruction: Destruction, epoch: Epoch?, holders: [Holder], formerHolders: [FormerHolder]) {
+        self.destruction = destruction
+        let present = epoch.flatMap { $0.state == .retired ? $0.wipes : nil } ?? holders.map { Wipe($0) }
+        let former = formerHolders.filter { former in
+            guard let destroyedAt = destruction.destroyedAt else { return former.wipe.confirmedAt == nil }
+            return former.oldestEpoch <= destruction.lastEpoch && former.wipe.confirmedAt ?? .max >= destroyedAt
+        }
+        self.holders = present + former.map(\.wipe)
+    }
+
+    /// Since when no node has a key that leads to the version.
+    package var goneFromStores: Int64? {
+        let dates = holders.compactMap(\.confirmedAt)
+        guard let destroyedAt = destruction.destroyedAt, dates.count == holders.count else { return nil }
+        return dates.reduce(destroyedAt, max)
+    }
+
+    /// From when no copy of a node's disk has one.
+    package var goneFromBackups: Int64? { goneFromStores.map { $0 + destruction.backupRetention } }
+}

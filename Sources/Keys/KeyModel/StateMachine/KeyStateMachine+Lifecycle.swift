@@ -1,0 +1,201 @@
+import Sovereignty
+
+extension KeyStateMachine {
+    static func apply<Table: KeyTable>(
+        _ command: LifecycleCommand, now: Int64, in table: inout Table
+    ) throws(KMSError) -> CommandOutcome {
+        try FeatureLevel.require(FeatureLevel.keyLifecycle, inForce: table.featureLevel())
+        switch command {
+        case .changeState(let name, let version, let change):
+            return try changeState(of: name, version, change, now: now, in: &table)
+        case .setFloor(let name, let floor):
+            var key = try key(name, in: &table)
+            try checkFloor(floor, of: key)
+            if key.floor == floor { return .updated(key) }
+            key.floor = floor
+            return try update(&key, in: &table)
+        case .setRotation(let name, let policy):
+            var key = try key(name, in: &table)
+            try policy?.check()
+            try checkRotatable(key)
+            if key.rotation == policy { return .updated(key) }
+            key.rotation = policy
+            return try update(&key, in: &table)
+        case .setTenantRotation(let name, let policy):
+            try policy.check()
+            var tenant = table.tenant(name) ?? Tenant(name: name, keys: [])
+            tenant.rotation = policy == RotationPolicy() ? nil : policy
+            table.put(tenant)
+        case .configure(let period, let retention): try configure(period, retention, in: &table)
+        case .requestTurnover(let tenantKeys):
+            guard table.epochStatus().current != nil else {
+                throw KMSError(.invalidKeyState, "the placement has no active epoch key yet")
+            }
+            var record = table.lifecycle()
+            // A pending epoch too: its key was made before whatever led to the request.
+            record.outgoingEpoch = table.epochStatus().last
+            if tenantKeys { record.outgoingTenantKeys = record.outgoingEpoch }
+            table.setLifecycle(record)
+        case .attestWipe(let replica, let principal):
+            guard NameRules.isPrintable(principal, 1...PrincipalPattern.longest), table.holder(replica) == nil,
+                confirmDeparture(of: replica, attestedBy: principal, now: now, in: &table)
+            else { throw KMSError(.keyNotFound, "no such former holder has yet to confirm its wipe") }
+        }
+        return .accepted
+    }
+
+    /// Throws unless the key can have this floor.
+    package static func checkFloor(_ floor: KeyVersionNumber, of key: Key) throws(KMSError) {
+        guard floor >= .first, floor <= key.primary else {
+            throw KMSError(.invalidRequest, "the floor is a version from 1 to the primary one, \(key.primary)")
+        }
+    }
+
+    private static func configure<Table: KeyTable>(
+        _ period: Int64?, _ retention: Int64?, in table: inout Table
+    ) throws(KMSError) {
+        var record = table.lifecycle()
+        if let period { record.settings.epochPeriod = period }
+        if let retention { record.settings.backupRetention = retention }
+        guard (Milliseconds.hour...7 * Milliseconds.day).contains(record.settings.epochPeriod) else {
+            throw KMSError(.invalidRequest, "an epoch lasts 1 hour to 7 days")
+        }
+        guard (0...3650 * Milliseconds.day).contains(record.settings.backupRetention) else {
+            throw KMSError(.invalidRequest, "backups are kept for 0 to 3650 days")
+        }
+        table.setLifecycle(record)
+    }
+
+    // MARK: - States
+
+    private static func changeState<Table: KeyTable>(
+        of name: KeyName, _ number: KeyVersionNumber?, _ change: LifecycleCommand.StateChange, now: Int64,
+        in table: inout Table
+    ) throws(KMSError) -> CommandOutcome {
+        var key = try key(name, in: &table)
+        guard let named = key.version(number ?? key.primary) else {
+            throw KMSError(.keyNotFound, "the key \(name) has no version \(number ?? key.primary)")
+        }
+        if case .scheduleDestruction(let wait, _) = change {
+            guard (1...Destruction.waitingDays.upperBound * Milliseconds.day).contains(wait) else {
+                throw KMSError(.invalidRequest, "the waiting period is out of range")
+            }
+            guard number == nil || named.state != .active else {
+                throw KMSError(.invalidKeyState, "version \(named.number) is active: rotate or deactivate it first")
+            }
+        }
+        let record = table.lifecycle()
+        var changed: [KeyVersionNumber] = []
+        for (place, version) in key.versions.enumerated() where version.number == number ?? version.number {
+            guard let next = version.after(change, isPrimary: version.number == key.primary, now: now, in: record)
+            else { continue }
+            key.versions[place] = next
+            changed.append(version.number)
+        }
+        guard !changed.isEmpty else {
+            let subject = number.map { "version \($0) of the key" } ?? "the key"
+            throw KMSError(.invalidKeyState, "\(subject) \(name) is \(named.state.text): \(change.requirement)")
+        }
+        switch change {
+        case .scheduleDestruction(_, false), .destroy(false): try checkUnused(changed, of: key, now: now, in: &table)
+        default: break
+        }
+        if case .destroy = change { return try destroy(changed, of: key, now: now, in: &table) }
+        return try update(&key, in: &table)
+    }
+
+    private static func checkUnused<Table: KeyTable>(
+        _ versions: [KeyVersionNumber], of key: Key, now: Int64, in table: inout Table
+    ) throws(KMSError) {
+        guard let last = table.usage(of: key.id)?.callers.first(where: { versions.contains($0.version) }),
+            last.lastUsed > now - KeyUsage.recent
+        else { return }
+        throw KMSError(
+            .invalidKeyState,
+            "version \(last.version) was used in the last 7 days: see `claviger key usage \(key.name)`, "
+                + "and repeat with --even-if-used to destroy it all the same")
+    }
+
+    static func destroyDue<Table: KeyTable>(
+        _ name: KeyName, now: Int64, in table: inout Table
+    ) throws(KMSError) -> CommandOutcome {
+        let key = try key(name, in: &table)
+        let due = key.dueVersions(now: now, elapsed: table.lifecycle().elapsed)
+        guard !due.isEmpty else { throw KMSError(.invalidKeyState, "no version of the key is due for destruction") }
+        return try destroy(due, of: key, now: now, in: &table)
+    }
+
+    /// Drops the wraps, and marks every key above them for replacement. The newest tenant key and epoch are among
+    /// those even where they never wrapped the version in a row: a refused command may have done so in a log.
+    private static func destroy<Table: KeyTable>(
+        _ numbers: [KeyVersionNumber], of key: Key, now: Int64, in table: inout Table
+    ) throws(KMSError) -> CommandOutcome {
+        guard let epoch = table.epochStatus().current, var tenant = table.tenant(key.tenant) else {
+            throw KMSError(.corruption, "the key has no tenant key or no epoch")
+        }
+        var (key, record) = (key, table.lifecycle())
+        for place in numbers.compactMap(key.position(of:)) {
+            var destruction = key.versions[place].destruction ?? Destruction(unusableSince: now)
+            destruction.unusableSince = min(destruction.unusableSince, key.versions[place].expiry?.date ?? now, now)
+            destruction.destroyedAt = now
+            destruction.lastEpoch = epoch
+            destruction.backupRetention = record.settings.backupRetention
+            key.versions[place].destruction = destruction
+            key.versions[place].state = .destroyed
+            key.versions[place].wrapped = nil
+        }
+        let outcome = try update(&key, in: &table)
+        for place in tenant.keys.indices { tenant.keys[place].isOutgoing = true }
+        table.put(tenant)
+        record.outgoingEpoch = max(record.outgoingEpoch, epoch)
+        table.setLifecycle(record)
+        return outcome
+    }
+}
+
+extension Key {
+    /// The versions that have reached a deadline.
+    package func dueVersions(now: Int64, elapsed: Int64) -> [KeyVersionNumber] {
+        versions.filter { $0.deadlines.contains { $0.isReached(now: now, elapsed: elapsed) } }.map(\.number)
+    }
+}
+
+extension KeyVersion {
+    /// Nil where the state does not allow the change.
+    fileprivate func after(
+        _ change: LifecycleCommand.StateChange, isPrimary: Bool, now: Int64, in record: LifecycleRecord
+    ) -> KeyVersion? {
+        var next = self
+        var reached: KeyState?
+        switch change {
+        case .deactivate: (reached, next.deactivatedAt) = (state.after(.deactivate), now)
+        case .compromise: (reached, next.compromisedAt) = (state.after(.compromise), now)
+        case .scheduleDestruction(let wait, _):
+            let deadline = Deadline(after: wait, now: now, in: record)
+            reached = (state.after(.deactivate) ?? state).after(.scheduleDestruction(deadline: deadline.date))
+            next.destruction = Destruction(unusableSince: now)
+            next.destruction?.dueElapsed = deadline.elapsed
+            next.destruction?.wasActive = state == .active
+        case .cancelDestruction:
+            (reached, next.destruction) = (state.after(.cancelDestruction), nil)
+            if reached == .deactivated, isPrimary, destruction?.wasActive == true { reached = .active }
+        case .destroy: reached = state.after(.destroy)
+        }
+        guard let reached else { return nil }
+        next.state = reached
+        return next
+    }
+}
+
+extension LifecycleCommand.StateChange {
+    /// Why a version in another state is refused.
+    fileprivate var requirement: String {
+        switch self {
+        case .deactivate: "only what is active can be deactivated"
+        case .compromise: "nothing is left to mark as compromised"
+        case .scheduleDestruction: "nothing is left to schedule"
+        case .cancelDestruction: "no destruction waits"
+        case .destroy: "only what is scheduled for destruction can be destroyed"
+        }
+    }
+}

@@ -1,0 +1,106 @@
+import FoundationEssentials
+package import KeyModel
+import SwiftProtobuf
+
+extension LifecycleRecord: StoredRow {
+    package init(_ proto: ProtoLifecycleRow) throws(CodecError) {
+        self.init()
+        (settings.epochPeriod, settings.backupRetention) = (proto.epochPeriod, try time(proto.backupRetention))
+        elapsed = try time(proto.elapsed)
+        outgoingEpoch = EpochNumber(proto.outgoingEpoch)
+        outgoingTenantKeys = EpochNumber(proto.outgoingTenantKeys)
+        formerHolders = try proto.formerHolders.map { row throws(CodecError) in
+            FormerHolder(try Wipe(row.wipe), oldestEpoch: EpochNumber(row.oldestEpoch))
+        }
+    }
+
+    package var proto: ProtoLifecycleRow {
+        .with {
+            ($0.epochPeriod, $0.backupRetention, $0.elapsed) = (settings.epochPeriod, settings.backupRetention, elapsed)
+            ($0.outgoingEpoch, $0.outgoingTenantKeys) = (outgoingEpoch.rawValue, outgoingTenantKeys.rawValue)
+            $0.formerHolders = formerHolders.map { former in
+                .with { ($0.wipe, $0.oldestEpoch) = (former.wipe.proto, former.oldestEpoch.rawValue) }
+            }
+        }
+    }
+}
+
+extension KeyUsage: StoredRow {
+    package init(_ proto: ProtoUsageRow) throws(CodecError) {
+        self.init(
+            key: try required(KeyID(proto.key), "a key's id"),
+            callers: proto.callers.map {
+                Caller(version: .init($0.version), principal: $0.principal, region: $0.region, lastUsed: $0.lastUsed)
+            }, totals: proto.totals.map { Total(version: .init($0.version), uses: $0.uses, bytes: $0.bytes) })
+    }
+
+    package var proto: ProtoUsageRow {
+        var row = ProtoUsageRow()
+        row.key = Data(key.bytes)
+        row.callers = callers.map { caller in
+            .with {
+                ($0.version, $0.principal) = (caller.version.rawValue, caller.principal)
+                ($0.region, $0.lastUsed) = (caller.region, caller.lastUsed)
+            }
+        }
+        row.totals = totals.map { total in
+            .with { ($0.version, $0.uses, $0.bytes) = (total.version.rawValue, total.uses, total.bytes) }
+        }
+        return row
+    }
+}
+
+extension Wipe {
+    init(_ proto: ProtoWipeRow) throws(CodecError) {
+        self.init(replica: proto.replica, node: proto.node, region: proto.region)
+        if proto.hasConfirmedAt { confirmedAt = try time(proto.confirmedAt) }
+        attestedBy = proto.attestedBy
+    }
+
+    var proto: ProtoWipeRow {
+        .with {
+            ($0.replica, $0.node, $0.region, $0.attestedBy) = (replica, node, region, attestedBy)
+            if let confirmedAt { $0.confirmedAt = confirmedAt }
+        }
+    }
+}
+
+extension Destruction {
+    init(_ proto: ProtoDestructionRow) throws(CodecError) {
+        self.init(unusableSince: proto.unusableSince)
+        (dueElapsed, wasActive, lastEpoch) = (proto.dueElapsed, proto.wasActive, EpochNumber(proto.lastEpoch))
+        if proto.hasDestroyedAt { destroyedAt = try time(proto.destroyedAt) }
+        backupRetention = try time(proto.backupRetention)
+    }
+
+    var proto: ProtoDestructionRow {
+        .with {
+            ($0.unusableSince, $0.dueElapsed, $0.wasActive) = (unusableSince, dueElapsed, wasActive)
+            ($0.lastEpoch, $0.backupRetention) = (lastEpoch.rawValue, backupRetention)
+            if let destroyedAt { $0.destroyedAt = destroyedAt }
+        }
+    }
+}
+
+extension RotationPolicy {
+    init(_ proto: ProtoRotationRow) { self.init(age: proto.age, uses: proto.uses, bytes: proto.bytes) }
+    var proto: ProtoRotationRow { .with { ($0.age, $0.uses, $0.bytes) = (age, uses, bytes) } }
+}
+
+extension KeySpecification {
+    mutating func read(_ proto: ProtoSpecificationRow) throws(CodecError) {
+        purpose = try required(KeyPurpose(rawValue: proto.purpose), "a key's purpose")
+        (isExportable, isImported) = (proto.exportable, proto.imported)
+    }
+
+    /// Nil where the algorithm says it all, as in the rows of every feature level.
+    var proto: ProtoSpecificationRow? {
+        guard self != KeySpecification(algorithm) else { return nil }
+        return .with { ($0.purpose, $0.exportable, $0.imported) = (purpose.rawValue, isExportable, isImported) }
+    }
+}
+
+/// A time that others are added to.
+private func time(_ value: Int64) throws(CodecError) -> Int64 {
+    try required((0...Milliseconds.latest).contains(value) ? value : nil, "a time")
+}

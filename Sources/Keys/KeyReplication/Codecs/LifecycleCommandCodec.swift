@@ -1,0 +1,117 @@
+import FoundationEssentials
+import KeyModel
+import SwiftProtobuf
+
+extension LifecycleCommand {
+    init(_ row: ProtoLifecycleCommandRow) throws(CodecError) {
+        let key = { () throws(CodecError) in try legal(row.name, KeyName.init(parsing:)) }
+        let changes: [StateChange] = [
+            .deactivate, .compromise, .scheduleDestruction(wait: row.wait, evenIfUsed: row.evenIfUsed),
+            .cancelDestruction, .destroy(evenIfUsed: row.evenIfUsed),
+        ]
+        switch row.kind {
+        case 1...5:
+            let version = row.hasVersion ? KeyVersionNumber(row.version) : nil
+            self = .changeState(try key(), version: version, changes[Int(row.kind) - 1])
+        case 6: self = .setFloor(try key(), KeyVersionNumber(row.version))
+        case 7: self = .setRotation(try key(), row.hasRotation ? RotationPolicy(row.rotation) : nil)
+        case 8: self = .setTenantRotation(try legal(row.name, TenantName.init(_:)), RotationPolicy(row.rotation))
+        case 9:
+            self = .configure(
+                epochPeriod: row.hasEpochPeriod ? row.epochPeriod : nil,
+                backupRetention: row.hasBackupRetention ? row.backupRetention : nil)
+        case 10: self = .requestTurnover(tenantKeys: row.tenantKeys)
+        case 11: self = .attestWipe(replica: row.replica, by: row.name)
+        default: throw CodecError("a lifecycle command is of a kind that is not known here")
+        }
+    }
+
+    var proto: ProtoLifecycleCommandRow {
+        var row = ProtoLifecycleCommandRow()
+        switch self {
+        case .changeState(let name, let version, let change):
+            row.name = name.description
+            if let version { row.version = version.rawValue }
+            switch change {
+            case .deactivate: row.kind = 1
+            case .compromise: row.kind = 2
+            case .scheduleDestruction(let wait, let even): (row.kind, row.wait, row.evenIfUsed) = (3, wait, even)
+            case .cancelDestruction: row.kind = 4
+            case .destroy(let even): (row.kind, row.evenIfUsed) = (5, even)
+            }
+        case .setFloor(let name, let floor): (row.kind, row.name, row.version) = (6, name.description, floor.rawValue)
+        case .setRotation(let name, let policy):
+            (row.kind, row.name) = (7, name.description)
+            if let policy { row.rotation = policy.proto }
+        case .setTenantRotation(let name, let policy):
+            (row.kind, row.name, row.rotation) = (8, name.rawValue, policy.proto)
+        case .configure(let period, let retention):
+            row.kind = 9
+            if let period { row.epochPeriod = period }
+            if let retention { row.backupRetention = retention }
+        case .requestTurnover(let tenantKeys): (row.kind, row.tenantKeys) = (10, tenantKeys)
+        case .attestWipe(let replica, let principal): (row.kind, row.replica, row.name) = (11, replica, principal)
+        }
+        return row
+    }
+}
+
+extension MaintenanceCommand {
+    init(_ row: ProtoMaintenanceCommandRow) throws(CodecError) {
+        switch row.kind {
+        case 1: self = .tick(row.elapsed)
+        case 2: self = .destroyDue(try legal(row.key, KeyName.init(parsing:)))
+        case 3: self = .rewrap(try row.rewraps.map(Rewrap.init(_:)))
+        case 4: self = .confirmRewrap(EpochNumber(row.epoch), replica: row.replica)
+        case 5: self = .confirmWipe(EpochNumber(row.epoch), replica: row.replica)
+        case 6: self = .confirmDeparture(replica: row.replica)
+        case 7: self = .recordUsage(try row.usage.map(KeyUsage.init(_:)))
+        default: throw CodecError("a maintenance command is of a kind that is not known here")
+        }
+    }
+
+    var proto: ProtoMaintenanceCommandRow {
+        var row = ProtoMaintenanceCommandRow()
+        switch self {
+        case .tick(let elapsed): (row.kind, row.elapsed) = (1, elapsed)
+        case .destroyDue(let name): (row.kind, row.key) = (2, name.description)
+        case .rewrap(let items): (row.kind, row.rewraps) = (3, items.map(\.proto))
+        case .confirmRewrap(let epoch, let replica): (row.kind, row.epoch, row.replica) = (4, epoch.rawValue, replica)
+        case .confirmWipe(let epoch, let replica): (row.kind, row.epoch, row.replica) = (5, epoch.rawValue, replica)
+        case .confirmDeparture(let replica): (row.kind, row.replica) = (6, replica)
+        case .recordUsage(let reports): (row.kind, row.usage) = (7, reports.map(\.proto))
+        }
+        return row
+    }
+}
+
+extension Rewrap {
+    fileprivate init(_ proto: ProtoRewrapRow) throws(CodecError) {
+        switch proto.item {
+        case .tenantKey(let row): self = .tenantKey(try KeyCommand.PutTenantKey(row))
+        case .versions(let row):
+            let versions = try row.versions.map { version throws(CodecError) in
+                Version(number: KeyVersionNumber(version.number), wrapped: try WrappedKeyMaterial(version.wrapped))
+            }
+            self = .versions(try required(KeyID(row.key), "a key's id"), versions)
+        case .drop(let row):
+            self = .dropTenantKey(try legal(row.tenant, TenantName.init(_:)), TenantKeyNumber(row.number))
+        case nil: throw CodecError("a rewrap is of a kind that is not known here")
+        }
+    }
+
+    fileprivate var proto: ProtoRewrapRow {
+        var row = ProtoRewrapRow()
+        switch self {
+        case .tenantKey(let command): row.tenantKey = command.proto
+        case .versions(let id, let versions):
+            row.versions.key = Data(id.bytes)
+            row.versions.versions = versions.map { version in
+                .with { ($0.number, $0.wrapped) = (version.number.rawValue, version.wrapped.proto) }
+            }
+        case .dropTenantKey(let name, let number):
+            row.drop = .with { ($0.tenant, $0.number) = (name.rawValue, number.rawValue) }
+        }
+        return row
+    }
+}

@@ -1,0 +1,25 @@
+package import KeyModel
+
+/// Counts time for a group's deadlines by one node's monotonic clock. Every holder counts, so that a change of leaders
+/// loses none.
+///
+/// The count is never more than one tick ahead of the log's, and grows no faster than time passes. So a deadline, which
+/// lies one tick further than its waiting period, is never reached early.
+package struct DeadlineTimer: Sendable {
+    private var count: Int64 = 0
+    private var last: (monotonic: Int64, elapsed: Int64)?
+
+    package init() {}
+
+    /// What the leader proposes now. Both clocks are in milliseconds.
+    package mutating func due(in view: KeyView, monotonic: Int64, now: Int64) -> [MaintenanceCommand] {
+        let elapsed = view.lifecycle.elapsed
+        if let last { count = min(count + max(0, monotonic - last.monotonic), last.elapsed + Deadline.longestTick) }
+        count = max(count, elapsed)
+        last = (monotonic, elapsed)
+        let keys = view.keysWithDeadline
+        let isTickDue = !keys.isEmpty && count - elapsed >= Deadline.longestTick / 2
+        return (isTickDue ? [.tick(count)] : [])
+            + keys.filter { !$0.dueVersions(now: now, elapsed: elapsed).isEmpty }.map { .destroyDue($0.name) }
+    }
+}

@@ -1,0 +1,84 @@
+package import KeyModel
+
+/// What a holder does about epoch keys. It follows from the rows and the node's own store, so that any node can die
+/// between two steps. The order is in docs/lifecycle.md.
+package enum EpochStep: Hashable, Sendable {
+    /// Removes a key from disk and memory.
+    case wipe(EpochNumber)
+    /// Asks the other holders for a key, and stores it.
+    case fetch(EpochNumber)
+    /// Makes a key, announces it in the log, and stores it if that was accepted.
+    case begin(EpochNumber)
+    /// Gives a holder the key, which may be the leader itself, and records its receipt.
+    case deliver(EpochNumber, to: Holder)
+    case propose(KeyCommand.Body)
+
+    /// The steps that are due, the most urgent first. A node takes the first one that it has not tried in this pass,
+    /// and asks again. `stored` has the check values of the keys on its disk.
+    package static func due(
+        in view: KeyView, replica own: UInt64, isLeader: Bool, stored: [(epoch: EpochNumber, checkValue: [UInt8])],
+        now: Int64
+    ) -> [EpochStep] {
+        guard view.holder(own) != nil, view.damage == nil else { return [] }
+        // Read before the wipes are chosen: no wipe is confirmed that was not among them.
+        let epochs = view.openEpochs
+        let wipes = stored.map(\.epoch).filter { view.epoch($0)?.state == .retired }
+        let lacking = epochs.filter { epoch in
+            epoch.isNeeded && !stored.contains { $0.epoch == epoch.number && $0.checkValue == epoch.keyCheckValue }
+        }
+        var steps = lacking.map { EpochStep.fetch($0.number) } + wipes.map { .wipe($0) }
+        for epoch in epochs where !epoch.isNeeded {
+            if wipes.isEmpty, epoch.wipes.contains(where: { $0.replica == own && $0.confirmedAt == nil }) {
+                steps.append(.propose(.maintenance(.confirmWipe(epoch.number, replica: own))))
+            }
+            if epoch.state == .active, !epoch.rewrapConfirmations.contains(own),
+                lacking.allSatisfy({ $0.state == .pending })
+            {
+                steps.append(.propose(.maintenance(.confirmRewrap(epoch.number, replica: own))))
+            }
+        }
+        return isLeader ? steps + leading(view, epochs, lacking: lacking.map(\.number), now: now) : steps
+    }
+
+    private static func leading(_ view: KeyView, _ epochs: [Epoch], lacking: [EpochNumber], now: Int64) -> [EpochStep] {
+        guard let placement = view.placement?.placement else { return [] }
+        let (holders, needed) = (view.holders, epochs.filter(\.isNeeded))
+        var steps: [EpochStep] = []
+        for epoch in needed {
+            if lacking.contains(epoch.number) {
+                // Nobody within reach has the key of a pending epoch. It never wrapped anything, so it is given up.
+                if epoch.state == .pending { steps.append(.propose(.retireEpoch(epoch.number))) }
+                continue
+            }
+            // All are tried before the activation, because a holder without the key cannot serve what it wraps.
+            for holder in holders where !epoch.receipts.contains(where: { $0.replica == holder.replica }) {
+                steps.append(.deliver(epoch.number, to: holder))
+            }
+            if epoch.state == .pending, epoch.obstacle(holders: holders, placement: placement) == nil {
+                steps.append(.propose(.activateEpoch(epoch.number)))
+            }
+        }
+        if let oldest = epochs.first(where: { $0.state == .active }), !oldest.isNeeded,
+            holders.allSatisfy({ oldest.rewrapConfirmations.contains($0.replica) })
+        {
+            steps.append(.propose(.retireEpoch(oldest.number)))
+        }
+        let last = view.epochStatus.last.rawValue
+        if last < .max, needed.isEmpty || needed.count == 1 && isOver(needed[0], of: epochs, in: view, now: now) {
+            steps.append(.begin(EpochNumber(last + 1)))
+        }
+        return steps
+    }
+
+    /// Most epochs that wait for an absent holder. Further ones would only fill the others' stores.
+    private static let mostWaiting = 16
+
+    private static func isOver(_ epoch: Epoch, of epochs: [Epoch], in view: KeyView, now: Int64) -> Bool {
+        guard view.featureLevel >= FeatureLevel.keyLifecycle, let since = epoch.activatedAt,
+            epochs.count(where: { $0.state == .active }) <= mostWaiting
+        else { return false }
+        let record = view.lifecycle
+        // A date far ahead came from a wrong clock, and must not put the turnover off.
+        return epoch.number <= record.outgoingEpoch || (now - since).magnitude >= record.settings.epochPeriod
+    }
+}
