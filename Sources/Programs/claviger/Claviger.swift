@@ -15,8 +15,9 @@ struct Claviger: AsyncParsableCommand {
         version: ProgramVersion.line(of: "claviger"),
         subcommands: [
             AuthorityCommand.self, LocalCommand.self, TopologyCommand.self, ClusterCommand.self, PlacementCommand.self,
-            KeyCommand.self, EncryptCommand.self, DecryptCommand.self, PolicyCommand.self, NodeCommand.self,
-            LeadershipCommand.self, DoctorCommand.self, DrillCommand.self, DemoCommand.self,
+            KeyCommand.self,
+        ] + CryptoCommands.all + [PolicyCommand.self] + AccessCommands.all + [
+            NodeCommand.self, LeadershipCommand.self, DoctorCommand.self, DrillCommand.self, DemoCommand.self,
         ])
 
     @OptionGroup var options: GlobalOptions

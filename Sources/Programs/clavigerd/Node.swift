@@ -118,12 +118,22 @@ final class Node: Sendable {
     ) -> UnaryServer {
         let operations = OperationMetrics(
             ["Encrypt", "Decrypt", "EncryptBatch", "DecryptBatch"] + KeyHandler.operations
+                + OperationsHandler.operations + LifecycleHandler.operations + AccessHandler.operations
                 + FederationHandler.operations + CertificateHandler.operations, in: metrics)
         return UnaryServer(
             services: [
                 IsolationGate(CryptoHandler(service: keys, metrics: operations), isolation: federation.isolation),
                 IsolationGate(
                     AsyncUnaryAdapter(KeyHandler(service: keys, metrics: operations)), isolation: federation.isolation),
+                IsolationGate(
+                    AsyncUnaryAdapter(OperationsHandler(service: keys, metrics: operations)),
+                    isolation: federation.isolation),
+                IsolationGate(
+                    AsyncUnaryAdapter(LifecycleHandler(service: keys, metrics: operations)),
+                    isolation: federation.isolation),
+                IsolationGate(
+                    AsyncUnaryAdapter(AccessHandler(service: keys, metrics: operations)),
+                    isolation: federation.isolation),
                 AsyncUnaryAdapter(
                     FederationHandler(
                         federation: federation, metrics: operations, version: version, startedAt: wallClock(),

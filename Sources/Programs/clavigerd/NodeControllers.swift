@@ -4,6 +4,7 @@ import KeyOperations
 import Logging
 import Peering
 import Storage
+import Synchronization
 import Telemetry
 import Topology
 
@@ -13,6 +14,7 @@ struct NodeControllers: Sendable {
     let placements: PlacementController
     let epochs: EpochKeyDistributor
     let rotations: RotationController
+    let lifecycle: LifecycleController
     let hints: LeaderHints
     /// Runs apart from the others: a node needs it to join.
     let addresses: AddressBook
@@ -20,14 +22,11 @@ struct NodeControllers: Sendable {
 
     init(_ settings: NodeSettings, on resources: NodeResources, keys: KeyService, logger: Logger) {
         self.keys = keys
-        let complain = { (who: String) -> @Sendable (String, PlacementName) -> Void in
-            { problem, placement in
-                logger.debug("\(who)", metadata: [LogKey.placement: "\(placement)", LogKey.errorReason: "\(problem)"])
-            }
-        }
         epochs = EpochKeyDistributor(
-            service: keys, keys: resources.nodeKeys, network: resources.network, observe: complain("epoch keeper"))
-        rotations = RotationController(service: keys, observe: complain("rotation keeper"))
+            service: keys, keys: resources.nodeKeys, network: resources.network,
+            observe: Self.reporter("epoch keeper", to: logger))
+        lifecycle = LifecycleController(service: keys, observe: Self.reporter("lifecycle controller", to: logger))
+        rotations = RotationController(service: keys, observe: Self.reporter("rotation keeper", to: logger))
         placements = PlacementController(service: keys) { placement in
             logger.notice("replica and epoch keys wiped", metadata: [LogKey.placement: "\(placement)"])
         } observe: { problem in
@@ -58,6 +57,24 @@ struct NodeControllers: Sendable {
         }
     }
 
+    /// What no election or repetition mends is an error, logged once a minute; the rest is for debugging.
+    private static func reporter(_ who: String, to logger: Logger) -> @Sendable (any Error, PlacementName) -> Void {
+        let last = Mutex<[PlacementName: ContinuousClock.Instant]>([:])
+        return { error, placement in
+            let lasts = [nil, .corruption, .internalError, .quotaExceeded].contains((error as? KMSError)?.code)
+            let isDue = last.withLock { last in
+                guard lasts, !Task.isCancelled, last[placement].map({ .now - $0 > .seconds(60) }) ?? true else {
+                    return false
+                }
+                last[placement] = .now
+                return true
+            }
+            logger.log(
+                level: isDue ? .error : .debug, "\(who)",
+                metadata: [LogKey.placement: "\(placement)", LogKey.errorReason: "\(error)"])
+        }
+    }
+
     /// All of them until cancelled.
     func run() async {
         await withTaskGroup(of: Void.self) { group in
@@ -65,6 +82,7 @@ struct NodeControllers: Sendable {
             group.addTask { await placements.run() }
             group.addTask { await epochs.run() }
             group.addTask { await rotations.run() }
+            group.addTask { await lifecycle.run() }
             group.addTask { await hints.run() }
             group.addTask { await keys.recordRepeats() }
             group.addTask { await keys.materials.wipeIdleKeys() }

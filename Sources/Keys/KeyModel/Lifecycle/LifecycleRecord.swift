@@ -1,3 +1,5 @@
+import Raft
+
 /// Lengths of time in the unit of the rows.
 package enum Milliseconds {
     package static let minute: Int64 = 60_000
@@ -79,6 +81,9 @@ package struct Wipe: Hashable, Sendable {
     }
 
     init(_ holder: Holder) { self.init(replica: holder.replica, node: holder.node, region: holder.region) }
+
+    /// Counts the disks that the node has had, from 1.
+    package var incarnation: UInt32 { UInt32(ReplicaID(replica).incarnation) }
 }
 
 /// A replica that left the group. Its disk opens what existed then, until it is wiped or destroyed.

@@ -12,7 +12,7 @@ extension PeerService {
     package static let epochFetch = PeerService(rawValue: 17)
 }
 
-/// Gives every holder of a placement its epoch keys, and nobody else.
+/// Gives every holder of a placement its epoch keys, and nobody else, and wipes those that are retired.
 ///
 /// A new epoch key is made by the group's leader, announced in the log by its check value, delivered to the holders,
 /// and wraps its first byte only after a majority of them in two failure domains has returned durable receipts. A
@@ -21,11 +21,11 @@ package final class EpochKeyDistributor: Sendable {
     private let service: KeyService
     private let keys: NodeKeys
     private let network: any PeerNetwork
-    private let observe: @Sendable (String, PlacementName) -> Void
+    private let observe: @Sendable (any Error, PlacementName) -> Void
 
     package init(
         service: KeyService, keys: NodeKeys, network: any PeerNetwork,
-        observe: @escaping @Sendable (String, PlacementName) -> Void
+        observe: @escaping @Sendable (any Error, PlacementName) -> Void
     ) {
         self.service = service
         self.keys = keys
@@ -43,14 +43,8 @@ package final class EpochKeyDistributor: Sendable {
 
     /// Works for all placements of this node until cancelled.
     package func run() async {
-        await repeatUntilCancelled(every: .milliseconds(250)) {
-            for runtime in service.placements.all {
-                do {
-                    try await maintain(runtime)
-                } catch {
-                    observe("\(error)", runtime.name)
-                }
-            }
+        await service.placements.maintainEach(every: .milliseconds(250)) { [self] runtime in
+            { await self.maintain(runtime) }
         }
     }
 
@@ -61,71 +55,74 @@ package final class EpochKeyDistributor: Sendable {
         service.materials.epochs.get(placement: placement.rawValue, epoch: epoch.rawValue)
     }
 
-    private func store(_ secret: borrowing SecretBytes, as epoch: EpochNumber, at runtime: PlacementRuntime) throws
+    /// Stores the key that the log announces, unless the epoch is over: nothing may follow its wipe.
+    @discardableResult
+    private func store(_ secret: borrowing SecretBytes, as number: EpochNumber, at runtime: PlacementRuntime) throws
         -> KeyCrypto.EpochReceipt
     {
-        try runtime.whileHeld {
-            try service.materials.epochs.put(secret, placement: runtime.name.rawValue, epoch: epoch.rawValue)
-        }
-    }
-
-    private func maintain(_ runtime: PlacementRuntime) async throws(KMSError) {
-        guard runtime.view.placement != nil, runtime.view.holders.contains(where: { $0.replica == own }) else { return }
-        for epoch in runtime.view.epochs where epoch.state != .retired {
-            if key(of: epoch.number, in: runtime.name) == nil { await fetch(epoch, at: runtime) }
-        }
-        guard runtime.status.isLeader else { return }
-        guard let last = runtime.view.epochs.max(by: { $0.number < $1.number }) else {
-            return try await begin(.first, at: runtime)
-        }
-        if key(of: last.number, in: runtime.name) == nil {
-            // Nobody who is reachable has the key of a pending epoch: it never wrapped anything, so it may be given up.
-            guard last.state == .pending else { return }
-            try await propose(.retireEpoch(last.number), at: runtime)
-            return try await begin(EpochNumber(last.number.rawValue + 1), at: runtime)
-        }
-        for epoch in runtime.view.epochs where epoch.state != .retired { try await distribute(epoch, at: runtime) }
-    }
-
-    private func begin(_ number: EpochNumber, at runtime: PlacementRuntime) async throws(KMSError) {
-        do {
-            let secret = try service.materials.hierarchy.generateKey()
-            let receipt = try store(secret, as: number, at: runtime)
-            try await propose(.beginEpoch(number, keyCheckValue: receipt.checkValue), at: runtime)
-            try await propose(.recordReceipt(number, replica: own, digest: receipt.digest), at: runtime)
-        } catch let error as KMSError {
-            throw error
-        } catch CryptoError.epochConflict {
-            // An earlier try stored a key that never got into the log; it has wrapped nothing.
-            _ = try? service.materials.epochs.remove(placement: runtime.name.rawValue, epoch: number.rawValue)
-        } catch {
-            throw KMSError(.internalError, "an epoch key could not be made", cause: error)
-        }
-    }
-
-    /// Delivers to holders without a receipt, and activates the epoch once enough have one.
-    private func distribute(_ epoch: Epoch, at runtime: PlacementRuntime) async throws(KMSError) {
-        guard key(of: epoch.number, in: runtime.name) != nil else { return }
-        var epoch = epoch
-        for holder in runtime.view.holders where !epoch.receipts.contains(where: { $0.replica == holder.replica }) {
-            let digest: [UInt8]
-            if holder.replica == own {
-                digest = try receipt(epoch, of: own, at: runtime)
-            } else {
-                guard let answer = try? await deliver(epoch, to: holder, at: runtime) else { continue }
-                digest = answer
+        let (store, name) = (service.materials.epochs, runtime.name.rawValue)
+        let value = try service.materials.hierarchy.checkValue(of: secret, placement: name, epoch: number.rawValue)
+        return try runtime.whileHeld {
+            guard let epoch = runtime.view.epoch(number), epoch.isNeeded else {
+                throw KMSError(.invalidKeyState, "epoch \(number) is not needed")
             }
-            guard digest == (try receipt(epoch, of: holder.replica, at: runtime)) else { continue }
-            if case .epoch(let next) = try await propose(
-                .recordReceipt(epoch.number, replica: holder.replica, digest: digest), at: runtime)
-            {
-                epoch = next
+            guard value == epoch.keyCheckValue else {
+                throw KMSError(.corruption, "the delivered key is not the one that the log announces")
+            }
+            // Another key under this number was made for an announcement that lost, and has wrapped nothing.
+            if stored(at: runtime).contains(where: { $0.epoch == number && $0.checkValue != value }) {
+                _ = try store.remove(placement: name, epoch: number.rawValue)
+            }
+            return try store.put(secret, placement: name, epoch: number.rawValue)
+        }
+    }
+
+    private func stored(at runtime: PlacementRuntime) -> [(epoch: EpochNumber, checkValue: [UInt8])] {
+        service.materials.epochs.list().filter { $0.id.placement == runtime.name.rawValue }
+            .map { (EpochNumber($0.id.epoch), $0.checkValue) }
+    }
+
+    /// Tries each step that is due once.
+    private func maintain(_ runtime: PlacementRuntime) async {
+        var tried: [EpochStep] = []
+        // The list is read under the lock of `store`, so that it has a key which is being written.
+        while !Task.isCancelled, tried.count < 128, let stored = try? runtime.whileHeld({ stored(at: runtime) }) {
+            let due = EpochStep.due(
+                in: runtime.view, replica: own, isLeader: runtime.status.isLeader, stored: stored,
+                now: service.wallClock())
+            guard let step = due.first(where: { !tried.contains($0) }) else { return }
+            tried.append(step)
+            do {
+                try await take(step, at: runtime)
+            } catch {
+                observe(error, runtime.name)
+                // A leader that cannot store its keys would announce one epoch after the other.
+                if case .begin = step { return (try? await Task.sleep(for: .seconds(2))) ?? () }
             }
         }
-        guard epoch.state == .pending, let placement = runtime.view.placement?.placement,
-            epoch.obstacle(holders: runtime.view.holders, placement: placement) == nil
-        else { return }
-        try await propose(.activateEpoch(epoch.number), at: runtime)
+    }
+
+    private func take(_ step: EpochStep, at runtime: PlacementRuntime) async throws {
+        switch step {
+        case .wipe(let number):
+            try service.materials.wipe(runtime.name, epoch: number)
+            try await service.auditedByItself(.manageEpochs, at: runtime) { $0.effect = "epoch key \(number) wiped" }
+        case .fetch(let number): await fetch(number, at: runtime)
+        case .begin(let number):
+            let hierarchy = service.materials.hierarchy
+            let secret = try hierarchy.generateKey()
+            let value = try hierarchy.checkValue(of: secret, placement: runtime.name.rawValue, epoch: number.rawValue)
+            try await service.maintain(runtime, by: .beginEpoch(number, keyCheckValue: value))
+            try store(secret, as: number, at: runtime)
+        case .deliver(let number, let holder):
+            guard let epoch = runtime.view.epoch(number) else { return }
+            let digest = try receipt(epoch, of: holder.replica, at: runtime)
+            if holder.replica != own, (try? await deliver(epoch, to: holder, at: runtime)) != digest { return }
+            try await service.maintain(runtime, by: .recordReceipt(number, replica: holder.replica, digest: digest))
+        case .propose(let body):
+            if case .maintenance(.confirmRewrap) = body { try await service.materials.checkTenantKeys(at: runtime) }
+            try await service.maintain(runtime, by: body)
+        }
     }
 
     private func receipt(_ epoch: Epoch, of replica: UInt64, at runtime: PlacementRuntime) throws(KMSError) -> [UInt8] {
@@ -136,12 +133,6 @@ package final class EpochKeyDistributor: Sendable {
         } catch {
             throw KMSError(.internalError, "a receipt could not be made", cause: error)
         }
-    }
-
-    @discardableResult
-    private func propose(_ body: KeyCommand.Body, at runtime: PlacementRuntime) async throws(KMSError) -> CommandOutcome
-    {
-        try await service.propose(body, at: runtime, for: "epoch")
     }
 
     // MARK: Between nodes
@@ -200,16 +191,11 @@ package final class EpochKeyDistributor: Sendable {
             throw KMSError(.sovereigntyViolation, "this node's region is outside placement \(name)")
         }
         _ = try check(peer, mayHold: runtime)
-        let epoch = try await known(number, at: runtime)
+        try await untilAnnounced(number, at: runtime)
         guard let holder = runtime.view.holders.first(where: { $0.replica == own }) else {
             throw KMSError(.sovereigntyViolation, "this node is no holder of placement \(name)")
         }
         let secret = try delivery(number, of: name, from: peer.replica.rawValue, to: holder).open(message, keys: keys)
-        let value = try service.materials.hierarchy.checkValue(
-            of: secret, placement: name.rawValue, epoch: number.rawValue)
-        guard value == epoch.keyCheckValue else {
-            throw KMSError(.corruption, "the delivered key is not the one that the log announces")
-        }
         return try store(secret, as: number, at: runtime).digest
     }
 
@@ -233,30 +219,32 @@ package final class EpochKeyDistributor: Sendable {
         return try delivery(epoch, of: name, from: own, to: holder).seal(secret.bytes)
     }
 
-    /// Asks the other holders one after the other for a key that this node lacks.
-    private func fetch(_ epoch: Epoch, at runtime: PlacementRuntime) async {
-        let body = PeerBodyWriter(runtime.name, numbers: [UInt64(epoch.number.rawValue)])
-        guard let holder = runtime.view.holders.first(where: { $0.replica == own }) else { return }
-        for other in runtime.view.holders where other.replica != own {
-            guard
-                let message = try? await network.call(
-                    .epochFetch, on: ReplicaID(other.replica), body: body.bytes, timeout: .seconds(2)),
-                let secret = try? delivery(epoch.number, of: runtime.name, from: other.replica, to: holder)
-                    .open(message, keys: keys),
-                let value = try? service.materials.hierarchy.checkValue(
-                    of: secret, placement: runtime.name.rawValue, epoch: epoch.number.rawValue),
-                value == epoch.keyCheckValue,
-                (try? store(secret, as: epoch.number, at: runtime)) != nil
-            else { continue }
-            return
+    /// Asks the other holders for a key that this node lacks: all at once, since calls fail here until it comes.
+    private func fetch(_ epoch: EpochNumber, at runtime: PlacementRuntime) async {
+        let body = PeerBodyWriter(runtime.name, numbers: [UInt64(epoch.rawValue)]).bytes
+        guard let holder = runtime.view.holder(own) else { return }
+        await withTaskGroup(of: Void.self) { group in
+            for other in runtime.view.holders where other.replica != own {
+                group.addTask { [self] in
+                    let message = try? await network.call(
+                        .epochFetch, on: ReplicaID(other.replica), body: body, timeout: .seconds(2))
+                    guard let message else { return }
+                    do {
+                        let delivery = delivery(epoch, of: runtime.name, from: other.replica, to: holder)
+                        try store(try delivery.open(message, keys: keys), as: epoch, at: runtime)
+                    } catch {
+                        observe(error, runtime.name)
+                    }
+                }
+            }
         }
     }
 
-    /// The announced epoch; waits a moment for the log to bring it.
-    private func known(_ number: EpochNumber, at runtime: PlacementRuntime) async throws(KMSError) -> Epoch {
-        for _ in 0..<40 {
-            if let epoch = runtime.view.epochs.first(where: { $0.number == number }) { return epoch }
-            try? await Task.sleep(for: .milliseconds(50))
+    /// Waits a moment for the log to bring the epoch.
+    private func untilAnnounced(_ number: EpochNumber, at runtime: PlacementRuntime) async throws(KMSError) {
+        for _ in 0..<200 {
+            if runtime.view.epoch(number) != nil { return }
+            try? await Task.sleep(for: .milliseconds(10))
         }
         throw KMSError(.invalidKeyState, "epoch \(number) is not announced in the log")
     }

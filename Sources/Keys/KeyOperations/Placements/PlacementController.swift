@@ -128,6 +128,7 @@ package final class PlacementController: Sendable {
             try await checkDispensable(runtime, of: group)
             service.placements.remove(runtime.name)
             runtime.release()
+            service.usage.forget(runtime.name)
         }
         do {
             try service.materials.wipe(group.placement)

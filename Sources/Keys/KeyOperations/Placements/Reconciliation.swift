@@ -52,3 +52,28 @@ extension ClusterNode {
         }
     }
 }
+
+extension PlacementTable {
+    /// Repeats a step for each placement while this node holds it, until cancelled. Each has a task of its own, so that
+    /// one without a quorum holds no other one up.
+    func maintainEach(
+        every pause: Duration, makeStep: @escaping @Sendable (PlacementRuntime) -> () async -> Void
+    ) async {
+        await withDiscardingTaskGroup { group in
+            var known: [PlacementRuntime] = []
+            await repeatUntilCancelled(every: pause) {
+                let present = all
+                for runtime in present where !known.contains(where: { $0 === runtime }) {
+                    group.addTask {
+                        let step = makeStep(runtime)
+                        while !Task.isCancelled, self[runtime.name] === runtime {
+                            await step()
+                            try? await Task.sleep(for: pause)
+                        }
+                    }
+                }
+                known = present
+            }
+        }
+    }
+}

@@ -16,21 +16,37 @@ extension KeyService {
             let (runtime, seen) = try await self.changeable(text, .rotateKey, in: context, record: &record)
             // A version is made for its number, so this node must know of the last one.
             _ = await self.confirm([runtime.name], in: context)
+            if expected > runtime.view.key(seen.id)?.key.generation ?? 0 {
+                try await self.confirm(runtime, in: context)
+            }
             let key = runtime.view.key(seen.id)?.key ?? seen
-            let tenantKey = try await self.ensureTenant(key.tenant, at: runtime, in: context)
-            let number = KeyVersionNumber(UInt32(key.versions.count) + 1)
-            let wrapped = try self.materials.makeVersion(
-                of: key.id, number, tenant: key.tenant, under: tenantKey, at: runtime)
-            let generation = expected == 0 ? key.generation : expected
-            let added = try await self.write(
-                .rotateKey(key.name, expected: generation, wrapped: wrapped), at: runtime,
-                request: "rotate\0\(key.name)\0\(expected)", idempotencyKey: idempotencyKey, in: context,
-                record: &record)
+            let added = try await self.addVersion(
+                to: key, expected: expected, at: runtime, idempotencyKey: idempotencyKey, in: context, record: &record)
             guard let newest = added.value.versions.last?.number else {
                 throw KMSError(.internalError, "no version was added")
             }
             record.keyVersion = newest.rawValue
             return try await self.complete(newest, of: added, at: runtime, in: context, record: &record)
+        }
+    }
+
+    /// The first of a rotation's two entries.
+    func addVersion(
+        to key: Key, expected: UInt64, at runtime: PlacementRuntime, idempotencyKey: [UInt8],
+        in context: RequestContext, record: inout AuditRecord
+    ) async throws(KMSError) -> Written<Key> {
+        let material = try await generateMaterial(for: key.algorithm, of: key.name)
+        let number = KeyVersionNumber(UInt32(key.versions.count) + 1)
+        // The wrap opens as this number only, which is known for no later generation than the one that was read.
+        guard expected <= key.generation else {
+            throw KMSError(.generationConflict, "the key's generation is \(key.generation)")
+        }
+        return try await wrapping(material, as: number, of: key.id, key.name, at: runtime, in: context) {
+            wrapped throws(KMSError) in
+            try await write(
+                .rotateKey(key.name, expected: expected == 0 ? key.generation : expected, wrapped: wrapped),
+                at: runtime, request: "rotate\0\(key.name)\0\(expected)", idempotencyKey: idempotencyKey, in: context,
+                record: &record)
         }
     }
 

@@ -9,14 +9,14 @@ import Raft
 /// group activates what waits, once every holder has it or cannot be fresh without it.
 package final class RotationController: Sendable {
     private let service: KeyService
-    private let observe: @Sendable (String, PlacementName) -> Void
+    private let observe: @Sendable (any Error, PlacementName) -> Void
 
     /// A call that rotates completes what it began; this long nobody else needs to, in nanoseconds.
     private static let grace: UInt64 = 1_000_000_000
     /// Most versions that one pass completes.
     private static let batch = 64
 
-    package init(service: KeyService, observe: @escaping @Sendable (String, PlacementName) -> Void) {
+    package init(service: KeyService, observe: @escaping @Sendable (any Error, PlacementName) -> Void) {
         self.service = service
         self.observe = observe
         service.cluster.network.serve(.applied) { [weak service] peer, body in
@@ -60,7 +60,7 @@ package final class RotationController: Sendable {
             do {
                 try await activate(pending.version, of: name, at: runtime)
             } catch {
-                return observe("\(error)", runtime.name)
+                return observe(error, runtime.name)
             }
         }
     }

@@ -1,5 +1,6 @@
 import Audit
 import Cluster
+import KeyCrypto
 package import KeyModel
 import KeyReplication
 import Raft
@@ -7,23 +8,65 @@ import Raft
 extension KeyService {
     /// Makes a key with its first version. Everything random happens here, before the log.
     package func createKey(
-        _ text: String, algorithm: Algorithm, tags: [KeyTag], idempotencyKey: [UInt8], in context: RequestContext
+        _ text: String, algorithm: Algorithm, purpose: KeyModel.KeyPurpose? = nil, isExportable: Bool = false,
+        tags: [KeyTag], idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> Written<Key> {
         try await audited(.createKey, in: context) { record in
             let name = try KeyName(parsing: text)
             let runtime = try self.runtime(for: name, record: &record)
             try self.authorize(.createKey, AccessTarget(name, tags: tags), at: runtime, in: context, record: &record)
             try await self.waitUntilCurrent(context)
-            let tenantKey = try await self.ensureTenant(name.tenant, at: runtime, in: context)
-            guard let id = KeyID(try self.random(16)) else { throw KMSError(.internalError, "no key id could be made") }
-            let wrapped = try self.materials.makeVersion(
-                of: id, .first, tenant: name.tenant, under: tenantKey, at: runtime)
-            let request =
-                "create\0\(name)\0\(algorithm.rawValue)\0\(Self.text(of: tags))"
-            let command = KeyCommand.CreateKey(id: id, name: name, algorithm: algorithm, wrapped: wrapped, tags: tags)
-            return try await self.write(
+            let specification = KeySpecification(algorithm, purpose: purpose, isExportable: isExportable)
+            try specification.check(featureLevel: runtime.view.featureLevel)
+            return try await self.create(
+                specification, name: name, material: try await self.generateMaterial(for: algorithm, of: name),
+                tags: tags, at: runtime, idempotencyKey: idempotencyKey, in: context, record: &record)
+        }
+    }
+
+    /// Writes a key of given material for a caller who may do so. `detail` is what else tells requests apart.
+    func create(
+        _ specification: KeySpecification, name: KeyName, material: SharedSecret, tags: [KeyTag],
+        expiresAt: Int64? = nil, detail: String = "", at runtime: PlacementRuntime, idempotencyKey: [UInt8],
+        in context: RequestContext, record: inout AuditRecord
+    ) async throws(KMSError) -> Written<Key> {
+        try specification.check(featureLevel: runtime.view.featureLevel)
+        guard let id = KeyID(try randomBytes(16)) else { throw KMSError(.internalError, "no key id could be made") }
+        var request = "create\0\(name)\0\(specification.algorithm.rawValue)\0\(Self.text(of: tags))"
+        if specification != KeySpecification(specification.algorithm) {
+            request += "\0\(specification.purpose.rawValue) \(specification.isExportable) \(expiresAt ?? 0) \(detail)"
+        }
+        return try await wrapping(material, as: .first, of: id, name, at: runtime, in: context) {
+            wrapped throws(KMSError) in
+            // An import that is repeated must not bring destroyed material back into the log.
+            guard runtime.view.key(named: name)?.key.version(.first)?.state != .destroyed else {
+                throw KMSError(.alreadyExists, "the key \(name) exists already; destroyed keys keep their names")
+            }
+            var command = KeyCommand.CreateKey(
+                id: id, name: name, algorithm: specification.algorithm, wrapped: wrapped, tags: tags)
+            (command.specification, command.expiresAt) = (specification, expiresAt)
+            return try await write(
                 .createKey(command), at: runtime, request: request, idempotencyKey: idempotencyKey, in: context,
                 record: &record)
+        }
+    }
+
+    /// Wraps a new version and writes it; once more where a turnover has replaced the tenant's key in between.
+    func wrapping(
+        _ material: SharedSecret, as number: KeyVersionNumber, of id: KeyID, _ name: KeyName,
+        at runtime: PlacementRuntime, in context: RequestContext,
+        write: (WrappedKeyMaterial) async throws(KMSError) -> Written<Key>
+    ) async throws(KMSError) -> Written<Key> {
+        let wrapper = KeyWrapper(materials, at: runtime)
+        while true {
+            let tenantKey = try await ensureTenant(name.tenant, at: runtime, in: context)
+            do throws(KMSError) {
+                return try await write(
+                    wrapper.wrap(material, as: number, of: id, tenant: name.tenant, under: tenantKey))
+            } catch {
+                guard error.code == .stale, runtime.view.tenant(name.tenant)?.current?.number != tenantKey
+                else { throw error }
+            }
         }
     }
 
@@ -170,13 +213,16 @@ extension KeyService {
         guard let epoch = runtime.view.epochStatus.current else {
             throw KMSError(.sealed, "placement \(runtime.name) has no active epoch key yet")
         }
-        let wrapped = try materials.makeTenantKey(.first, tenant: name, under: epoch, at: runtime)
+        let wrapped = try KeyWrapper(materials, at: runtime).makeTenantKey(.first, of: name, under: epoch)
         do throws(KMSError) {
             let command = KeyCommand.PutTenantKey(tenant: name, number: .first, wrapped: wrapped)
             _ = try await propose(
                 .putTenantKey(command), at: runtime, principal: context.principal,
                 idempotency: try idempotency([], request: "tenant\0\(name)".utf8), deadline: context.deadline)
         } catch {
+            if error.code == .generationConflict, runtime.view.epochStatus.current != epoch {
+                return try await ensureTenant(name, at: runtime, in: context)
+            }
             // Another call made it first; its entry is applied here, or ours would not have been refused.
             guard error.code == .alreadyExists else { throw error }
         }

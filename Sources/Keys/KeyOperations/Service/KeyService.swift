@@ -18,6 +18,7 @@ package final class KeyService: Sendable {
     package let directory: DirectoryView
     package let materials: KeyUnwrapper
     let rotations = PendingRotations()
+    let usage = UsageTracker()
     let clusterID: [UInt8]
     let audit: AuditLog
     let repeats = Mutex(RepeatedCalls(window: KeyService.repeatWindow))

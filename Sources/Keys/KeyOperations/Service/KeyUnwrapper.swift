@@ -41,17 +41,28 @@ package final class KeyUnwrapper: Sendable {
         let identifier = KeyCache.Identifier(keyID: key.id.bytes, version: version.number.rawValue)
         if let cached = versions.value(identifier, generation: key.generation, now: now) { return cached }
         let ticket = versions.ticket()
-        guard let wrapped = version.wrapped, case .tenantKey(let number) = wrapped.wrapping else {
+        let secret = try open(version, of: key, at: runtime)
+        versions.insert(secret, for: identifier, generation: key.generation, now: now, ticket: ticket)
+        return secret
+    }
+
+    /// Past the cache of versions.
+    func open(_ version: KeyVersion, of key: Key, at runtime: PlacementRuntime) throws(KMSError) -> SharedSecret {
+        guard let wrapped = version.wrapped, let number = version.tenantKey else {
             throw KMSError(.invalidKeyState, "version \(version.number) of the key has no material any more")
         }
-        let tenant = try tenantSecret(key.tenant, number, at: runtime)
+        let tenant: SharedSecret
         do {
-            let scope = WrapScope.keyVersion(
-                placement: key.placement.rawValue, tenant: key.tenant.rawValue, keyID: key.id.bytes,
-                version: version.number.rawValue, tenantKey: number.rawValue)
-            let secret = SharedSecret(try hierarchy.unwrap(wrapped.bytes, under: tenant.bytes, scope: scope))
-            versions.insert(secret, for: identifier, generation: key.generation, now: now, ticket: ticket)
-            return secret
+            tenant = try tenantSecret(key.tenant, number, at: runtime)
+        } catch {
+            // A turnover may have moved the version since the caller read it.
+            guard let moved = runtime.view.key(key.id)?.key.version(version.number), moved.tenantKey != number
+            else { throw error }
+            return try open(moved, of: key, at: runtime)
+        }
+        do {
+            let scope = WrapScope(key.id, version.number, of: key.tenant, under: number, at: runtime)
+            return SharedSecret(try hierarchy.unwrap(wrapped.bytes, under: tenant.bytes, scope: scope))
         } catch {
             throw KMSError(.corruption, "the key's material cannot be opened", cause: error)
         }
@@ -72,18 +83,17 @@ package final class KeyUnwrapper: Sendable {
         -> SharedSecret
     {
         guard let record = runtime.view.tenant(name)?.key(number), let epoch = record.epoch else {
-            throw KMSError(.corruption, "the tenant's key \(number) is missing")
+            let isReplaced = runtime.view.tenant(name)?.current.map { $0.number > number } ?? false
+            throw KMSError(isReplaced ? .stale : .corruption, "the tenant's key \(number) is missing")
         }
         let slot = TenantSlot(placement: runtime.name, tenant: name, number: number, epoch: epoch)
         if let cached = tenants.withLock({ $0[slot] }) { return cached }
         let wrapping = try epochKey(epoch, at: runtime)
         do {
-            let scope = WrapScope.tenantKey(
-                placement: runtime.name.rawValue, tenant: name.rawValue, tenantKey: number.rawValue,
-                epoch: epoch.rawValue)
+            let scope = WrapScope(number, of: name, under: epoch, at: runtime)
             let secret = SharedSecret(try hierarchy.unwrap(record.wrapped.bytes, under: wrapping.bytes, scope: scope))
             tenants.withLock { tenants in
-                // The placement may have been wiped since the key was opened.
+                // The epoch may have been wiped since the key was opened.
                 guard epochs.get(placement: runtime.name.rawValue, epoch: epoch.rawValue) != nil else { return }
                 if tenants.count >= Self.tenantLimit { tenants.removeAll() }
                 tenants[slot] = secret
@@ -94,47 +104,24 @@ package final class KeyUnwrapper: Sendable {
         }
     }
 
-    /// New material, wrapped by the tenant's key; the plaintext is gone when this returns.
-    package func makeVersion(
-        of keyID: KeyID, _ number: KeyVersionNumber, tenant: TenantName, under tenantKey: TenantKeyNumber,
-        at runtime: PlacementRuntime
-    ) throws(KMSError) -> WrappedKeyMaterial {
-        let scope = WrapScope.keyVersion(
-            placement: runtime.name.rawValue, tenant: tenant.rawValue, keyID: keyID.bytes, version: number.rawValue,
-            tenantKey: tenantKey.rawValue)
-        return try makeKey(under: try tenantSecret(tenant, tenantKey, at: runtime), .tenantKey(tenantKey), scope)
-    }
-
-    /// A new tenant key, wrapped by an epoch key that this node holds.
-    package func makeTenantKey(
-        _ number: TenantKeyNumber, tenant: TenantName, under epoch: EpochNumber, at runtime: PlacementRuntime
-    ) throws(KMSError) -> WrappedKeyMaterial {
-        let scope = WrapScope.tenantKey(
-            placement: runtime.name.rawValue, tenant: tenant.rawValue, tenantKey: number.rawValue, epoch: epoch.rawValue
-        )
-        return try makeKey(under: try epochKey(epoch, at: runtime), .epoch(epoch), scope)
-    }
-
-    private func makeKey(
-        under wrappingKey: SharedSecret, _ wrapping: WrappedKeyMaterial.Wrapping, _ scope: WrapScope
-    ) throws(KMSError) -> WrappedKeyMaterial {
-        do {
-            let secret = try hierarchy.generateKey()
-            return WrappedKeyMaterial(
-                bytes: try hierarchy.wrap(secret, under: wrappingKey.bytes, scope: scope), wrapping: wrapping)
-        } catch {
-            throw KMSError(.internalError, "key material could not be made", cause: error)
+    /// Throws unless this node can open every tenant key: what it vouches for before an old epoch key goes.
+    func checkTenantKeys(at runtime: PlacementRuntime) async throws(KMSError) {
+        for tenant in runtime.view.tenants {
+            for key in tenant.keys { _ = try tenantSecret(tenant.name, key.number, at: runtime) }
+            await Task.yield()
         }
     }
 
-    private func epochKey(_ epoch: EpochNumber, at runtime: PlacementRuntime) throws(KMSError) -> SharedSecret {
+    func epochKey(_ epoch: EpochNumber, at runtime: PlacementRuntime) throws(KMSError) -> SharedSecret {
         if let key = epochs.get(placement: runtime.name.rawValue, epoch: epoch.rawValue) { return key }
         throw KMSError(.sealed, "this node has not received epoch key \(epoch) of placement \(runtime.name) yet")
     }
 
-    /// Removes a placement's epoch keys from disk and memory, and all that was opened with them.
-    func wipe(_ placement: PlacementName) throws(CryptoError) {
-        let held = epochs.list().filter { $0.id.placement == placement.rawValue }
+    /// Removes one epoch key of a placement, or all, from disk and memory, and all that was opened with them.
+    func wipe(_ placement: PlacementName, epoch: EpochNumber? = nil) throws(CryptoError) {
+        let held = epochs.list().filter {
+            $0.id.placement == placement.rawValue && $0.id.epoch == epoch?.rawValue ?? $0.id.epoch
+        }
         guard !held.isEmpty else { return }
         for listing in held { _ = try epochs.remove(placement: placement.rawValue, epoch: listing.id.epoch) }
         tenants.withLock { $0 = $0.filter { $0.key.placement != placement } }

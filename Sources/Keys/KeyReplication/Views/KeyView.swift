@@ -35,6 +35,8 @@ package final class KeyView: Sendable {
     package var keysWithDeadline: [Key] { state.withLock { $0.withDeadline.rows } }
     /// Those whose key a holder may still have, by number.
     package var openEpochs: [Epoch] { state.withLock { $0.openEpochs.rows } }
+    /// Whether a key or tenant has had one since the rows were loaded.
+    package var hasRotationPolicies: Bool { state.withLock { $0.hasRotationPolicies } }
     package func usage(of key: KeyID) -> KeyUsage? { state.withLock { $0.usage[key] } }
 
     /// How many versions are wrapped under a tenant's key.

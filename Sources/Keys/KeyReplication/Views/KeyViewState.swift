@@ -21,6 +21,7 @@ struct KeyViewState: Sendable {
     private(set) var withDeadline = SortedRows<KeyID, Key>()
     private(set) var versionCounts: [TenantKeyName: Int] = [:]
     private(set) var usage: [KeyID: KeyUsage] = [:]
+    private(set) var hasRotationPolicies = false
     private(set) var lifecycle = LifecycleRecord()
     private(set) var holders = SortedRows<UInt64, Holder>()
     private(set) var epochStatus = EpochStatus()
@@ -41,7 +42,9 @@ struct KeyViewState: Sendable {
         var place = after.map { self.place(of: $0) } ?? 0
         if place < order.count, order[place] == after { place += 1 }
         while place < order.count, page.count < limit {
-            if order[place].description.utf8.starts(with: prefix.utf8), let entry = names[order[place]] {
+            if prefix.isEmpty || order[place].description.utf8.starts(with: prefix.utf8),
+                let entry = names[order[place]]
+            {
                 page.append(entry)
             } else if !page.isEmpty {
                 break  // Names with the same beginning stand together.
@@ -91,7 +94,10 @@ struct KeyViewState: Sendable {
             let known = decoded.isEmpty ? nil : KeyID(key[1...]).flatMap { decoded[$0] }
             if let known { put(known) } else { put(KeyEntry(try Key(bytes: value))) }
         case .tenants:
-            for tenant: Tenant in try rows(inBucket: value) { tenants[tenant.name] = tenant }
+            for tenant: Tenant in try rows(inBucket: value) {
+                tenants[tenant.name] = tenant
+                if tenant.rotation != nil { hasRotationPolicies = true }
+            }
         case .epoch:
             if let value {
                 let epoch = try Epoch(bytes: value)
@@ -140,6 +146,7 @@ struct KeyViewState: Sendable {
             if isLoading { order.append(name) } else { order.insert(name, at: place(of: name)) }
         }
         keys[entry.key.id] = entry
+        if entry.key.rotation != nil { hasRotationPolicies = true }
         pending[name] = entry.key.pendingVersion == nil ? nil : entry.key
         withDeadline[entry.key.id] = entry.key.versions.allSatisfy(\.deadlines.isEmpty) ? nil : entry.key
     }

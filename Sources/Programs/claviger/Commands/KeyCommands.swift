@@ -8,7 +8,8 @@ import Topology
 struct KeyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "key", abstract: "Makes keys and changes them. A key's full name is placement/tenant/key.",
-        subcommands: [Create.self, List.self, Show.self, Rotate.self, Disable.self, Enable.self, Tag.self])
+        subcommands: [Create.self, List.self, Show.self, Rotate.self, Disable.self, Enable.self, Tag.self]
+            + KeyLifecycleCommands.all)
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(commandName: "create", abstract: "Makes a key.")

@@ -6,8 +6,9 @@ import Verification
 /// `claviger placement`
 struct PlacementCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "placement", abstract: "Shows where keys may be, and proves where they are.",
-        subcommands: [List.self, Show.self, Verify.self])
+        commandName: "placement",
+        abstract: "Shows where keys may be, proves where they are, and turns epoch keys over.",
+        subcommands: [List.self, Show.self, Verify.self] + TurnoverCommands.all)
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(commandName: "list", abstract: "Lists the placements.")

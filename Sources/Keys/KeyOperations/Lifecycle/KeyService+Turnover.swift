@@ -1,0 +1,99 @@
+import Audit
+package import KeyModel
+import KeyReplication
+
+/// Where the epochs of a placement stand.
+package struct TurnoverStatus: Sendable {
+    package let record: LifecycleRecord
+    /// Those whose key a holder may have.
+    package let epochs: [Epoch]
+    package let holders: [Holder]
+
+    init(_ view: KeyView) { (record, epochs, holders) = (view.lifecycle, view.openEpochs, view.holders) }
+
+    /// Whether every holder has wiped all but the one key that is to stay.
+    package var isComplete: Bool {
+        epochs.count == 1 && epochs[0].state == .active && epochs[0].number > record.outgoingEpoch
+    }
+
+    /// The nodes that have yet to receive the epoch's key, confirm the rewrap, or confirm their wipe.
+    package func awaited(by epoch: Epoch) -> [String] {
+        if epoch.state == .retired { return epoch.wipes.filter { $0.confirmedAt == nil }.map(\.node) }
+        let done = epoch.isNeeded ? epoch.receipts.map(\.replica) : epoch.rewrapConfirmations
+        return holders.filter { !done.contains($0.replica) }.map(\.node)
+    }
+}
+
+extension KeyService {
+    /// As a quorum confirms it.
+    package func turnoverStatus(of placement: String, in context: RequestContext) async throws(KMSError)
+        -> TurnoverStatus
+    {
+        try await audited(.describeEpochs, in: context) { record in
+            TurnoverStatus(try await self.confirmed(placement, .describeEpochs, in: context, record: &record).view)
+        }
+    }
+
+    /// Has the epoch key replaced now, and with it every tenant key if asked.
+    package func requestTurnover(
+        of placement: String, tenantKeys: Bool, idempotencyKey: [UInt8], in context: RequestContext
+    ) async throws(KMSError) -> TurnoverStatus {
+        let effect = tenantKeys ? "turnover of epoch and tenant keys" : "turnover of the epoch"
+        return try await manageEpochs(of: placement, effect, idempotencyKey, context) { _ in
+            .requestTurnover(tenantKeys: tenantKeys)
+        }
+    }
+
+    /// Changes the settings that are given, in milliseconds.
+    package func configureTurnover(
+        of placement: String, epochPeriod: Int64?, backupRetention: Int64?, idempotencyKey: [UInt8],
+        in context: RequestContext
+    ) async throws(KMSError) -> TurnoverStatus {
+        let effect = [epochPeriod.map { "epoch period \($0) ms" }, backupRetention.map { "backup retention \($0) ms" }]
+        return try await manageEpochs(
+            of: placement, effect.compactMap { $0 }.joined(separator: ", "), idempotencyKey, context
+        ) {
+            _ in .configure(epochPeriod: epochPeriod, backupRetention: backupRetention)
+        }
+    }
+
+    /// Records the caller's word that the disk of a former holder is destroyed.
+    package func attestWipe(
+        of node: String, incarnation: UInt32, in placement: String, idempotencyKey: [UInt8], in context: RequestContext
+    ) async throws(KMSError) -> TurnoverStatus {
+        let effect = "disk \(incarnation) of node \(node) attested as destroyed"
+        return try await manageEpochs(of: placement, effect, idempotencyKey, context) { view in
+            let wipe = view.lifecycle.formerHolders.map(\.wipe).last {
+                $0.node == node && $0.incarnation == incarnation
+            }
+            guard let wipe else {
+                throw KMSError(
+                    .keyNotFound, "there is no such former holder: see `claviger placement epochs \(placement)`")
+            }
+            return .attestWipe(replica: wipe.replica, by: context.principal)
+        }
+    }
+
+    private func manageEpochs(
+        of placement: String, _ effect: String, _ idempotencyKey: [UInt8], _ context: RequestContext,
+        command: (KeyView) throws -> LifecycleCommand
+    ) async throws(KMSError) -> TurnoverStatus {
+        try await audited(.manageEpochs, in: context) { record in
+            let runtime = try await self.confirmed(placement, .manageEpochs, in: context, record: &record)
+            record.effect = effect
+            _ = try await self.propose(try command(runtime.view), at: runtime, 0, idempotencyKey, context, &record)
+            return TurnoverStatus(runtime.view)
+        }
+    }
+
+    private func confirmed(
+        _ placement: String, _ action: Action, in context: RequestContext, record: inout AuditRecord
+    ) async throws(KMSError) -> PlacementRuntime {
+        let name = try PlacementName(placement)
+        record.placement = name.rawValue
+        let runtime = try runtime(of: name)
+        try authorize(action, AccessTarget(placement: name), at: runtime, in: context, record: &record)
+        try await confirm(runtime, in: context)
+        return runtime
+    }
+}

@@ -1,0 +1,138 @@
+import Cluster
+import KeyModel
+import KeyReplication
+package import Peering
+import Raft
+
+extension PeerService {
+    /// Asks a holder to put the uses of one key into the log.
+    package static let reportUsage = PeerService(rawValue: 23)
+}
+
+/// Puts a node's uses of keys into the log of their placement, seldom enough that using a key costs no consensus.
+struct UsageReporter: Sendable {
+    let service: KeyService
+    let runtime: PlacementRuntime
+    /// Keys with unreported uses: those that this round has yet to look at, and those for the next one.
+    private var round: [KeyID] = []
+    private var later: Set<KeyID> = []
+
+    /// How far the log's time of a caller's last use may lag.
+    private static let precision = Milliseconds.hour
+    /// Bounds of one pass, and of the bytes after which an entry ends.
+    private static let most = (looked: 1024, reported: 256, bytes: 12 * 1024)
+
+    init(service: KeyService, runtime: PlacementRuntime) {
+        self.service = service
+        self.runtime = runtime
+    }
+
+    /// Reports what is due; returns those keys.
+    mutating func reportDue() async throws(KMSError) -> [KeyID] {
+        later.formUnion(service.usage.takeArrivals(in: runtime.name))
+        if round.isEmpty { (round, later) = (Array(later), []) }
+        var due: [KeyID] = []
+        let now = service.wallClock()
+        for _ in 0..<Self.most.looked where due.count < Self.most.reported {
+            guard let id = round.popLast() else { break }
+            guard let unreported = service.usage.peek(id, in: runtime.name) else { continue }
+            later.insert(id)
+            if isDue(unreported, now: now) { due.append(id) }
+        }
+        try await report(due)
+        return due
+    }
+
+    /// New callers are reported at once, and counts as soon as they matter for a rotation.
+    private func isDue(_ unreported: UsageTracker.Unreported, now: Int64) -> Bool {
+        guard (now - unreported.since).magnitude < Self.precision, let key = runtime.view.key(unreported.key)?.key,
+            let logged = runtime.view.usage(of: key.id)
+        else { return true }
+        let isFull = logged.callers.count >= KeyUsage.mostCallers
+        for (caller, time) in unreported.lastUses {
+            let known = logged.callers.first {
+                $0.version == caller.version
+                    && (isFull || $0.principal == caller.principal && $0.region == service.region.name)
+            }
+            if time - (known?.lastUsed ?? 0) >= Self.precision { return true }
+        }
+        guard let added = unreported.totals.first(where: { $0.version == key.primary }) else { return false }
+        let (policy, total) = (
+            RotationPolicy(of: key, tenant: runtime.view.tenant(key.tenant)), logged.total(of: key.primary)
+        )
+        return [(policy.uses, total.uses, added.uses), (policy.bytes, total.bytes, added.bytes)].contains {
+            bound, total, added in bound > 0 && (added >= bound / 100 || total >= bound - bound / 10)
+        }
+    }
+
+    /// Where the outcome is unknown the counts are reported again: a key rotates early rather than late.
+    private func report(_ keys: [KeyID]) async throws(KMSError) {
+        let taken = keys.compactMap { service.usage.begin($0, in: runtime.name) }
+        var isLogged = false
+        defer {
+            let now = service.wallClock()
+            for report in taken { service.usage.settle(report, isLogged: isLogged, in: runtime.name, now: now) }
+        }
+        var rest = taken.flatMap(parts(of:))[...]
+        while !rest.isEmpty {
+            var bytes = 0
+            let batch = rest.prefix { part in
+                defer { bytes += part.callers.reduce(64) { $0 + $1.principal.utf8.count + $1.region.utf8.count + 20 } }
+                return bytes < Self.most.bytes
+            }
+            try await service.maintain(runtime, by: .maintenance(.recordUsage(Array(batch))))
+            rest = rest.dropFirst(batch.count)
+        }
+        isLogged = true
+    }
+
+    /// In parts that fit an entry whatever the names are.
+    private func parts(of unreported: UsageTracker.Unreported) -> [KeyUsage] {
+        let callers = unreported.lastUses.map {
+            KeyUsage.Caller(version: $0.version, principal: $0.principal, region: service.region.name, lastUsed: $1)
+        }
+        return stride(from: 0, to: max(1, callers.count), by: 8).map { start in
+            KeyUsage(
+                key: unreported.key, callers: Array(callers[start...].prefix(8)),
+                totals: start == 0 ? unreported.totals : [])
+        }
+    }
+
+    // MARK: On demand
+
+    /// Has every holder report a key now. Returns the names of those that did not.
+    func collect(_ key: KeyID, within time: Duration) async -> [String] {
+        let body = PeerBodyWriter(runtime.name, numbers: [key.high, key.low]).bytes
+        return await withTaskGroup(of: String?.self) { group in
+            for holder in runtime.view.holders {
+                group.addTask {
+                    let replica = ReplicaID(holder.replica)
+                    if replica == service.cluster.replica {
+                        return (try? await report([key])) == nil ? holder.node : nil
+                    }
+                    let answer = try? await service.cluster.network.call(
+                        .reportUsage, on: replica, body: body, timeout: time)
+                    return answer == nil ? holder.node : nil
+                }
+            }
+            var silent: [String] = []
+            for await node in group { if let node { silent.append(node) } }
+            return silent.sorted()
+        }
+    }
+
+    /// Answers `collect` of other holders.
+    static func serve(at service: KeyService) {
+        service.cluster.network.serve(.reportUsage) { [weak service] peer, body in
+            var reader = try PeerBodyReader(body)
+            let name = try PlacementName(try reader.text(limit: 64))
+            let key = KeyID(high: try reader.number(), low: try reader.number())
+            try reader.finish()
+            guard let service, let runtime = service.placements[name], runtime.view.holder(peer.replica.rawValue) != nil
+            else { throw KMSError(.sovereigntyViolation, "\(peer.name) and this node do not both hold \(name)") }
+            try await service.requireLifecycle(at: runtime, in: service.ownContext)
+            try await UsageReporter(service: service, runtime: runtime).report([key])
+            return PeerBodyWriter().bytes
+        }
+    }
+}

@@ -1,0 +1,88 @@
+import KeyModel
+import Synchronization
+
+/// The uses of keys at this node that its groups' logs do not have yet.
+final class UsageTracker: Sendable {
+    /// Of one key.
+    struct Unreported {
+        struct Caller: Hashable {
+            let version: KeyVersionNumber
+            let principal: String
+        }
+
+        let key: KeyID
+        /// The first of these uses, in milliseconds since 1970.
+        var since: Int64
+        var lastUses: [Caller: Int64] = [:]
+        var totals: [KeyUsage.Total] = []
+
+        mutating func add(_ total: KeyUsage.Total) {
+            guard let place = totals.firstIndex(where: { $0.version == total.version }) else {
+                return totals.append(total)
+            }
+            totals[place].uses &+= total.uses
+            totals[place].bytes &+= total.bytes
+        }
+    }
+
+    private struct Table {
+        var keys: [KeyID: Unreported] = [:]
+        /// Keys that came since `takeArrivals`.
+        var arrivals: [KeyID] = []
+
+        mutating func change(_ key: KeyID, at now: Int64, _ body: (inout Unreported) -> Void) {
+            let count = keys.count
+            body(&keys[key, default: Unreported(key: key, since: now)])
+            if keys.count > count { arrivals.append(key) }
+        }
+    }
+
+    private let tables = Mutex<[PlacementName: Table]>([:])
+
+    /// Counts one successful use; `now` is in milliseconds since 1970.
+    func note(_ key: Key, version: KeyVersionNumber, _ use: KeyUse, bytes: Int, principal: String, at now: Int64) {
+        tables.withLock {
+            $0[key.placement, default: Table()].change(key.id, at: now) {
+                $0.lastUses[.init(version: version, principal: principal)] = now
+                if use == .protect { $0.add(.init(version: version, uses: 1, bytes: UInt64(clamping: bytes))) }
+            }
+        }
+    }
+
+    func takeArrivals(in placement: PlacementName) -> [KeyID] {
+        tables.withLock { tables in
+            defer { tables[placement]?.arrivals = [] }
+            return tables[placement]?.arrivals ?? []
+        }
+    }
+
+    func peek(_ key: KeyID, in placement: PlacementName) -> Unreported? { tables.withLock { $0[placement]?.keys[key] } }
+
+    /// Takes the totals, so that they are reported once. The callers stay until `settle`: whoever asks meanwhile must
+    /// not be told that there are none.
+    func begin(_ key: KeyID, in placement: PlacementName) -> Unreported? {
+        tables.withLock { tables in
+            defer { tables[placement]?.keys[key]?.totals = [] }
+            return tables[placement]?.keys[key]
+        }
+    }
+
+    /// Forgets what the log has now, or takes the totals back.
+    func settle(_ report: Unreported, isLogged: Bool, in placement: PlacementName, now: Int64) {
+        tables.withLock { tables in
+            var isEmpty = false
+            tables[placement]?.change(report.key, at: now) { rest in
+                if isLogged {
+                    rest.lastUses = rest.lastUses.filter { report.lastUses[$0.key] != $0.value }
+                    rest.since = now
+                } else {
+                    for total in report.totals { rest.add(total) }
+                }
+                isEmpty = rest.lastUses.isEmpty && rest.totals.isEmpty
+            }
+            if isEmpty { tables[placement]?.keys[report.key] = nil }
+        }
+    }
+
+    func forget(_ placement: PlacementName) { tables.withLock { $0[placement] = nil } }
+}

@@ -1,0 +1,280 @@
+import ArgumentParser
+import Bytes
+import ClientAPI
+import ProgramSupport
+
+/// The commands of `claviger key` for states, rotation and destruction.
+enum KeyLifecycleCommands {
+    static let all: [any ParsableCommand.Type] = [
+        AutoRotate.self, Usage.self, Floor.self, Deactivate.self, Compromise.self, ScheduleDestroy.self,
+        CancelDestroy.self, Destroy.self, Receipt.self,
+    ]
+
+    /// What all changes of state take.
+    struct StateOptions: ParsableArguments {
+        @OptionGroup var key: KeyOptions
+
+        @Option(help: ArgumentHelp("One version; all if absent.", valueName: "n"))
+        var version: UInt32?
+
+        @Option(help: ArgumentHelp("Why, for the audit log.", valueName: "text"))
+        var reason: String?
+
+        @OptionGroup var expected: KeyGeneration
+
+        func run(_ method: LifecycleMethod, days: UInt32? = nil, evenIfUsed: Bool = false) async throws {
+            try await key.show {
+                try await $0.changeState(
+                    method, of: key.name, version: version, days: days, evenIfUsed: evenIfUsed, reason: reason ?? "",
+                    expectedGeneration: expected.generation
+                ).key
+            }
+        }
+    }
+
+    struct Deactivate: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "deactivate", abstract: "Ends encrypting and signing; decrypting and verifying go on.")
+
+        @OptionGroup var change: StateOptions
+
+        func run() async throws { try await change.run(.deactivateKey) }
+    }
+
+    struct Compromise: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "compromise", abstract: "Marks a key or version as known to others, for good.")
+
+        @OptionGroup var change: StateOptions
+
+        func run() async throws { try await change.run(.compromiseKey) }
+    }
+
+    struct ScheduleDestroy: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "schedule-destroy", abstract: "Stops all use now, and destroys after a waiting period.")
+
+        @OptionGroup var change: StateOptions
+
+        @Option(help: ArgumentHelp("The waiting period, 7 to 90.", valueName: "d"))
+        var days: UInt32 = 30
+
+        @Flag(help: "Also if it was used in the last 7 days.")
+        var evenIfUsed = false
+
+        func run() async throws { try await change.run(.scheduleDestruction, days: days, evenIfUsed: evenIfUsed) }
+    }
+
+    struct CancelDestroy: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "cancel-destroy", abstract: "Takes back a destruction that still waits.")
+
+        @OptionGroup var change: StateOptions
+
+        func run() async throws { try await change.run(.cancelDestruction) }
+    }
+
+    struct Destroy: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "destroy", abstract: "Destroys now what is scheduled for destruction. There is no way back.")
+
+        @OptionGroup var change: StateOptions
+
+        @Flag(help: "Also if it was used in the last 7 days.")
+        var evenIfUsed = false
+
+        func run() async throws { try await change.run(.destroyKey, evenIfUsed: evenIfUsed) }
+    }
+
+    struct Receipt: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "receipt", abstract: "Says since when a destroyed version is gone, and who has confirmed it.")
+
+        @OptionGroup var key: KeyOptions
+
+        @Option(help: ArgumentHelp("The primary one if absent.", valueName: "n"))
+        var version: UInt32?
+
+        func run() async throws {
+            let row = ReceiptRow(try await key.federation.use { try await $0.receipt(for: key.name, version: version) })
+            try key.federation.output.item(row, text: row.text)
+        }
+    }
+
+    struct Usage: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "usage", abstract: "Says who used which version last, when, and in which region.")
+
+        @OptionGroup var key: KeyOptions
+
+        func run() async throws {
+            let row = UsageRow(try await key.federation.use { try await $0.usage(of: key.name) })
+            try key.federation.output.item(row, text: row.text(ifEmpty: "no use is on record"))
+        }
+    }
+
+    struct Floor: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "floor", abstract: "Sets the oldest version that may still decrypt or verify.")
+
+        private struct Row: Encodable {
+            let floor: UInt32
+            let dryRun: Bool
+            let hit: UsageRow
+        }
+
+        @OptionGroup var key: KeyOptions
+
+        @Option(help: ArgumentHelp("The oldest version that stays usable.", valueName: "n"))
+        var version: UInt32
+
+        @Flag(help: "Only says who would be hit.")
+        var dryRun = false
+
+        @OptionGroup var expected: KeyGeneration
+
+        func run() async throws {
+            let answer = try await key.federation.use {
+                try await $0.setFloor(version, of: key.name, isDryRun: dryRun, expectedGeneration: expected.generation)
+            }
+            let hit = UsageRow(answer.hit)
+            let title = "the floor \(dryRun ? "would be" : "is") version \(version), which hits:\n"
+            try key.federation.output.item(
+                Row(floor: version, dryRun: dryRun, hit: hit), text: title + hit.text(ifEmpty: "no caller on record"))
+        }
+    }
+
+    struct AutoRotate: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "auto-rotate", abstract: "Shows or replaces the bounds at which a key rotates by itself.")
+
+        private struct Row: Encodable {
+            @Nullable var age: String?
+            @Nullable var uses: UInt64?
+            @Nullable var bytes: UInt64?
+            let inherited: Bool
+        }
+
+        @OptionGroup var federation: FederationOptions
+
+        @Argument(help: "A key, or placement/tenant for the default of that tenant's AES keys.")
+        var name: String
+
+        @Option(help: ArgumentHelp("The age of the primary version, as 12h or 90d.", valueName: "time"))
+        var age: PeriodArgument?
+
+        @Option(help: ArgumentHelp("How often it has encrypted or signed.", valueName: "n"))
+        var uses: UInt64?
+
+        @Option(help: ArgumentHelp("How many bytes it has encrypted or signed.", valueName: "n"))
+        var bytes: UInt64?
+
+        @Flag(help: "No bounds, whatever the tenant's default is.")
+        var off = false
+
+        @Flag(help: "The tenant's default.")
+        var inherit = false
+
+        private var choices: Int { [age != nil || uses != nil || bytes != nil, off, inherit].count { $0 } }
+
+        func validate() throws {
+            guard choices <= 1 else { throw ValidationError("bounds, --off and --inherit exclude each other") }
+        }
+
+        func run() async throws {
+            var wanted = Claviger_V1_AutoRotation()
+            (wanted.ageMs, wanted.uses, wanted.bytes) = (UInt64(age?.milliseconds ?? 0), uses ?? 0, bytes ?? 0)
+            wanted.inherited = inherit
+            let found = try await federation.use {
+                try await choices == 0 ? $0.autoRotation(of: name) : $0.setAutoRotation(wanted, of: name)
+            }
+            let row = Row(
+                age: found.ageMs == 0 ? nil : PeriodArgument(Int64(clamping: found.ageMs)).description,
+                uses: found.uses == 0 ? nil : found.uses, bytes: found.bytes == 0 ? nil : found.bytes,
+                inherited: found.inherited)
+            let bounds = [row.age, row.uses.map { "\($0) uses" }, row.bytes.map { "\($0) bytes" }].compactMap { $0 }
+            let rule = "after " + bounds.joined(separator: " or ") + (row.inherited ? ", by the tenant's default" : "")
+            try federation.output.item(row, text: "\(name) rotates \(bounds.isEmpty ? "by hand only" : rule)")
+        }
+    }
+}
+
+// MARK: - Results
+
+private struct ReceiptRow: Encodable {
+    let name: String
+    let id: String
+    let version: UInt32
+    @Nullable var unusableSince: String?
+    @Nullable var destroyAfter: String?
+    @Nullable var destroyed: String?
+    @Nullable var goneFromStoresSince: String?
+    @Nullable var goneFromBackupsFrom: String?
+    let holders: [WipeRow]
+
+    init(_ receipt: Claviger_V1_Receipt) {
+        (name, id, version) = (receipt.name, Hexadecimal.encode(Array(receipt.keyID)), receipt.version)
+        holders = receipt.holders.map(WipeRow.init)
+        unusableSince = Timestamp.text(receipt.unusableSince)
+        destroyAfter = Timestamp.text(receipt.destroyAfter)
+        destroyed = Timestamp.text(receipt.destroyed)
+        goneFromStoresSince = Timestamp.text(receipt.goneFromStoresSince)
+        goneFromBackupsFrom = Timestamp.text(receipt.goneFromBackupsFrom)
+    }
+
+    var text: String {
+        """
+        key                               \(name), version \(version)
+        id                                \(id)
+        unusable since                    \(unusableSince ?? "-")
+        destroyed                         \(destroyed ?? "not before \(destroyAfter ?? "-")")
+        gone from every live store since  \(goneFromStoresSince ?? "open")
+        gone from every backup from       \(goneFromBackupsFrom ?? "open")
+
+        \(WipeRow.table("holder", holders))
+        """
+    }
+}
+
+private struct UsageRow: Encodable {
+    struct Caller: Encodable {
+        let version: UInt32
+        let principal: String
+        let region: String
+        let lastUsed: String
+    }
+
+    struct Total: Encodable {
+        let version: UInt32
+        let uses: UInt64
+        let bytes: UInt64
+    }
+
+    let callers: [Caller]
+    let totals: [Total]
+    let silentHolders: [String]
+
+    init(_ usage: Claviger_V1_KeyUsage) {
+        callers = usage.callers.map {
+            Caller(
+                version: $0.version, principal: $0.principal, region: $0.region,
+                lastUsed: Timestamp.text($0.lastUsed) ?? "-")
+        }
+        totals = usage.totals.map { Total(version: $0.version, uses: $0.uses, bytes: $0.bytes) }
+        silentHolders = usage.silentHolders
+    }
+
+    func text(ifEmpty none: String) -> String {
+        let rows = callers.map { ["\($0.version)", $0.principal, $0.lastUsed, $0.region] }
+        var parts = [rows.isEmpty ? none : Output.table(["version", "principal", "last used", "region"], rows)]
+        if !totals.isEmpty {
+            let sums = totals.map { ["\($0.version)", "\($0.uses)", "\($0.bytes)"] }
+            parts.append(Output.table(["version", "encrypted or signed", "bytes"], sums))
+        }
+        if !silentHolders.isEmpty {
+            parts.append(
+                "no answer from \(silentHolders.joined(separator: ", ")): the latest uses there may be missing")
+        }
+        return parts.joined(separator: "\n\n")
+    }
+}

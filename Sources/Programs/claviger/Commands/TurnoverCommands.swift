@@ -1,0 +1,194 @@
+import ArgumentParser
+import ClientAPI
+
+/// The commands of `claviger placement` for epoch keys.
+enum TurnoverCommands {
+    static let all: [any ParsableCommand.Type] = [Epochs.self, Turnover.self, Configure.self, AttestWipe.self]
+
+    /// The placement that a command is about.
+    struct Options: ParsableArguments {
+        @OptionGroup var federation: FederationOptions
+
+        @Argument(help: "The placement.")
+        var name: String
+
+        /// Prints the epochs that a call returns.
+        func show(_ call: (FailoverClient) async throws -> Claviger_V1_Epochs) async throws {
+            let row = EpochsRow(try await federation.use(call))
+            try federation.output.item(row, text: row.text)
+        }
+    }
+
+    struct Epochs: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "epochs", abstract: "Shows which epoch keys exist, and whom their turnover waits for.")
+
+        @OptionGroup var placement: Options
+
+        func run() async throws { try await placement.show { try await $0.epochs(of: placement.name) } }
+    }
+
+    struct Turnover: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "turnover", abstract: "Replaces the epoch key now.")
+
+        @OptionGroup var placement: Options
+
+        @Flag(help: "Replaces every tenant key too.")
+        var tenantKeys = false
+
+        @Flag(help: "Ends when every holder has wiped the old key; fails after 10 minutes without progress.")
+        var wait = false
+
+        func run() async throws {
+            var isStuck = false
+            try await placement.show { client in
+                var status = try await client.requestTurnover(of: placement.name, tenantKeys: tenantKeys)
+                var changed = ContinuousClock.now
+                while wait, !status.complete, !isStuck {
+                    try await Task.sleep(for: .milliseconds(500))
+                    let next = try await client.epochs(of: placement.name)
+                    if next != status { (status, changed) = (next, .now) }
+                    isStuck = .now - changed > .seconds(600)
+                }
+                return status
+            }
+            if isStuck { throw CommandFailure("the turnover is not complete; it goes on by itself") }
+        }
+    }
+
+    struct Configure: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "configure", abstract: "Sets how long epoch keys and backups last.")
+
+        @OptionGroup var placement: Options
+
+        @Option(help: ArgumentHelp("How long an epoch key wraps: 1h to 7d.", valueName: "time"))
+        var epochPeriod: PeriodArgument?
+
+        @Option(help: ArgumentHelp("How long copies of the holders' disks are kept, as 30d.", valueName: "time"))
+        var backupRetention: PeriodArgument?
+
+        func validate() throws {
+            guard epochPeriod != nil || backupRetention != nil else {
+                throw ValidationError("--epoch-period or --backup-retention is needed")
+            }
+        }
+
+        func run() async throws {
+            try await placement.show {
+                try await $0.configureTurnover(
+                    of: placement.name, epochPeriod: epochPeriod?.milliseconds,
+                    backupRetention: backupRetention?.milliseconds)
+            }
+        }
+    }
+
+    struct AttestWipe: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "attest-wipe", abstract: "Vouches that the disk of a former holder is destroyed.")
+
+        @OptionGroup var placement: Options
+
+        @Argument(help: "The node that had the disk.")
+        var node: String
+
+        @Option(help: ArgumentHelp("Which of its disks, as `placement epochs` shows it.", valueName: "n"))
+        var incarnation: UInt32 = 1
+
+        func run() async throws {
+            try await placement.show { try await $0.attestWipe(of: node, incarnation: incarnation, in: placement.name) }
+        }
+    }
+}
+
+/// Whole hours or days: `12h`, `90d`.
+struct PeriodArgument: ExpressibleByArgument, CustomStringConvertible {
+    private static let units: [(name: String, size: Int64)] = [("d", 86_400_000), ("h", 3_600_000), ("m", 60_000)]
+    let milliseconds: Int64
+
+    init(_ milliseconds: Int64) { self.milliseconds = milliseconds }
+
+    init?(argument: String) {
+        guard let unit = Self.units.first(where: { argument.hasSuffix($0.name) }),
+            let count = UInt32(argument.dropLast())
+        else { return nil }
+        milliseconds = Int64(count) * unit.size
+    }
+
+    var description: String {
+        let unit = Self.units.first { milliseconds.isMultiple(of: $0.size) } ?? ("ms", 1)
+        return "\(milliseconds / unit.size)\(unit.name)"
+    }
+}
+
+// MARK: - Results
+
+/// A disk that had epoch keys, and whether they are wiped.
+struct WipeRow: Encodable {
+    let node: String
+    let incarnation: UInt32
+    let region: String
+    @Nullable var confirmed: String?
+    @Nullable var attestedBy: String?
+
+    init(_ wipe: Claviger_V1_WipeConfirmation) {
+        (node, incarnation, region) = (wipe.node, wipe.incarnation, wipe.region)
+        confirmed = Timestamp.text(wipe.confirmed)
+        attestedBy = wipe.attestedBy.unlessEmpty
+    }
+
+    static func table(_ title: String, _ rows: [WipeRow]) -> String {
+        let cells = rows.map { row in
+            let word = row.attestedBy.map { "attested by \($0)" } ?? "confirmed"
+            return [
+                row.node, "\(row.incarnation)", row.region, row.confirmed.map { "\(word) \($0)" } ?? "not confirmed",
+            ]
+        }
+        return Output.table([title, "incarnation", "region", "wipe"], cells)
+    }
+}
+
+private struct EpochsRow: Encodable {
+    struct Epoch: Encodable {
+        let epoch: UInt32
+        let phase: String
+        @Nullable var activated: String?
+        let tenantKeys: UInt64
+        let waitsFor: [String]
+    }
+
+    let complete: Bool
+    let epochPeriod: String
+    let backupRetention: String
+    let epochs: [Epoch]
+    let formerHolders: [WipeRow]
+
+    init(_ status: Claviger_V1_Epochs) {
+        complete = status.complete
+        epochPeriod = PeriodArgument(status.epochPeriodMs).description
+        backupRetention = PeriodArgument(status.backupRetentionMs).description
+        epochs = status.epochs.map {
+            Epoch(
+                epoch: $0.number, phase: $0.phase, activated: Timestamp.text($0.activated), tenantKeys: $0.tenantKeys,
+                waitsFor: $0.waitsFor)
+        }
+        formerHolders = status.formerHolders.map(WipeRow.init)
+    }
+
+    private static let columns: [Column<Epoch>] = [
+        Column("epoch") { "\($0.epoch)" }, Column("phase") { $0.phase }, Column("activated") { $0.activated ?? "-" },
+        Column("tenant keys") { "\($0.tenantKeys)" },
+        Column("waits for") { $0.waitsFor.joined(separator: ",").unlessEmpty ?? "-" },
+    ]
+
+    var text: String {
+        """
+        turnover          \(complete ? "complete" : "under way")
+        epoch period      \(epochPeriod)
+        backup retention  \(backupRetention)
+
+        \(Output.table(Self.columns, of: epochs))
+        """ + (formerHolders.isEmpty ? "" : "\n\n" + WipeRow.table("former holder", formerHolders))
+    }
+}

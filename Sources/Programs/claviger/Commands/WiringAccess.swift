@@ -1,0 +1,3 @@
+import ArgumentParser
+
+enum AccessCommands { static let all: [any ParsableCommand.Type] = [] }

@@ -1,0 +1,3 @@
+import ArgumentParser
+
+enum CryptoCommands { static let all: [any ParsableCommand.Type] = [EncryptCommand.self, DecryptCommand.self] }

@@ -1,0 +1,197 @@
+import ClientAPI
+import KeyModel
+package import KeyOperations
+package import NIOCore
+import SwiftProtobuf
+package import UnaryGRPC
+
+/// Serves states, rotation, destruction and turnover, with one task per call.
+package struct LifecycleHandler: AsyncUnaryService {
+    package let methods = LifecycleMethod.allCases.map(\.path)
+    private let service: KeyService
+    private let metrics: OperationMetrics
+
+    package init(service: KeyService, metrics: OperationMetrics) {
+        self.service = service
+        self.metrics = metrics
+    }
+
+    package static var operations: [String] { LifecycleMethod.allCases.map(\.rawValue) }
+
+    package func handle(_ call: UnaryCall) async throws -> ByteBuffer {
+        let method = LifecycleMethod.allCases[call.methodIndex]
+        return try await metrics.recording(method.rawValue) { () throws(KMSError) in
+            try encode(await answer(method, call))
+        }
+    }
+
+    private func answer(_ method: LifecycleMethod, _ call: UnaryCall) async throws(KMSError) -> any Message {
+        let context = try call.context(token: [UInt8]())
+        switch method {
+        case .deactivateKey, .compromiseKey, .scheduleDestruction, .cancelDestruction, .destroyKey:
+            return try await changeState(method, call)
+        case .getReceipt: return try await receipt(decode(call), in: context)
+        case .getKeyUsage:
+            let request: Claviger_V1_GetKeyUsageRequest = try decode(call)
+            return try await service.usage(of: request.name, in: context).message
+        case .setKeyFloor: return try await setFloor(call)
+        case .setAutoRotation: return try await setRotation(call)
+        case .getAutoRotation:
+            let request: Claviger_V1_GetAutoRotationRequest = try decode(call)
+            let found = try await service.rotation(of: request.name, in: call.context(token: request.consistencyToken))
+            return Claviger_V1_AutoRotation(found.policy, isInherited: found.isInherited)
+        case .describeEpochs:
+            let request: Claviger_V1_DescribeEpochsRequest = try decode(call)
+            return try await service.turnoverStatus(of: request.placement, in: context).message
+        case .requestTurnover:
+            let request: Claviger_V1_RequestTurnoverRequest = try decode(call)
+            return try await service.requestTurnover(
+                of: request.placement, tenantKeys: request.tenantKeys, idempotencyKey: Array(request.idempotencyKey),
+                in: context
+            ).message
+        case .configureTurnover:
+            let request: Claviger_V1_ConfigureTurnoverRequest = try decode(call)
+            return try await service.configureTurnover(
+                of: request.placement, epochPeriod: request.hasEpochPeriodMs ? request.epochPeriodMs : nil,
+                backupRetention: request.hasBackupRetentionMs ? request.backupRetentionMs : nil,
+                idempotencyKey: Array(request.idempotencyKey), in: context
+            ).message
+        case .attestWipe:
+            let request: Claviger_V1_AttestWipeRequest = try decode(call)
+            return try await service.attestWipe(
+                of: request.node, incarnation: request.incarnation, in: request.placement,
+                idempotencyKey: Array(request.idempotencyKey), in: context
+            ).message
+        }
+    }
+
+    private func changeState(
+        _ method: LifecycleMethod, _ call: UnaryCall
+    ) async throws(KMSError) -> Claviger_V1_KeyResponse {
+        let request: Claviger_V1_KeyStateRequest = try decode(call)
+        // Whoever gives DestroyKey a number of days does not mean now.
+        guard method == .scheduleDestruction || !request.hasDays else {
+            throw KMSError(.invalidRequest, "only ScheduleDestruction takes days")
+        }
+        let days = request.hasDays ? Int64(request.days) : Destruction.defaultWaitingDays
+        guard Destruction.waitingDays.contains(days) else {
+            throw KMSError(.invalidRequest, "the waiting period is 7 to 90 days")
+        }
+        guard request.reason.utf8.count <= 128 else {
+            throw KMSError(.invalidRequest, "a reason has at most 128 bytes")
+        }
+        let change: LifecycleCommand.StateChange =
+            switch method {
+            case .deactivateKey: .deactivate
+            case .compromiseKey: .compromise
+            case .scheduleDestruction:
+                .scheduleDestruction(wait: days * Milliseconds.day, evenIfUsed: request.evenIfUsed)
+            case .destroyKey: .destroy(evenIfUsed: request.evenIfUsed)
+            default: .cancelDestruction
+            }
+        return try await service.changeState(
+            of: request.name, version: request.hasVersion ? KeyVersionNumber(request.version) : nil, change,
+            reason: request.reason, expected: request.expectedGeneration, idempotencyKey: Array(request.idempotencyKey),
+            in: call.context(token: request.consistencyToken)
+        ).message
+    }
+
+    private func receipt(
+        _ request: Claviger_V1_GetReceiptRequest, in context: RequestContext
+    ) async throws(KMSError) -> Claviger_V1_Receipt {
+        let (key, version, receipt) = try await service.receipt(
+            for: request.name, version: request.hasVersion ? KeyVersionNumber(request.version) : nil, in: context)
+        var reply = Claviger_V1_Receipt()
+        (reply.name, reply.keyID, reply.version) = (key.name.description, .init(key.id.bytes), version.number.rawValue)
+        reply.unusableSince = receipt.destruction.unusableSince
+        reply.destroyAfter = version.deadlines.map(\.date).min() ?? 0
+        reply.destroyed = receipt.destruction.destroyedAt ?? 0
+        reply.goneFromStoresSince = receipt.goneFromStores ?? 0
+        reply.goneFromBackupsFrom = receipt.goneFromBackups ?? 0
+        reply.holders = receipt.holders.map(\.message)
+        return reply
+    }
+
+    private func setFloor(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_SetKeyFloorResponse {
+        let request: Claviger_V1_SetKeyFloorRequest = try decode(call)
+        let (written, survey) = try await service.setFloor(
+            KeyVersionNumber(request.version), of: request.name, isDryRun: request.dryRun,
+            expected: request.expectedGeneration, idempotencyKey: Array(request.idempotencyKey),
+            in: call.context(token: request.consistencyToken))
+        return .with {
+            ($0.key, $0.hit) = ((written?.value ?? survey.key).message, survey.message)
+            $0.consistencyToken = .init(written?.token.encoded ?? [])
+        }
+    }
+
+    private func setRotation(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_AutoRotation {
+        let request: Claviger_V1_SetAutoRotationRequest = try decode(call)
+        let wanted = request.rotation
+        let policy = RotationPolicy(age: wanted.ageMs, uses: wanted.uses, bytes: wanted.bytes)
+        guard !wanted.inherited || policy == RotationPolicy() else {
+            throw KMSError(.invalidRequest, "a key that inherits its bounds has none of its own")
+        }
+        let written = try await service.setRotation(
+            wanted.inherited ? nil : policy, of: request.name, idempotencyKey: Array(request.idempotencyKey),
+            in: call.context(token: request.consistencyToken))
+        var reply = Claviger_V1_AutoRotation(written.value, isInherited: wanted.inherited)
+        reply.consistencyToken = .init(written.token.encoded)
+        return reply
+    }
+}
+
+extension Claviger_V1_AutoRotation {
+    fileprivate init(_ policy: RotationPolicy, isInherited: Bool) {
+        self.init()
+        (ageMs, uses, bytes, inherited) = (policy.age, policy.uses, policy.bytes, isInherited)
+    }
+}
+
+extension Wipe {
+    fileprivate var message: Claviger_V1_WipeConfirmation {
+        .with {
+            ($0.node, $0.incarnation, $0.region) = (node, incarnation, region)
+            ($0.confirmed, $0.attestedBy) = (confirmedAt ?? 0, attestedBy)
+        }
+    }
+}
+
+extension UsageSurvey {
+    fileprivate var message: Claviger_V1_KeyUsage {
+        var message = Claviger_V1_KeyUsage()
+        message.silentHolders = silent
+        message.callers = usage.callers.map { caller in
+            .with {
+                ($0.version, $0.lastUsed) = (caller.version.rawValue, caller.lastUsed)
+                ($0.principal, $0.region) = (caller.principal, caller.region)
+            }
+        }
+        message.totals = usage.totals.map { total in
+            .with { ($0.version, $0.uses, $0.bytes) = (total.version.rawValue, total.uses, total.bytes) }
+        }
+        return message
+    }
+}
+
+extension TurnoverStatus {
+    fileprivate var message: Claviger_V1_Epochs {
+        var message = Claviger_V1_Epochs()
+        message.complete = isComplete
+        message.epochPeriodMs = record.settings.epochPeriod
+        message.backupRetentionMs = record.settings.backupRetention
+        message.formerHolders = record.formerHolders.map(\.wipe.message)
+        message.epochs = epochs.map { epoch in
+            var row = Claviger_V1_Epochs.Epoch()
+            (row.number, row.activated) = (epoch.number.rawValue, epoch.activatedAt ?? 0)
+            (row.tenantKeys, row.waitsFor) = (epoch.tenantKeys, awaited(by: epoch))
+            row.phase =
+                switch epoch.state {
+                case .pending: "distributing"
+                case .active: !epoch.isSuperseded ? "current" : epoch.isNeeded ? "rewrapping" : "confirming"
+                case .retired: "wiping"
+                }
+            return row
+        }
+        return message
+    }
+}

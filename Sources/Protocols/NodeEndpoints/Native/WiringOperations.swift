@@ -1,0 +1,10 @@
+package import KeyOperations
+package import NIOCore
+package import UnaryGRPC
+
+package struct OperationsHandler: AsyncUnaryService {
+    package let methods: [String] = []
+    package static let operations: [String] = []
+    package init(service: KeyService, metrics: OperationMetrics) {}
+    package func handle(_ call: UnaryCall) async throws -> ByteBuffer { ByteBuffer() }
+}
