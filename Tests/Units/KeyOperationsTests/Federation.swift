@@ -183,6 +183,7 @@ final class FederationNode: Sendable {
     let directoryController: DirectoryController
     let placementController: PlacementController
     let auditBreaks = SharedFlag()
+    let clocks = ClockOffsets()
     private let enforcement: PlacementEnforcement
     private let tasks = Mutex<[Task<Void, Never>]>([])
 
@@ -229,7 +230,9 @@ final class FederationNode: Sendable {
         audit = try AuditLog(configuration)
         let view = DirectoryView()
         self.enforcement = enforcement
-        let wallClock: @Sendable () -> Int64 = { Int64(Date().timeIntervalSince1970 * 1000) }
+        let wallClock: @Sendable () -> Int64 = { [clocks] in
+            Int64(Date().timeIntervalSince1970 * 1000) + clocks.wall.load(ordering: .relaxed)
+        }
         keys = KeyService(
             node: name, region: region, clusterID: Federation.cluster, cluster: cluster, placements: placements,
             directory: view, materials: try KeyUnwrapper(cluster: Federation.cluster, epochs: epochs), audit: audit,
@@ -267,6 +270,14 @@ final class FederationNode: Sendable {
     }
 
     func completeRotations() { tasks.withLock { $0.append(Task { [rotations] in await rotations.run() }) } }
+    func controlLifecycles() {
+        let controller = LifecycleController(service: keys) { [clocks] in
+            clocks.monotonic.add(clocks.step.load(ordering: .relaxed), ordering: .relaxed).newValue
+        } observe: { _, _ in
+        }
+        tasks.withLock { $0.append(Task { await controller.run(every: .milliseconds(20)) }) }
+    }
+
     func distributeEpochKeys() { tasks.withLock { $0.append(Task { [distributor] in await distributor.run() }) } }
 
     func stop() async {
@@ -350,6 +361,14 @@ final class FederationNode: Sendable {
     func records(_ limit: Int = 1000) throws -> [AuditRecord] {
         try AuditReader.tail(directory: auditDirectory, limit: limit).map(\.record)
     }
+}
+
+/// A node's clocks as a test moves them, in milliseconds.
+final class ClockOffsets: Sendable {
+    let wall = Atomic<Int64>(0)
+    /// The clock of deadlines advances by `step` whenever it is read.
+    let monotonic = Atomic<Int64>(0)
+    let step = Atomic<Int64>(0)
 }
 
 /// A switch that a test turns while another thread looks at it.

@@ -200,8 +200,9 @@ extension Operations {
             let name = try KeyName(parsing: Federation.keyName)
             let runtime = try #require(node.runtime)
             let key = try #require(runtime.view.key(named: name)?.key)
-            let wrapped = try node.keys.materials.makeVersion(
-                of: key.id, KeyVersionNumber(number), tenant: key.tenant, under: .first, at: runtime)
+            let wrapped = try KeyWrapper(node.keys.materials, at: runtime).wrap(
+                SharedSecret(try node.keys.materials.hierarchy.generateKey()), as: KeyVersionNumber(number), of: key.id,
+                tenant: key.tenant, under: .first)
             return try await propose(.rotateKey(name, expected: key.generation, wrapped: wrapped), at: node)
         }
 

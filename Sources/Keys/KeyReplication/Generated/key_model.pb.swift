@@ -184,6 +184,13 @@ package nonisolated struct ProtoEpochRow: Sendable {
   /// Clears the value of `activatedAt`. Subsequent reads from it will return its default value.
   package mutating func clearActivatedAt() {self._activatedAt = nil}
 
+  /// From feature level 4 on.
+  package var superseded: Bool = false
+
+  package var rewrapConfirmations: [UInt64] = []
+
+  package var wipes: [ProtoWipeRow] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -270,6 +277,9 @@ package nonisolated struct ProtoTenantKeyRow: Sendable {
 
   package var createdAt: Int64 = 0
 
+  /// from feature level 4 on
+  package var outgoing: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -286,9 +296,21 @@ package nonisolated struct ProtoTenantRow: Sendable {
 
   package var keys: [ProtoTenantKeyRow] = []
 
+  /// from feature level 4 on
+  package var rotation: ProtoRotationRow {
+    get {_rotation ?? ProtoRotationRow()}
+    set {_rotation = newValue}
+  }
+  /// Returns true if `rotation` has been explicitly set.
+  package var hasRotation: Bool {self._rotation != nil}
+  /// Clears the value of `rotation`. Subsequent reads from it will return its default value.
+  package mutating func clearRotation() {self._rotation = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _rotation: ProtoRotationRow? = nil
 }
 
 package nonisolated struct ProtoKeyStateRow: Sendable {
@@ -308,49 +330,90 @@ package nonisolated struct ProtoKeyStateRow: Sendable {
   package init() {}
 }
 
-package nonisolated struct ProtoKeyVersionRow: Sendable {
+package nonisolated struct ProtoKeyVersionRow: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var number: UInt32 = 0
+  package var number: UInt32 {
+    get {_storage._number}
+    set {_uniqueStorage()._number = newValue}
+  }
 
   package var state: ProtoKeyStateRow {
-    get {_state ?? ProtoKeyStateRow()}
-    set {_state = newValue}
+    get {_storage._state ?? ProtoKeyStateRow()}
+    set {_uniqueStorage()._state = newValue}
   }
   /// Returns true if `state` has been explicitly set.
-  package var hasState: Bool {self._state != nil}
+  package var hasState: Bool {_storage._state != nil}
   /// Clears the value of `state`. Subsequent reads from it will return its default value.
-  package mutating func clearState() {self._state = nil}
+  package mutating func clearState() {_uniqueStorage()._state = nil}
 
   package var wrapped: ProtoWrappedRow {
-    get {_wrapped ?? ProtoWrappedRow()}
-    set {_wrapped = newValue}
+    get {_storage._wrapped ?? ProtoWrappedRow()}
+    set {_uniqueStorage()._wrapped = newValue}
   }
   /// Returns true if `wrapped` has been explicitly set.
-  package var hasWrapped: Bool {self._wrapped != nil}
+  package var hasWrapped: Bool {_storage._wrapped != nil}
   /// Clears the value of `wrapped`. Subsequent reads from it will return its default value.
-  package mutating func clearWrapped() {self._wrapped = nil}
+  package mutating func clearWrapped() {_uniqueStorage()._wrapped = nil}
 
-  package var createdAt: Int64 = 0
+  package var createdAt: Int64 {
+    get {_storage._createdAt}
+    set {_uniqueStorage()._createdAt = newValue}
+  }
 
   package var activatedAt: Int64 {
-    get {_activatedAt ?? 0}
-    set {_activatedAt = newValue}
+    get {_storage._activatedAt ?? 0}
+    set {_uniqueStorage()._activatedAt = newValue}
   }
   /// Returns true if `activatedAt` has been explicitly set.
-  package var hasActivatedAt: Bool {self._activatedAt != nil}
+  package var hasActivatedAt: Bool {_storage._activatedAt != nil}
   /// Clears the value of `activatedAt`. Subsequent reads from it will return its default value.
-  package mutating func clearActivatedAt() {self._activatedAt = nil}
+  package mutating func clearActivatedAt() {_uniqueStorage()._activatedAt = nil}
+
+  /// From feature level 4 on.
+  package var deactivatedAt: Int64 {
+    get {_storage._deactivatedAt ?? 0}
+    set {_uniqueStorage()._deactivatedAt = newValue}
+  }
+  /// Returns true if `deactivatedAt` has been explicitly set.
+  package var hasDeactivatedAt: Bool {_storage._deactivatedAt != nil}
+  /// Clears the value of `deactivatedAt`. Subsequent reads from it will return its default value.
+  package mutating func clearDeactivatedAt() {_uniqueStorage()._deactivatedAt = nil}
+
+  package var compromisedAt: Int64 {
+    get {_storage._compromisedAt ?? 0}
+    set {_uniqueStorage()._compromisedAt = newValue}
+  }
+  /// Returns true if `compromisedAt` has been explicitly set.
+  package var hasCompromisedAt: Bool {_storage._compromisedAt != nil}
+  /// Clears the value of `compromisedAt`. Subsequent reads from it will return its default value.
+  package mutating func clearCompromisedAt() {_uniqueStorage()._compromisedAt = nil}
+
+  package var expiry: ProtoDeadlineRow {
+    get {_storage._expiry ?? ProtoDeadlineRow()}
+    set {_uniqueStorage()._expiry = newValue}
+  }
+  /// Returns true if `expiry` has been explicitly set.
+  package var hasExpiry: Bool {_storage._expiry != nil}
+  /// Clears the value of `expiry`. Subsequent reads from it will return its default value.
+  package mutating func clearExpiry() {_uniqueStorage()._expiry = nil}
+
+  package var destruction: ProtoDestructionRow {
+    get {_storage._destruction ?? ProtoDestructionRow()}
+    set {_uniqueStorage()._destruction = newValue}
+  }
+  /// Returns true if `destruction` has been explicitly set.
+  package var hasDestruction: Bool {_storage._destruction != nil}
+  /// Clears the value of `destruction`. Subsequent reads from it will return its default value.
+  package mutating func clearDestruction() {_uniqueStorage()._destruction = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _state: ProtoKeyStateRow? = nil
-  fileprivate var _wrapped: ProtoWrappedRow? = nil
-  fileprivate var _activatedAt: Int64? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct ProtoTagRow: Sendable {
@@ -367,37 +430,97 @@ package nonisolated struct ProtoTagRow: Sendable {
   package init() {}
 }
 
-package nonisolated struct ProtoKeyRow: Sendable {
+package nonisolated struct ProtoKeyRow: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var id: Data = Data()
+  package var id: Data {
+    get {_storage._id}
+    set {_uniqueStorage()._id = newValue}
+  }
 
-  package var placement: String = String()
+  package var placement: String {
+    get {_storage._placement}
+    set {_uniqueStorage()._placement = newValue}
+  }
 
-  package var tenant: String = String()
+  package var tenant: String {
+    get {_storage._tenant}
+    set {_uniqueStorage()._tenant = newValue}
+  }
 
-  package var name: String = String()
+  package var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
-  /// 1 aes-256
-  package var algorithm: UInt32 = 0
+  /// 1 aes-256, and on in the order of `Algorithm`
+  package var algorithm: UInt32 {
+    get {_storage._algorithm}
+    set {_uniqueStorage()._algorithm = newValue}
+  }
 
-  package var createdAt: Int64 = 0
+  package var createdAt: Int64 {
+    get {_storage._createdAt}
+    set {_uniqueStorage()._createdAt = newValue}
+  }
 
-  package var generation: UInt64 = 0
+  package var generation: UInt64 {
+    get {_storage._generation}
+    set {_uniqueStorage()._generation = newValue}
+  }
 
-  package var primary: UInt32 = 0
+  package var primary: UInt32 {
+    get {_storage._primary}
+    set {_uniqueStorage()._primary = newValue}
+  }
 
-  package var versions: [ProtoKeyVersionRow] = []
+  package var versions: [ProtoKeyVersionRow] {
+    get {_storage._versions}
+    set {_uniqueStorage()._versions = newValue}
+  }
 
-  package var tags: [ProtoTagRow] = []
+  package var tags: [ProtoTagRow] {
+    get {_storage._tags}
+    set {_uniqueStorage()._tags = newValue}
+  }
 
-  package var enabled: Bool = false
+  package var enabled: Bool {
+    get {_storage._enabled}
+    set {_uniqueStorage()._enabled = newValue}
+  }
+
+  /// From feature level 4 on.
+  package var specification: ProtoSpecificationRow {
+    get {_storage._specification ?? ProtoSpecificationRow()}
+    set {_uniqueStorage()._specification = newValue}
+  }
+  /// Returns true if `specification` has been explicitly set.
+  package var hasSpecification: Bool {_storage._specification != nil}
+  /// Clears the value of `specification`. Subsequent reads from it will return its default value.
+  package mutating func clearSpecification() {_uniqueStorage()._specification = nil}
+
+  /// absent for 1
+  package var floor: UInt32 {
+    get {_storage._floor}
+    set {_uniqueStorage()._floor = newValue}
+  }
+
+  package var rotation: ProtoRotationRow {
+    get {_storage._rotation ?? ProtoRotationRow()}
+    set {_uniqueStorage()._rotation = newValue}
+  }
+  /// Returns true if `rotation` has been explicitly set.
+  package var hasRotation: Bool {_storage._rotation != nil}
+  /// Clears the value of `rotation`. Subsequent reads from it will return its default value.
+  package mutating func clearRotation() {_uniqueStorage()._rotation = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct ProtoKeyNameRow: Sendable {
@@ -835,6 +958,23 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     set {_uniqueStorage()._body = .close(newValue)}
   }
 
+  /// From feature level 4 on.
+  package var lifecycle: ProtoLifecycleCommandRow {
+    get {
+      if case .lifecycle(let v)? = _storage._body {return v}
+      return ProtoLifecycleCommandRow()
+    }
+    set {_uniqueStorage()._body = .lifecycle(newValue)}
+  }
+
+  package var maintenance: ProtoMaintenanceCommandRow {
+    get {
+      if case .maintenance(let v)? = _storage._body {return v}
+      return ProtoMaintenanceCommandRow()
+    }
+    set {_uniqueStorage()._body = .maintenance(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -859,6 +999,9 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     /// From feature level 3 on.
     case assignReplicas(ProtoKeyCommandRow.AssignReplicas)
     case close(Bool)
+    /// From feature level 4 on.
+    case lifecycle(ProtoLifecycleCommandRow)
+    case maintenance(ProtoMaintenanceCommandRow)
 
   }
 
@@ -979,12 +1122,33 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
 
     package var tags: [ProtoTagRow] = []
 
+    /// From feature level 4 on.
+    package var specification: ProtoSpecificationRow {
+      get {_specification ?? ProtoSpecificationRow()}
+      set {_specification = newValue}
+    }
+    /// Returns true if `specification` has been explicitly set.
+    package var hasSpecification: Bool {self._specification != nil}
+    /// Clears the value of `specification`. Subsequent reads from it will return its default value.
+    package mutating func clearSpecification() {self._specification = nil}
+
+    package var expiresAt: Int64 {
+      get {_expiresAt ?? 0}
+      set {_expiresAt = newValue}
+    }
+    /// Returns true if `expiresAt` has been explicitly set.
+    package var hasExpiresAt: Bool {self._expiresAt != nil}
+    /// Clears the value of `expiresAt`. Subsequent reads from it will return its default value.
+    package mutating func clearExpiresAt() {self._expiresAt = nil}
+
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
     package init() {}
 
     fileprivate var _name: ProtoKeyNameRow? = nil
     fileprivate var _wrapped: ProtoWrappedRow? = nil
+    fileprivate var _specification: ProtoSpecificationRow? = nil
+    fileprivate var _expiresAt: Int64? = nil
   }
 
   package nonisolated struct RotateKey: Sendable {
@@ -1092,6 +1256,126 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct ProtoRewrapRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var item: ProtoRewrapRow.OneOf_Item? = nil
+
+  package var tenantKey: ProtoKeyCommandRow.PutTenantKey {
+    get {
+      if case .tenantKey(let v)? = item {return v}
+      return ProtoKeyCommandRow.PutTenantKey()
+    }
+    set {item = .tenantKey(newValue)}
+  }
+
+  package var versions: ProtoRewrapRow.Versions {
+    get {
+      if case .versions(let v)? = item {return v}
+      return ProtoRewrapRow.Versions()
+    }
+    set {item = .versions(newValue)}
+  }
+
+  package var drop: ProtoRewrapRow.Drop {
+    get {
+      if case .drop(let v)? = item {return v}
+      return ProtoRewrapRow.Drop()
+    }
+    set {item = .drop(newValue)}
+  }
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated enum OneOf_Item: Equatable, Sendable {
+    case tenantKey(ProtoKeyCommandRow.PutTenantKey)
+    case versions(ProtoRewrapRow.Versions)
+    case drop(ProtoRewrapRow.Drop)
+
+  }
+
+  package nonisolated struct Version: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var number: UInt32 = 0
+
+    package var wrapped: ProtoWrappedRow {
+      get {_wrapped ?? ProtoWrappedRow()}
+      set {_wrapped = newValue}
+    }
+    /// Returns true if `wrapped` has been explicitly set.
+    package var hasWrapped: Bool {self._wrapped != nil}
+    /// Clears the value of `wrapped`. Subsequent reads from it will return its default value.
+    package mutating func clearWrapped() {self._wrapped = nil}
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _wrapped: ProtoWrappedRow? = nil
+  }
+
+  package nonisolated struct Versions: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var key: Data = Data()
+
+    package var versions: [ProtoRewrapRow.Version] = []
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package nonisolated struct Drop: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var tenant: String = String()
+
+    package var number: UInt32 = 0
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package init() {}
+}
+
+/// Each kind sets the fields that it needs.
+package nonisolated struct ProtoMaintenanceCommandRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// 1 tick, 2 destroy what is due, 3 rewrap, 4 confirm rewrap, 5 confirm wipe, 6 confirm departure, 7 record usage
+  package var kind: UInt32 = 0
+
+  package var elapsed: Int64 = 0
+
+  package var key: String = String()
+
+  package var rewraps: [ProtoRewrapRow] = []
+
+  package var epoch: UInt32 = 0
+
+  package var replica: UInt64 = 0
+
+  package var usage: [ProtoUsageRow] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct ProtoEndpointsRow: Sendable {
@@ -1893,7 +2177,7 @@ nonisolated extension ProtoEpochReceiptRow: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension ProtoEpochRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".EpochRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}state\0\u{3}key_check_value\0\u{1}receipts\0\u{3}tenant_keys\0\u{3}created_at\0\u{3}activated_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}state\0\u{3}key_check_value\0\u{1}receipts\0\u{3}tenant_keys\0\u{3}created_at\0\u{3}activated_at\0\u{1}superseded\0\u{3}rewrap_confirmations\0\u{1}wipes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1908,6 +2192,9 @@ nonisolated extension ProtoEpochRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self.tenantKeys) }()
       case 6: try { try decoder.decodeSingularInt64Field(value: &self.createdAt) }()
       case 7: try { try decoder.decodeSingularInt64Field(value: &self._activatedAt) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.superseded) }()
+      case 9: try { try decoder.decodeRepeatedUInt64Field(value: &self.rewrapConfirmations) }()
+      case 10: try { try decoder.decodeRepeatedMessageField(value: &self.wipes) }()
       default: break
       }
     }
@@ -1939,6 +2226,15 @@ nonisolated extension ProtoEpochRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try { if let v = self._activatedAt {
       try visitor.visitSingularInt64Field(value: v, fieldNumber: 7)
     } }()
+    if self.superseded != false {
+      try visitor.visitSingularBoolField(value: self.superseded, fieldNumber: 8)
+    }
+    if !self.rewrapConfirmations.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.rewrapConfirmations, fieldNumber: 9)
+    }
+    if !self.wipes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.wipes, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1950,6 +2246,9 @@ nonisolated extension ProtoEpochRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.tenantKeys != rhs.tenantKeys {return false}
     if lhs.createdAt != rhs.createdAt {return false}
     if lhs._activatedAt != rhs._activatedAt {return false}
+    if lhs.superseded != rhs.superseded {return false}
+    if lhs.rewrapConfirmations != rhs.rewrapConfirmations {return false}
+    if lhs.wipes != rhs.wipes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2058,7 +2357,7 @@ nonisolated extension ProtoWrappedRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension ProtoTenantKeyRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TenantKeyRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}wrapped\0\u{3}check_value\0\u{3}created_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}wrapped\0\u{3}check_value\0\u{3}created_at\0\u{1}outgoing\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2070,6 +2369,7 @@ nonisolated extension ProtoTenantKeyRow: SwiftProtobuf.Message, SwiftProtobuf._M
       case 2: try { try decoder.decodeSingularMessageField(value: &self._wrapped) }()
       case 3: try { try decoder.decodeSingularBytesField(value: &self.checkValue) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.createdAt) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.outgoing) }()
       default: break
       }
     }
@@ -2092,6 +2392,9 @@ nonisolated extension ProtoTenantKeyRow: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.createdAt != 0 {
       try visitor.visitSingularInt64Field(value: self.createdAt, fieldNumber: 4)
     }
+    if self.outgoing != false {
+      try visitor.visitSingularBoolField(value: self.outgoing, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2100,6 +2403,7 @@ nonisolated extension ProtoTenantKeyRow: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs._wrapped != rhs._wrapped {return false}
     if lhs.checkValue != rhs.checkValue {return false}
     if lhs.createdAt != rhs.createdAt {return false}
+    if lhs.outgoing != rhs.outgoing {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2107,7 +2411,7 @@ nonisolated extension ProtoTenantKeyRow: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension ProtoTenantRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TenantRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}keys\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}keys\0\u{1}rotation\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2117,24 +2421,33 @@ nonisolated extension ProtoTenantRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.keys) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._rotation) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.name.isEmpty {
       try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
     }
     if !self.keys.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.keys, fieldNumber: 2)
     }
+    try { if let v = self._rotation {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: ProtoTenantRow, rhs: ProtoTenantRow) -> Bool {
     if lhs.name != rhs.name {return false}
     if lhs.keys != rhs.keys {return false}
+    if lhs._rotation != rhs._rotation {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2182,53 +2495,125 @@ nonisolated extension ProtoKeyStateRow: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyVersionRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}state\0\u{1}wrapped\0\u{3}created_at\0\u{3}activated_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}state\0\u{1}wrapped\0\u{3}created_at\0\u{3}activated_at\0\u{3}deactivated_at\0\u{3}compromised_at\0\u{1}expiry\0\u{1}destruction\0")
+
+  fileprivate class _StorageClass {
+    var _number: UInt32 = 0
+    var _state: ProtoKeyStateRow? = nil
+    var _wrapped: ProtoWrappedRow? = nil
+    var _createdAt: Int64 = 0
+    var _activatedAt: Int64? = nil
+    var _deactivatedAt: Int64? = nil
+    var _compromisedAt: Int64? = nil
+    var _expiry: ProtoDeadlineRow? = nil
+    var _destruction: ProtoDestructionRow? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _number = source._number
+      _state = source._state
+      _wrapped = source._wrapped
+      _createdAt = source._createdAt
+      _activatedAt = source._activatedAt
+      _deactivatedAt = source._deactivatedAt
+      _compromisedAt = source._compromisedAt
+      _expiry = source._expiry
+      _destruction = source._destruction
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.number) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._state) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._wrapped) }()
-      case 4: try { try decoder.decodeSingularInt64Field(value: &self.createdAt) }()
-      case 5: try { try decoder.decodeSingularInt64Field(value: &self._activatedAt) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt32Field(value: &_storage._number) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._state) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._wrapped) }()
+        case 4: try { try decoder.decodeSingularInt64Field(value: &_storage._createdAt) }()
+        case 5: try { try decoder.decodeSingularInt64Field(value: &_storage._activatedAt) }()
+        case 6: try { try decoder.decodeSingularInt64Field(value: &_storage._deactivatedAt) }()
+        case 7: try { try decoder.decodeSingularInt64Field(value: &_storage._compromisedAt) }()
+        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._expiry) }()
+        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._destruction) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.number != 0 {
-      try visitor.visitSingularUInt32Field(value: self.number, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._number != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._number, fieldNumber: 1)
+      }
+      try { if let v = _storage._state {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      try { if let v = _storage._wrapped {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      if _storage._createdAt != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._createdAt, fieldNumber: 4)
+      }
+      try { if let v = _storage._activatedAt {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 5)
+      } }()
+      try { if let v = _storage._deactivatedAt {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 6)
+      } }()
+      try { if let v = _storage._compromisedAt {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 7)
+      } }()
+      try { if let v = _storage._expiry {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      } }()
+      try { if let v = _storage._destruction {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      } }()
     }
-    try { if let v = self._state {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    try { if let v = self._wrapped {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
-    if self.createdAt != 0 {
-      try visitor.visitSingularInt64Field(value: self.createdAt, fieldNumber: 4)
-    }
-    try { if let v = self._activatedAt {
-      try visitor.visitSingularInt64Field(value: v, fieldNumber: 5)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: ProtoKeyVersionRow, rhs: ProtoKeyVersionRow) -> Bool {
-    if lhs.number != rhs.number {return false}
-    if lhs._state != rhs._state {return false}
-    if lhs._wrapped != rhs._wrapped {return false}
-    if lhs.createdAt != rhs.createdAt {return false}
-    if lhs._activatedAt != rhs._activatedAt {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._number != rhs_storage._number {return false}
+        if _storage._state != rhs_storage._state {return false}
+        if _storage._wrapped != rhs_storage._wrapped {return false}
+        if _storage._createdAt != rhs_storage._createdAt {return false}
+        if _storage._activatedAt != rhs_storage._activatedAt {return false}
+        if _storage._deactivatedAt != rhs_storage._deactivatedAt {return false}
+        if _storage._compromisedAt != rhs_storage._compromisedAt {return false}
+        if _storage._expiry != rhs_storage._expiry {return false}
+        if _storage._destruction != rhs_storage._destruction {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2271,79 +2656,160 @@ nonisolated extension ProtoTagRow: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}tenant\0\u{1}name\0\u{1}algorithm\0\u{3}created_at\0\u{1}generation\0\u{1}primary\0\u{1}versions\0\u{1}tags\0\u{1}enabled\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}tenant\0\u{1}name\0\u{1}algorithm\0\u{3}created_at\0\u{1}generation\0\u{1}primary\0\u{1}versions\0\u{1}tags\0\u{1}enabled\0\u{1}specification\0\u{1}floor\0\u{1}rotation\0")
+
+  fileprivate class _StorageClass {
+    var _id: Data = Data()
+    var _placement: String = String()
+    var _tenant: String = String()
+    var _name: String = String()
+    var _algorithm: UInt32 = 0
+    var _createdAt: Int64 = 0
+    var _generation: UInt64 = 0
+    var _primary: UInt32 = 0
+    var _versions: [ProtoKeyVersionRow] = []
+    var _tags: [ProtoTagRow] = []
+    var _enabled: Bool = false
+    var _specification: ProtoSpecificationRow? = nil
+    var _floor: UInt32 = 0
+    var _rotation: ProtoRotationRow? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _id = source._id
+      _placement = source._placement
+      _tenant = source._tenant
+      _name = source._name
+      _algorithm = source._algorithm
+      _createdAt = source._createdAt
+      _generation = source._generation
+      _primary = source._primary
+      _versions = source._versions
+      _tags = source._tags
+      _enabled = source._enabled
+      _specification = source._specification
+      _floor = source._floor
+      _rotation = source._rotation
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularBytesField(value: &self.id) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.placement) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.tenant) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 5: try { try decoder.decodeSingularUInt32Field(value: &self.algorithm) }()
-      case 6: try { try decoder.decodeSingularInt64Field(value: &self.createdAt) }()
-      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
-      case 8: try { try decoder.decodeSingularUInt32Field(value: &self.primary) }()
-      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.versions) }()
-      case 10: try { try decoder.decodeRepeatedMessageField(value: &self.tags) }()
-      case 11: try { try decoder.decodeSingularBoolField(value: &self.enabled) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularBytesField(value: &_storage._id) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._placement) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._tenant) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 5: try { try decoder.decodeSingularUInt32Field(value: &_storage._algorithm) }()
+        case 6: try { try decoder.decodeSingularInt64Field(value: &_storage._createdAt) }()
+        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._generation) }()
+        case 8: try { try decoder.decodeSingularUInt32Field(value: &_storage._primary) }()
+        case 9: try { try decoder.decodeRepeatedMessageField(value: &_storage._versions) }()
+        case 10: try { try decoder.decodeRepeatedMessageField(value: &_storage._tags) }()
+        case 11: try { try decoder.decodeSingularBoolField(value: &_storage._enabled) }()
+        case 12: try { try decoder.decodeSingularMessageField(value: &_storage._specification) }()
+        case 13: try { try decoder.decodeSingularUInt32Field(value: &_storage._floor) }()
+        case 14: try { try decoder.decodeSingularMessageField(value: &_storage._rotation) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if !self.id.isEmpty {
-      try visitor.visitSingularBytesField(value: self.id, fieldNumber: 1)
-    }
-    if !self.placement.isEmpty {
-      try visitor.visitSingularStringField(value: self.placement, fieldNumber: 2)
-    }
-    if !self.tenant.isEmpty {
-      try visitor.visitSingularStringField(value: self.tenant, fieldNumber: 3)
-    }
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 4)
-    }
-    if self.algorithm != 0 {
-      try visitor.visitSingularUInt32Field(value: self.algorithm, fieldNumber: 5)
-    }
-    if self.createdAt != 0 {
-      try visitor.visitSingularInt64Field(value: self.createdAt, fieldNumber: 6)
-    }
-    if self.generation != 0 {
-      try visitor.visitSingularUInt64Field(value: self.generation, fieldNumber: 7)
-    }
-    if self.primary != 0 {
-      try visitor.visitSingularUInt32Field(value: self.primary, fieldNumber: 8)
-    }
-    if !self.versions.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.versions, fieldNumber: 9)
-    }
-    if !self.tags.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.tags, fieldNumber: 10)
-    }
-    if self.enabled != false {
-      try visitor.visitSingularBoolField(value: self.enabled, fieldNumber: 11)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._id.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._id, fieldNumber: 1)
+      }
+      if !_storage._placement.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._placement, fieldNumber: 2)
+      }
+      if !_storage._tenant.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._tenant, fieldNumber: 3)
+      }
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 4)
+      }
+      if _storage._algorithm != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._algorithm, fieldNumber: 5)
+      }
+      if _storage._createdAt != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._createdAt, fieldNumber: 6)
+      }
+      if _storage._generation != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._generation, fieldNumber: 7)
+      }
+      if _storage._primary != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._primary, fieldNumber: 8)
+      }
+      if !_storage._versions.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._versions, fieldNumber: 9)
+      }
+      if !_storage._tags.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._tags, fieldNumber: 10)
+      }
+      if _storage._enabled != false {
+        try visitor.visitSingularBoolField(value: _storage._enabled, fieldNumber: 11)
+      }
+      try { if let v = _storage._specification {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      } }()
+      if _storage._floor != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._floor, fieldNumber: 13)
+      }
+      try { if let v = _storage._rotation {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: ProtoKeyRow, rhs: ProtoKeyRow) -> Bool {
-    if lhs.id != rhs.id {return false}
-    if lhs.placement != rhs.placement {return false}
-    if lhs.tenant != rhs.tenant {return false}
-    if lhs.name != rhs.name {return false}
-    if lhs.algorithm != rhs.algorithm {return false}
-    if lhs.createdAt != rhs.createdAt {return false}
-    if lhs.generation != rhs.generation {return false}
-    if lhs.primary != rhs.primary {return false}
-    if lhs.versions != rhs.versions {return false}
-    if lhs.tags != rhs.tags {return false}
-    if lhs.enabled != rhs.enabled {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._id != rhs_storage._id {return false}
+        if _storage._placement != rhs_storage._placement {return false}
+        if _storage._tenant != rhs_storage._tenant {return false}
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._algorithm != rhs_storage._algorithm {return false}
+        if _storage._createdAt != rhs_storage._createdAt {return false}
+        if _storage._generation != rhs_storage._generation {return false}
+        if _storage._primary != rhs_storage._primary {return false}
+        if _storage._versions != rhs_storage._versions {return false}
+        if _storage._tags != rhs_storage._tags {return false}
+        if _storage._enabled != rhs_storage._enabled {return false}
+        if _storage._specification != rhs_storage._specification {return false}
+        if _storage._floor != rhs_storage._floor {return false}
+        if _storage._rotation != rhs_storage._rotation {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2837,7 +3303,7 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}initialize\0\u{3}admit_holder\0\u{3}remove_holder\0\u{3}update_placement\0\u{3}begin_epoch\0\u{3}record_receipt\0\u{3}activate_epoch\0\u{3}retire_epoch\0\u{3}put_tenant_key\0\u{3}create_key\0\u{3}rotate_key\0\u{3}activate_version\0\u{3}disable_key\0\u{3}enable_key\0\u{3}set_tags\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}raise_feature_level\0\u{3}assign_replicas\0\u{1}close\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}initialize\0\u{3}admit_holder\0\u{3}remove_holder\0\u{3}update_placement\0\u{3}begin_epoch\0\u{3}record_receipt\0\u{3}activate_epoch\0\u{3}retire_epoch\0\u{3}put_tenant_key\0\u{3}create_key\0\u{3}rotate_key\0\u{3}activate_version\0\u{3}disable_key\0\u{3}enable_key\0\u{3}set_tags\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}raise_feature_level\0\u{3}assign_replicas\0\u{1}close\0\u{1}lifecycle\0\u{1}maintenance\0")
 
   fileprivate class _StorageClass {
     var _header: ProtoHeaderRow? = nil
@@ -3103,6 +3569,32 @@ nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._
             _storage._body = .close(v)
           }
         }()
+        case 22: try {
+          var v: ProtoLifecycleCommandRow?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .lifecycle(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .lifecycle(v)
+          }
+        }()
+        case 23: try {
+          var v: ProtoMaintenanceCommandRow?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .maintenance(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .maintenance(v)
+          }
+        }()
         default: break
         }
       }
@@ -3198,6 +3690,14 @@ nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._
       case .close?: try {
         guard case .close(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularBoolField(value: v, fieldNumber: 21)
+      }()
+      case .lifecycle?: try {
+        guard case .lifecycle(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 22)
+      }()
+      case .maintenance?: try {
+        guard case .maintenance(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 23)
       }()
       case nil: break
       }
@@ -3391,7 +3891,7 @@ nonisolated extension ProtoKeyCommandRow.PutTenantKey: SwiftProtobuf.Message, Sw
 
 nonisolated extension ProtoKeyCommandRow.CreateKey: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = ProtoKeyCommandRow.protoMessageName + ".CreateKey"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}algorithm\0\u{1}wrapped\0\u{1}tags\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}algorithm\0\u{1}wrapped\0\u{1}tags\0\u{1}specification\0\u{3}expires_at\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3403,6 +3903,8 @@ nonisolated extension ProtoKeyCommandRow.CreateKey: SwiftProtobuf.Message, Swift
       case 2: try { try decoder.decodeSingularUInt32Field(value: &self.algorithm) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._wrapped) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.tags) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._specification) }()
+      case 6: try { try decoder.decodeSingularInt64Field(value: &self._expiresAt) }()
       default: break
       }
     }
@@ -3425,6 +3927,12 @@ nonisolated extension ProtoKeyCommandRow.CreateKey: SwiftProtobuf.Message, Swift
     if !self.tags.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.tags, fieldNumber: 4)
     }
+    try { if let v = self._specification {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    try { if let v = self._expiresAt {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 6)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3433,6 +3941,8 @@ nonisolated extension ProtoKeyCommandRow.CreateKey: SwiftProtobuf.Message, Swift
     if lhs.algorithm != rhs.algorithm {return false}
     if lhs._wrapped != rhs._wrapped {return false}
     if lhs.tags != rhs.tags {return false}
+    if lhs._specification != rhs._specification {return false}
+    if lhs._expiresAt != rhs._expiresAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3594,6 +4104,259 @@ nonisolated extension ProtoKeyCommandRow.SetTags: SwiftProtobuf.Message, SwiftPr
   package static func ==(lhs: ProtoKeyCommandRow.SetTags, rhs: ProtoKeyCommandRow.SetTags) -> Bool {
     if lhs._name != rhs._name {return false}
     if lhs.tags != rhs.tags {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoRewrapRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RewrapRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}tenant_key\0\u{1}versions\0\u{1}drop\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try {
+        var v: ProtoKeyCommandRow.PutTenantKey?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .tenantKey(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .tenantKey(v)
+        }
+      }()
+      case 2: try {
+        var v: ProtoRewrapRow.Versions?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .versions(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .versions(v)
+        }
+      }()
+      case 3: try {
+        var v: ProtoRewrapRow.Drop?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .drop(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .drop(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    switch self.item {
+    case .tenantKey?: try {
+      guard case .tenantKey(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    }()
+    case .versions?: try {
+      guard case .versions(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    }()
+    case .drop?: try {
+      guard case .drop(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoRewrapRow, rhs: ProtoRewrapRow) -> Bool {
+    if lhs.item != rhs.item {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoRewrapRow.Version: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoRewrapRow.protoMessageName + ".Version"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}wrapped\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.number) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._wrapped) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.number != 0 {
+      try visitor.visitSingularUInt32Field(value: self.number, fieldNumber: 1)
+    }
+    try { if let v = self._wrapped {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoRewrapRow.Version, rhs: ProtoRewrapRow.Version) -> Bool {
+    if lhs.number != rhs.number {return false}
+    if lhs._wrapped != rhs._wrapped {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoRewrapRow.Versions: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoRewrapRow.protoMessageName + ".Versions"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}versions\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.key) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.versions) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.key.isEmpty {
+      try visitor.visitSingularBytesField(value: self.key, fieldNumber: 1)
+    }
+    if !self.versions.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.versions, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoRewrapRow.Versions, rhs: ProtoRewrapRow.Versions) -> Bool {
+    if lhs.key != rhs.key {return false}
+    if lhs.versions != rhs.versions {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoRewrapRow.Drop: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoRewrapRow.protoMessageName + ".Drop"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tenant\0\u{1}number\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.tenant) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.number) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.tenant.isEmpty {
+      try visitor.visitSingularStringField(value: self.tenant, fieldNumber: 1)
+    }
+    if self.number != 0 {
+      try visitor.visitSingularUInt32Field(value: self.number, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoRewrapRow.Drop, rhs: ProtoRewrapRow.Drop) -> Bool {
+    if lhs.tenant != rhs.tenant {return false}
+    if lhs.number != rhs.number {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoMaintenanceCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".MaintenanceCommandRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}elapsed\0\u{1}key\0\u{1}rewraps\0\u{1}epoch\0\u{1}replica\0\u{1}usage\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.kind) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.elapsed) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.key) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.rewraps) }()
+      case 5: try { try decoder.decodeSingularUInt32Field(value: &self.epoch) }()
+      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.replica) }()
+      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.usage) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.kind != 0 {
+      try visitor.visitSingularUInt32Field(value: self.kind, fieldNumber: 1)
+    }
+    if self.elapsed != 0 {
+      try visitor.visitSingularInt64Field(value: self.elapsed, fieldNumber: 2)
+    }
+    if !self.key.isEmpty {
+      try visitor.visitSingularStringField(value: self.key, fieldNumber: 3)
+    }
+    if !self.rewraps.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.rewraps, fieldNumber: 4)
+    }
+    if self.epoch != 0 {
+      try visitor.visitSingularUInt32Field(value: self.epoch, fieldNumber: 5)
+    }
+    if self.replica != 0 {
+      try visitor.visitSingularUInt64Field(value: self.replica, fieldNumber: 6)
+    }
+    if !self.usage.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.usage, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoMaintenanceCommandRow, rhs: ProtoMaintenanceCommandRow) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs.elapsed != rhs.elapsed {return false}
+    if lhs.key != rhs.key {return false}
+    if lhs.rewraps != rhs.rewraps {return false}
+    if lhs.epoch != rhs.epoch {return false}
+    if lhs.replica != rhs.replica {return false}
+    if lhs.usage != rhs.usage {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

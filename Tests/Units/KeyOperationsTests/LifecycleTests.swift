@@ -1,0 +1,188 @@
+import Audit
+import KeyCrypto
+import KeyModel
+import KeyOperations
+import KeyReplication
+import Synchronization
+import TestSupport
+import Testing
+
+extension Operations {
+    @Suite struct LifecycleTests {
+        private let name = Federation.keyName
+
+        private func run(_ body: (Federation, FederationNode) async throws -> Void) async throws {
+            try await Federation.runWithKey { federation in
+                _ = try await federation.nodes[0].directoryController.propose(.raiseFeatureLevel(FeatureLevel.highest))
+                try await eventually("the level is in force") {
+                    federation.holders.allSatisfy { $0.runtime?.view.featureLevel == FeatureLevel.highest }
+                }
+                try await federation.allow(ActionGroup.allCases.map { .group($0) })
+                for node in federation.holders { node.controlLifecycles() }
+                try await body(federation, try #require(federation.leader))
+            }
+        }
+
+        private func change(
+            _ change: LifecycleCommand.StateChange, _ version: UInt32? = nil, at node: FederationNode
+        ) async throws {
+            _ = try await node.keys.changeState(
+                of: name, version: version.map { KeyVersionNumber($0) }, change, idempotencyKey: [], in: node.context())
+        }
+
+        private func key(at node: FederationNode) -> Key? {
+            node.runtime?.view.keys(withPrefix: name, limit: 1).first?.key
+        }
+
+        private func untilOnlyEpoch(_ number: UInt32, in federation: Federation) async throws {
+            try await eventually("epoch \(number) is the only one") {
+                federation.holders.allSatisfy {
+                    $0.epochs.list().map(\.id.epoch) == [number] && $0.runtime?.view.openEpochs.count == 1
+                }
+            }
+        }
+
+        @Test("Below its feature level nothing new reaches the log")
+        func level() async throws {
+            try await Federation.runWithKey { federation in
+                let node = try #require(federation.leader)
+                node.controlLifecycles()
+                let before = node.runtime?.view.position
+                _ = try await node.encrypt([1])
+                #expect(await refusal { try await change(.deactivate, at: node) }?.code == .invalidKeyState)
+                try await Task.sleep(for: .milliseconds(200))
+                #expect(node.runtime?.view.position == before)
+            }
+        }
+
+        @Test("A wall clock that jumps turns the epoch over and destroys nothing; time that passes does")
+        func deadline() async throws {
+            try await run { federation, node in
+                let old = try await node.encrypt([1]).ciphertext
+                _ = try await node.rotateKey()
+                let new = try await node.encrypt([2]).ciphertext
+                try await change(.scheduleDestruction(wait: Milliseconds.hour, evenIfUsed: true), 1, at: node)
+                #expect(await refusal { try await node.decrypt(old) }?.code == .invalidKeyState)
+                for each in federation.holders { each.clocks.wall.store(400 * Milliseconds.day, ordering: .relaxed) }
+                try await untilOnlyEpoch(2, in: federation)
+                #expect(key(at: node)?.versions[0].wrapped != nil)
+                #expect(node.runtime?.view.tenants[0].keys.map(\.number.rawValue) == [1])
+
+                for each in federation.holders { each.clocks.step.store(5 * Milliseconds.minute, ordering: .relaxed) }
+                try await untilOnlyEpoch(3, in: federation)
+                #expect(key(at: node)?.versions[0].state == .destroyed)
+                #expect(node.runtime?.view.tenants[0].keys.map(\.number.rawValue) == [2])
+                for each in federation.holders { #expect(try await each.decrypt(new).plaintext == [2]) }
+                let effects = try federation.holders.flatMap { try $0.records() }.map(\.effect)
+                #expect(effects.contains("version 1 destroyed at the deadline"))
+                #expect(effects.count { $0 == "epoch key 2 wiped" } == 3)
+            }
+        }
+
+        @Test("A use at any holder, or a holder that is silent, stands in the way of destruction")
+        func usedLately() async throws {
+            try await run { federation, node in
+                let other = federation.followers[0]
+                let schedule = LifecycleCommand.StateChange.scheduleDestruction(
+                    wait: KeyUsage.recent, evenIfUsed: false)
+                try await change(schedule, at: node)
+                try await change(.cancelDestruction, at: other)
+                for _ in 0..<3 { _ = try await other.encrypt([1, 2]) }
+                #expect(await refusal { try await change(schedule, at: node) }?.code == .invalidKeyState)
+                let usage = try await node.keys.usage(of: name, in: node.context()).usage
+                #expect(
+                    usage.callers.map { [$0.principal, $0.region] } == [[Federation.workload, other.keys.region.name]])
+                #expect(usage.totals == [.init(version: .first, uses: 3, bytes: 6)])
+
+                for _ in 0..<2 { _ = try await node.rotateKey() }
+                await federation.isolate(other)
+                #expect(await refusal { try await change(schedule, 2, at: node) }?.code == .invalidKeyState)
+                #expect(try await node.keys.usage(of: name, in: node.context()).silent == [other.name])
+            }
+        }
+
+        @Test(
+            "A key rotates once at a bound",
+            arguments: [RotationPolicy(uses: 6), .init(bytes: 12), .init(age: 3_600_000)])
+        func rotation(policy: RotationPolicy) async throws {
+            try await run { federation, node in
+                let subject = policy.uses > 0 ? "eu/acme" : name
+                try await federation.follow(
+                    node.keys.setRotation(policy, of: subject, idempotencyKey: [], in: node.context()).token)
+                for turn in 0..<5 { _ = try await federation.holders[turn % 3].encrypt([1, 2]) }
+                _ = try await node.keys.usage(of: name, in: node.context())
+                try await Task.sleep(for: .milliseconds(100))
+                #expect(key(at: node)?.versions.count == 1)
+                _ = try await federation.followers[0].encrypt([1, 2])
+                for each in federation.holders { each.clocks.wall.store(Int64(policy.age), ordering: .relaxed) }
+                try await eventually("version 2 protects") { key(at: node)?.primary.rawValue == 2 }
+                try await Task.sleep(for: .milliseconds(100))
+                #expect(key(at: node)?.versions.count == 2)
+            }
+        }
+
+        @Test("The dry run of a floor names the callers and changes nothing")
+        func floor() async throws {
+            try await run { _, node in
+                let old = try await node.encrypt([1]).ciphertext
+                _ = try await node.rotateKey()
+                _ = try await node.encrypt([2])
+                for (floor, isDryRun, hit, opens) in [
+                    (2, true, [1], true), (2, false, [1], false), (1, false, [], true),
+                ] {
+                    let answer = try await node.keys.setFloor(
+                        KeyVersionNumber(UInt32(floor)), of: name, isDryRun: isDryRun, idempotencyKey: [],
+                        in: node.context())
+                    #expect(answer.survey.usage.callers.map { Int($0.version.rawValue) } == hit)
+                    #expect(await refusal { try await node.decrypt(old) }?.code == (opens ? nil : .invalidKeyState))
+                }
+            }
+        }
+
+        @Test("Keys that are made and rotated during turnovers all open afterwards")
+        func writesDuringTurnover() async throws {
+            try await run { federation, node in
+                let writer = federation.followers[0]
+                let writes = Task {
+                    var made: [[UInt8]] = []
+                    while !Task.isCancelled {
+                        let key = "eu/t\(made.count % 3)/k\(made.count)"
+                        made.append(
+                            try await Task {
+                                _ = try await writer.createKey(key, idempotencyKey: Array(key.utf8))
+                                _ = try await writer.keys.rotateKey(
+                                    key, expected: 1, idempotencyKey: [], in: writer.context())
+                                return try await writer.encrypt([7], under: key).ciphertext
+                            }.value)
+                    }
+                    return made
+                }
+                defer { writes.cancel() }
+                for epoch in 2...3 as ClosedRange<UInt32> {
+                    _ = try await node.keys.requestTurnover(
+                        of: "eu", tenantKeys: true, idempotencyKey: [], in: node.context())
+                    try await untilOnlyEpoch(epoch, in: federation)
+                }
+                writes.cancel()
+                for ciphertext in try await writes.value {
+                    #expect(try await node.decrypt(ciphertext).plaintext == [7])
+                }
+                #expect(node.runtime?.view.tenants[0].keys.map(\.number.rawValue) == [3])
+            }
+        }
+
+        @Test("A key that was made for an epoch which another leader announced gives way to the right one")
+        func strayKey() async throws {
+            try await run { federation, node in
+                let ciphertext = try await node.encrypt([1]).ciphertext
+                for each in federation.holders {
+                    _ = try each.epochs.put(try each.keys.materials.hierarchy.generateKey(), placement: "eu", epoch: 2)
+                }
+                _ = try await node.keys.requestTurnover(
+                    of: "eu", tenantKeys: false, idempotencyKey: [], in: node.context())
+                try await untilOnlyEpoch(2, in: federation)
+                for each in federation.holders { #expect(try await each.decrypt(ciphertext).plaintext == [1]) }
+            }
+        }
+    }
+}
