@@ -1,3 +1,4 @@
+import Audit
 import Cluster
 package import KeyCrypto
 package import KeyModel

@@ -60,9 +60,11 @@ struct UsageReporter: Sendable {
         let (policy, total) = (
             RotationPolicy(of: key, tenant: runtime.view.tenant(key.tenant)), logged.total(of: key.primary)
         )
-        return [(policy.uses, total.uses, added.uses), (policy.bytes, total.bytes, added.bytes)].contains {
-            bound, total, added in bound > 0 && (added >= bound / 100 || total >= bound - bound / 10)
+        func matters(_ added: UInt64, to total: UInt64, bound: UInt64) -> Bool {
+            bound > 0 && (added >= bound / 100 || total / 9 >= bound / 10)
         }
+        return matters(added.uses, to: total.uses, bound: policy.uses)
+            || matters(added.bytes, to: total.bytes, bound: policy.bytes)
     }
 
     /// Where the outcome is unknown the counts are reported again: a key rotates early rather than late.

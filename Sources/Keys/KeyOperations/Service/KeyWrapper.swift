@@ -1,6 +1,6 @@
 package import KeyCrypto
 package import KeyModel
-package import KeyReplication
+import KeyReplication
 
 /// Wraps keys for the rows of one placement.
 package struct KeyWrapper: KeyWrapping, Sendable {
