@@ -11,6 +11,8 @@ package struct KMSError: Error, Sendable, CustomStringConvertible {
         /// Proposed, and not known whether committed: repeat with the same idempotency key.
         case outcomeUnknown
         case deadlineExceeded, corruption, unsupported, internalError
+        /// A request for approval is open: repeat the call when it is approved.
+        case approvalRequired
     }
 
     package var code: Code

@@ -14,6 +14,10 @@ package struct InMemoryKeyTable: KeyTable, Equatable, Sendable {
     private var lifecycleRow = LifecycleRecord()
     private var usageRows = SortedRows<KeyID, KeyUsage>()
     private var policyRows = SortedRows<RowBytes, Policy>()
+    private var approverSet = ApproverSet()
+    private var requestRows = SortedRows<UInt64, ApprovalRequest>()
+    private var grantRows = SortedRows<KeyID, [Grant]>()
+    private var limitRows = SortedRows<RowBytes, RateLimit>()
     private var records = SortedRows<RowBytes, IdempotencyRecord>()
     private var recordOrder = SortedRows<UInt64, RowBytes>()
 
@@ -60,6 +64,21 @@ package struct InMemoryKeyTable: KeyTable, Equatable, Sendable {
     package func policies() -> [Policy] { policyRows.rows }
     package mutating func put(_ policy: Policy) { policyRows[RowBytes(policy.name)] = policy }
     package mutating func removePolicy(named name: String) { policyRows[RowBytes(name)] = nil }
+
+    package func approvers() -> ApproverSet { approverSet }
+    package mutating func setApprovers(_ approvers: ApproverSet) { approverSet = approvers }
+    package func approvalRequests() -> [ApprovalRequest] { requestRows.rows }
+    package mutating func put(_ request: ApprovalRequest) { requestRows[request.nonce] = request }
+    package mutating func remove(_ request: ApprovalRequest) { requestRows[request.nonce] = nil }
+    package func grants(on key: KeyID) -> [Grant] { grantRows[key] ?? [] }
+    package mutating func setGrants(_ grants: [Grant], on key: KeyID) { grantRows[key] = grants.isEmpty ? nil : grants }
+    package func limit(_ scope: RateLimit.Scope, subject: String) -> RateLimit? {
+        limitRows[RowBytes("\(scope) \(subject)")]
+    }
+    package func limitCount() -> Int { limitRows.count }
+    package mutating func setLimit(_ limit: RateLimit?, _ scope: RateLimit.Scope, subject: String) {
+        limitRows[RowBytes("\(scope) \(subject)")] = limit
+    }
 
     package func idempotencyRecord(principal: String, key: [UInt8]) -> IdempotencyRecord? {
         records[Self.id(principal, key)]

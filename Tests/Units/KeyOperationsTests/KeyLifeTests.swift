@@ -335,7 +335,7 @@ extension Operations {
                     (Federation.workload, .manageNodes, "", nil),
                     (Federation.workload, .readCluster, "eu/acme/orders", nil),
                 ] {
-                    let (decision, _) = try await node.keys.explain(
+                    let (decision, _, _) = try await node.keys.explain(
                         principal, action, key: key, entries: [], in: node.context(Federation.operatorID))
                     #expect(decision.statements.first == reason, "\(action)")
                     #expect(decision.isAllowed == (reason != nil), "\(action)")

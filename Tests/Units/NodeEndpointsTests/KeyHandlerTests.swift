@@ -72,7 +72,7 @@ import UnaryGRPC
         #expect(found.document == Self.misspelt)
         #expect(found.warnings == ["\(Self.sentence); the policy was stored without it"])
 
-        let (decision, _) = try await node.keys.explain(
+        let (decision, _, _) = try await node.keys.explain(
             "spiffe://claviger.local/workload/till", .encrypt, key: "eu/bank/orders", entries: [],
             in: node.context(TestNode.operatorID))
         #expect(decision.isAllowed)

@@ -9,9 +9,32 @@ package enum Action: String, Hashable, Sendable, CaseIterable {
     /// From feature level `keyLifecycle` on, as what follows.
     case sign, verify, generateMac, verifyMac, deriveSharedSecret, encapsulate, decapsulate, getPublicKey
     case generateDataKey, generateDataKeyWithoutPlaintext, generateDataKeyPair, generateDataKeyPairWithoutPlaintext
-    case generateRandom, reEncryptFrom, reEncryptTo, importKey, exportKey
+    case generateRandom, reEncryptFrom, reEncryptTo, asymmetricEncrypt, asymmetricDecrypt, importKey, exportKey
     case deactivateKey, compromiseKey, setKeyFloor, setRotation, getKeyUsage
     case scheduleDestruction, cancelDestruction, destroyKey, manageEpochs, describeEpochs
+    case createGrant, revokeGrant, listGrants, setLimit, listLimits, setApprovers, approve, listApprovals
+
+    /// What a grant can name: the uses of a key.
+    static let grantable = ActionGroup.use.actions.filter { $0 != .generateRandom } + [.describeKey]
+
+    /// What is forbidden together with this action, because it would be a way around that.
+    var equivalents: [Action] {
+        switch self {
+        case .encrypt:
+            [
+                .generateDataKey, .generateDataKeyWithoutPlaintext, .generateDataKeyPair,
+                .generateDataKeyPairWithoutPlaintext, .reEncryptTo, .asymmetricEncrypt,
+            ]
+        case .decrypt: [.reEncryptFrom, .asymmetricDecrypt, .exportKey]
+        case .createKey: [.importKey]
+        case .rotateKey: [.setRotation]
+        case .disableKey: [.deactivateKey, .compromiseKey, .setKeyFloor, .scheduleDestruction, .destroyKey]
+        case .describeKey: [.getKeyUsage]
+        case .putPolicy: [.createGrant, .revokeGrant, .setLimit, .setApprovers]
+        case .getPolicy: [.listGrants, .listApprovals]
+        default: []
+        }
+    }
 }
 
 /// Names for sets of actions. Managing does not include using: an administrator of keys is no user of them unless
@@ -25,18 +48,23 @@ package enum ActionGroup: String, Hashable, Sendable, CaseIterable {
             [
                 .encrypt, .decrypt, .sign, .verify, .generateMac, .verifyMac, .deriveSharedSecret, .encapsulate,
                 .decapsulate, .getPublicKey, .generateDataKey, .generateDataKeyWithoutPlaintext, .generateDataKeyPair,
-                .generateDataKeyPairWithoutPlaintext, .generateRandom, .reEncryptFrom, .reEncryptTo,
+                .generateDataKeyPairWithoutPlaintext, .generateRandom, .reEncryptFrom, .reEncryptTo, .asymmetricEncrypt,
+                .asymmetricDecrypt,
             ]
         case .manage:
             [
                 .createKey, .rotateKey, .disableKey, .enableKey, .tagKey, .importKey, .deactivateKey, .compromiseKey,
                 .setKeyFloor, .setRotation, .cancelDestruction,
             ]
-        case .admin: [.putPolicy, .applyTopology, .manageNodes, .transferLeadership, .manageEpochs]
+        case .admin:
+            [
+                .putPolicy, .applyTopology, .manageNodes, .transferLeadership, .manageEpochs, .createGrant,
+                .revokeGrant, .setLimit, .setApprovers, .approve,
+            ]
         case .read:
             [
                 .describeKey, .listKeys, .getPolicy, .explainPolicy, .readCluster, .getPublicKey, .getKeyUsage,
-                .describeEpochs,
+                .describeEpochs, .listGrants, .listLimits, .listApprovals,
             ]
         case .destroy: [.scheduleDestruction, .cancelDestruction, .destroyKey]
         }
@@ -47,6 +75,10 @@ package enum ActionGroup: String, Hashable, Sendable, CaseIterable {
 package enum ActionSelector: Hashable, Sendable {
     case action(Action)
     case group(ActionGroup)
+
+    /// The words that programs know below feature level `keyLifecycle`.
+    static let original: [ActionSelector] =
+        Action.allCases.prefix { $0 != .sign }.map(action) + [ActionGroup.use, .manage, .admin, .read].map(group)
 
     /// Reads the word for an action or a group. Throws `invalidRequest` with the words there are.
     package init(parsing word: String) throws(KMSError) {

@@ -23,15 +23,15 @@ package final class CompiledPolicies: Sendable {
 
     package init(_ policies: [Policy]) {
         self.policies = policies.sorted { NameRules.precedes($0.name, $1.name) }
-        rules = Action.allCases.map { action in
-            policies.flatMap { policy in
-                policy.statements.filter { $0.actions.contains { $0.actions.contains(action) } }.map {
-                    Rule(
-                        name: "\(policy.name)/\($0.id)", effect: $0.effect, principals: $0.principals, keys: $0.keys,
-                        conditions: $0.conditions)
-                }
-            }.sorted { NameRules.precedes($0.name, $1.name) }
+        let named = policies.flatMap { policy in policy.statements.map { ("\(policy.name)/\($0.id)", $0) } }
+        var rules = [[Rule]](repeating: [], count: Action.allCases.count)
+        for (name, statement) in named.sorted(by: { NameRules.precedes($0.0, $1.0) }) {
+            let rule = Rule(
+                name: name, effect: statement.effect, principals: statement.principals, keys: statement.keys,
+                conditions: statement.conditions)
+            for position in Set(statement.coveredActions.map(\.position)).sorted() { rules[position].append(rule) }
         }
+        self.rules = rules
     }
 
     /// Same answer as `PolicyEvaluator.decide`.

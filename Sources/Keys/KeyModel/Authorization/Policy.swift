@@ -43,6 +43,16 @@ package struct Policy: Hashable, Sendable {
         }
         return nil
     }
+
+    /// Throws unless every program of this level reads and judges the policy alike. Older ones halt on a word that they
+    /// do not know, and refuse a list that is longer than their vocabulary.
+    package func requireKnown(at level: UInt32) throws(KMSError) {
+        let known = ActionSelector.original
+        if statements.allSatisfy({ $0.actions.count <= known.count && $0.actions.allSatisfy(known.contains) }) {
+            return
+        }
+        try FeatureLevel.require(FeatureLevel.keyLifecycle, inForce: level)
+    }
 }
 
 /// Who may, or may not, do what with which keys under which context.
@@ -74,6 +84,12 @@ package struct PolicyStatement: Hashable, Sendable {
         self.actions = actions
         self.keys = keys
         self.conditions = conditions
+    }
+
+    /// The actions that the statement speaks of; some may stand twice.
+    var coveredActions: [Action] {
+        let named = actions.flatMap(\.actions)
+        return effect == .forbid ? named + named.flatMap(\.equivalents) : named
     }
 
     package var problem: String? {

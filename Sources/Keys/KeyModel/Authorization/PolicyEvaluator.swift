@@ -20,7 +20,7 @@ package enum PolicyEvaluator {
                     statement: "\(policy.name)/\(statement.id)",
                     effect: statement.effect,
                     principalMatches: statement.principals.contains { $0.matches(request.principal) },
-                    actionMatches: statement.actions.contains { $0.actions.contains(request.action) },
+                    actionMatches: statement.coveredActions.contains(request.action),
                     keyMatches: statement.keys.matches(request.target),
                     conditionsHold: statement.conditions.allSatisfy { $0.holds(in: request.context) })
             }

@@ -22,6 +22,14 @@ package struct PrincipalPattern: Hashable, Sendable, CustomStringConvertible {
         self.text = text
     }
 
+    /// Throws `invalidRequest` unless the text is one SPIFFE id.
+    static func checkExact(_ text: String) throws(KMSError) {
+        guard (try? Self(parsing: text)) != nil, !text.utf8.contains(UInt8(ascii: "*")) else {
+            throw KMSError(
+                .invalidRequest, "one SPIFFE id without '*' is needed, as spiffe://acme.example/workload/till")
+        }
+    }
+
     /// Whether the pattern speaks of this SPIFFE id. Reads both once and allocates nothing: it is asked on every
     /// request.
     package func matches(_ principal: String) -> Bool {

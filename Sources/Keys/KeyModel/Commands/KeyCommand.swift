@@ -45,6 +45,7 @@ package struct KeyCommand: Hashable, Sendable {
         /// From feature level `keyLifecycle` on, as what follows.
         case lifecycle(LifecycleCommand)
         case maintenance(MaintenanceCommand)
+        case access(AccessCommand)
     }
 
     /// A tenant's key, wrapped under an epoch.

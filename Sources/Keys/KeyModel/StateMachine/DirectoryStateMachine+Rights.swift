@@ -42,6 +42,7 @@ extension DirectoryStateMachine {
         _ policy: Policy, record: ClusterRecord, in table: inout Table
     ) throws(KMSError) -> DirectoryOutcome {
         try FeatureLevel.require(FeatureLevel.guardedCommands, inForce: record.featureLevel)
+        try policy.requireKnown(at: record.featureLevel)
         if let problem = policy.problem { throw KMSError(.invalidRequest, problem) }
         let present = table.policy(named: policy.name)
         // A repetition finds what it wanted, one version on from the one that its writer saw.

@@ -2,7 +2,16 @@ extension KeyStateMachine {
     static func putPolicy<Table: KeyTable>(
         _ policy: Policy, now: Int64, in table: inout Table
     ) throws(KMSError) -> CommandOutcome {
+        table.put(try nextPolicy(policy, now: now, in: &table))
+        return .accepted
+    }
+
+    /// The policy as it would be stored.
+    static func nextPolicy<Table: KeyTable>(
+        _ policy: Policy, now: Int64, in table: inout Table
+    ) throws(KMSError) -> Policy {
         let record = try placement(of: &table)
+        try policy.requireKnown(at: table.featureLevel())
         if let problem = policy.problem { throw KMSError(.invalidRequest, problem) }
         for statement in policy.statements {
             if let named = statement.keys.placement, named != record.placement.name {
@@ -12,12 +21,9 @@ extension KeyStateMachine {
         }
         let present = table.policy(named: policy.name)
         let isTimed = table.featureLevel() >= FeatureLevel.guardedCommands
-        table.put(
-            try PolicyRows.next(
-                policy, after: present, count: table.policies().count, owner: "a placement",
-                changedAt: isTimed ? now : 0
-            ))
-        return .accepted
+        return try PolicyRows.next(
+            policy, after: present, count: table.policies().count, owner: "a placement",
+            changedAt: isTimed ? now : 0)
     }
 
     static func deletePolicy<Table: KeyTable>(_ name: String, in table: inout Table) throws(KMSError) -> CommandOutcome

@@ -3,7 +3,7 @@
 /// again.
 ///
 /// Every command is checked in full before it writes, so a refusal leaves no trace but the clock and its idempotency
-/// record.
+/// record, or the request for approval that it names.
 package enum KeyStateMachine {
     /// The newest behaviour that this program knows.
     package static let highestFeatureLevel = FeatureLevel.highest
@@ -21,15 +21,16 @@ package enum KeyStateMachine {
     /// Applies one command at a log position. The same rows and command give the same rows and outcome everywhere.
     package static func apply<Table: KeyTable>(
         _ command: KeyCommand, at position: (term: UInt64, index: UInt64), to table: inout Table,
-        enforcement: PlacementEnforcement = .strict
+        enforcement: PlacementEnforcement = .strict, verifier: (any ApprovalVerifier)? = nil
     ) -> CommandOutcome {
         if let problem = command.header.problem { return .rejected(.invalidRequest, problem) }
         let clock = table.clock()
         let now = max(clock, command.header.proposedAt)
         if now != clock { table.setClock(now) }
+        let gate = ApprovalGate(command: command, index: position.index, now: now, injectedVerifier: verifier)
 
         guard let idempotency = command.header.idempotency else {
-            return outcome(of: command, now: now, in: &table, enforcement)
+            return outcome(of: command, gate, in: &table, enforcement)
         }
         if let record = table.idempotencyRecord(principal: command.header.principal, key: idempotency.key) {
             if !hasExpired(record, at: now) {
@@ -39,9 +40,10 @@ package enum KeyStateMachine {
             }
             table.remove(record)
         }
-        let outcome = outcome(of: command, now: now, in: &table, enforcement)
-        // The proposer wraps anew and repeats the request under the same key.
+        let outcome = outcome(of: command, gate, in: &table, enforcement)
+        // The proposer wraps anew, or waits for approval, and repeats the request under the same key.
         if case .rejected(.stale, _) = outcome { return outcome }
+        if case .rejected(.approvalRequired, _) = outcome { return outcome }
         table.put(
             IdempotencyRecord(
                 principal: command.header.principal, key: idempotency.key, requestDigest: idempotency.requestDigest,
@@ -51,12 +53,15 @@ package enum KeyStateMachine {
     }
 
     private static func outcome<Table: KeyTable>(
-        of command: KeyCommand, now: Int64, in table: inout Table, _ enforcement: PlacementEnforcement
+        of command: KeyCommand, _ gate: ApprovalGate, in table: inout Table, _ enforcement: PlacementEnforcement
     ) -> CommandOutcome {
         do {
             try checkGeneration(command, in: &table)
-            let date = date(of: command.header, clock: now, in: &table)
-            return try dispatch(command.body, now: date, in: &table, enforcement)
+            let date = date(of: command.header, clock: gate.now, in: &table)
+            let approval = try gate.admit(in: &table)
+            let outcome = try dispatch(command.body, gate, now: date, in: &table, enforcement)
+            if let approval { table.remove(approval) }
+            return outcome
         } catch {
             return .rejected(error.code, error.message)
         }
@@ -70,7 +75,8 @@ package enum KeyStateMachine {
     }
 
     private static func dispatch<Table: KeyTable>(
-        _ body: KeyCommand.Body, now: Int64, in table: inout Table, _ enforcement: PlacementEnforcement
+        _ body: KeyCommand.Body, _ gate: ApprovalGate, now: Int64, in table: inout Table,
+        _ enforcement: PlacementEnforcement
     ) throws(KMSError) -> CommandOutcome {
         switch body {
         case .initialize(let placement, let regions, let holders):
@@ -79,7 +85,8 @@ package enum KeyStateMachine {
         case .admitHolder(let holder): return try admit(holder, in: &table, enforcement)
         case .removeHolder(let replica): return try removeHolder(replica, in: &table)
         case .updatePlacement(let placement, let regions):
-            return try update(PlacementRecord(placement: placement, regions: regions), in: &table)
+            let rule = approvedPart(of: placement, in: &table)
+            return try update(PlacementRecord(placement: rule, regions: regions), in: &table)
         case .beginEpoch(let number, let checkValue):
             return try beginEpoch(number, keyCheckValue: checkValue, now: now, in: &table)
         case .recordReceipt(let number, let replica, let digest):
@@ -101,6 +108,7 @@ package enum KeyStateMachine {
         case .close: return try close(&table)
         case .lifecycle(let command): return try apply(command, now: now, in: &table)
         case .maintenance(let command): return try apply(command, now: now, in: &table)
+        case .access(let command): return try apply(command, gate, in: &table)
         }
     }
 

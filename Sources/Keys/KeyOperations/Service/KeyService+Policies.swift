@@ -45,6 +45,7 @@ extension KeyService {
             if let problem = policy.problem { throw KMSError(.invalidRequest, problem) }
             // A node that lags would count on somebody whose rights are gone.
             await self.confirm(owner, in: context)
+            try policy.requireKnown(at: owner.featureLevel)
             let others = owner.policies.policies.filter { $0.name != policy.name }
             try self.requireAdministrator(others + [policy], of: owner)
             record.effect = "policy \(policy.name)"
@@ -136,12 +137,12 @@ extension KeyService {
         }
     }
 
-    /// What would be decided, and how every statement bears on it. For administrators: callers never learn why. An
-    /// empty key asks about an action on the cluster.
+    /// What would be decided, and how every statement and grant bears on it. For administrators: callers never learn
+    /// why. An empty key asks about an action on the cluster.
     package func explain(
         _ principal: String, _ action: Action, key: String, entries: [ContextEntry], in context: RequestContext
     )
-        async throws(KMSError) -> (decision: AccessDecision, statements: [StatementExplanation])
+        async throws(KMSError) -> (decision: AccessDecision, statements: [StatementExplanation], grants: [String])
     {
         try await audited(.explainPolicy, in: context) { record in
             let name = key.isEmpty ? nil : try KeyName(parsing: key)
@@ -153,7 +154,10 @@ extension KeyService {
                 target = AccessTarget(name, tags: runtime.view.key(named: name)?.key.tags ?? [])
             }
             let request = AccessRequest(principal: principal, action: action, target: target, context: entries)
-            return (self.decide(request, by: owner.policies), owner.policies.explain(request))
+            let grants = self.grants(for: request, by: owner.policies).map { rule, mismatch in
+                "\(rule) \(mismatch.map { "does not apply: \($0)" } ?? "applies")"
+            }
+            return (self.decide(request, by: owner.policies), owner.policies.explain(request), grants)
         }
     }
 

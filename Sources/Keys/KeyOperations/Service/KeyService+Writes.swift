@@ -109,13 +109,16 @@ extension KeyService {
     /// The caller's idempotency key, or a fresh one that lets the node itself repeat the write; with a digest of what
     /// was asked, so that one key does not stand for two requests.
     func idempotency(_ key: [UInt8], request: some Sequence<UInt8>) throws(KMSError) -> Idempotency {
-        let digest: [UInt8]
+        Idempotency(key: key.isEmpty ? try randomBytes(16) : key, requestDigest: try Self.digest(Array(request)))
+    }
+
+    /// SHA-256.
+    static func digest(_ bytes: [UInt8]) throws(KMSError) -> [UInt8] {
         do {
-            digest = try SHA256Digest.hash(Array(request))
+            return try SHA256Digest.hash(bytes)
         } catch {
             throw KMSError(.internalError, "the cryptographic library failed", cause: error)
         }
-        return Idempotency(key: key.isEmpty ? try randomBytes(16) : key, requestDigest: digest)
     }
 
     func randomBytes(_ count: Int) throws(KMSError) -> [UInt8] {

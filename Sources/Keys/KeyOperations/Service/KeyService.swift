@@ -134,8 +134,8 @@ package final class KeyService: Sendable {
             .permissionDenied, "certificates of the authority for \(jurisdiction) do not count in placement \(name)")
     }
 
-    /// What the policies decide. Where none says anything, `operator` allows operators to administer, and `certificate`
-    /// allows every caller to read what the cluster is doing.
+    /// What the policies decide. Where none says anything, `operator` allows operators to administer, `certificate`
+    /// allows every caller to read what the cluster is doing, and a grant allows what it names.
     func decide(_ request: AccessRequest, by policies: CompiledPolicies) -> AccessDecision {
         let decision = policies.decide(request)
         guard decision.verdict == .notAllowed else { return decision }
@@ -145,7 +145,8 @@ package final class KeyService: Sendable {
         if request.action == .readCluster, request.target == .cluster {
             return AccessDecision(verdict: .allowed, statements: ["certificate"])
         }
-        return decision
+        let grant = grants(for: request, by: policies).first { $0.mismatch == nil }
+        return grant.map { AccessDecision(verdict: .allowed, statements: [$0.rule]) } ?? decision
     }
 
     /// Operators administer the cluster and its policies; using or changing keys takes a policy like for everyone else.
@@ -187,6 +188,10 @@ package final class KeyService: Sendable {
             result = .failure(error as? KMSError ?? unexpected)
         }
         close(&record, result.failure, in: context)
+        if let error = result.failure, error.code == .approvalRequired {
+            // The part before the advice names the request.
+            record.effect = "\(error.message.prefix { $0 != ":" })\(record.effect.isEmpty ? "" : ": ")\(record.effect)"
+        }
         do throws(AuditError) {
             if isSummedUp(action, in: context) {
                 try await writeSummedUp(record)

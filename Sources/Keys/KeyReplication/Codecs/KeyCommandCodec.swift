@@ -81,6 +81,7 @@ extension KeyCommand.Body {
         case .assignReplicas(let row):
             self = .assignReplicas(ReplicaAssignment(row.assignment), regions: try row.regions.map(Region.init(_:)))
         case .close: self = .close
+        case .access(let row): self = .access(try AccessCommand(row))
         case .lifecycle(let row): self = .lifecycle(try LifecycleCommand(row))
         case .maintenance(let row): self = .maintenance(try MaintenanceCommand(row))
         }
@@ -117,6 +118,7 @@ extension KeyCommand.Body {
         case .assignReplicas(let assignment, let regions):
             return .assignReplicas(.with { ($0.assignment, $0.regions) = (assignment.proto, regions.map(\.proto)) })
         case .close: return .close(true)
+        case .access(let command): return .access(command.proto)
         case .lifecycle(let command): return .lifecycle(command.proto)
         case .maintenance(let command): return .maintenance(command.proto)
         }

@@ -42,7 +42,8 @@ package final class KeyReplica: ReplicatedStateMachine {
         var table = StoredKeyTable(cache)
         swap(&table.rows.transaction, &tables)
         let outcome = KeyStateMachine.apply(
-            command, at: (position.term.rawValue, position.index.rawValue), to: &table, enforcement: enforcement)
+            command, at: (position.term.rawValue, position.index.rawValue), to: &table, enforcement: enforcement,
+            verifier: P256ApprovalVerifier())
         swap(&table.rows.transaction, &tables)
         if let damage = table.rows.damage { return .halt(damage) }
         return .outcome(outcome)

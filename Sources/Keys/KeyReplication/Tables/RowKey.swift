@@ -6,6 +6,7 @@ enum RowKey {
     enum Kind: UInt8 {
         case clock = 0x01, featureLevel, placement, epochStatus, lifecycle
         case holder = 0x10, epoch, tenants, key, keyNames, policies, idempotency, usage
+        case approvers = 0x20, approvalRequest, grants, limits, limitCount
         case cluster = 0x40, node, regions, placements, group
     }
 

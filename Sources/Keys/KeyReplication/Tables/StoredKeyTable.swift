@@ -118,6 +118,46 @@ struct StoredKeyTable: KeyTable {
     mutating func put(_ policy: Policy) { rows.put(policy) }
     mutating func removePolicy(named name: String) { rows.removePolicy(named: name) }
 
+    // MARK: Access
+
+    mutating func approvers() -> ApproverSet {
+        cache.hasChanged(.approvers) ? rows.row(RowKey.single(.approvers)) ?? ApproverSet() : cache.view.approvers
+    }
+    mutating func setApprovers(_ approvers: ApproverSet) {
+        cache.change(.approvers)
+        rows.put(approvers, at: RowKey.single(.approvers))
+    }
+
+    mutating func approvalRequests() -> [ApprovalRequest] {
+        cache.hasChanged(.approvalRequest) ? rows.rows(.approvalRequest) : cache.view.approvalRequests
+    }
+    mutating func put(_ request: ApprovalRequest) {
+        cache.change(.approvalRequest)
+        rows.put(request, at: RowKey.number(.approvalRequest, request.nonce))
+    }
+    mutating func remove(_ request: ApprovalRequest) {
+        cache.change(.approvalRequest)
+        rows.delete(RowKey.number(.approvalRequest, request.nonce))
+    }
+
+    mutating func grants(on key: KeyID) -> [Grant] { rows.bucket(RowKey.id(.grants, key.bytes)) }
+    mutating func setGrants(_ grants: [Grant], on key: KeyID) {
+        rows.setBucket(grants, at: RowKey.id(.grants, key.bytes))
+    }
+
+    mutating func limit(_ scope: RateLimit.Scope, subject: String) -> RateLimit? {
+        rows.bucket(RowKey.digest(.limits, subject.utf8)).first { $0.scope == scope && $0.subject == subject }
+    }
+    mutating func limitCount() -> Int { Int(rows.counter(.limitCount)) }
+    mutating func setLimit(_ limit: RateLimit?, _ scope: RateLimit.Scope, subject: String) {
+        let key = RowKey.digest(.limits, subject.utf8)
+        let before: [RateLimit] = rows.bucket(key)
+        var after = before.filter { $0.scope != scope || $0.subject != subject }
+        if let limit { after.append(limit) }
+        rows.setBucket(after, at: key)
+        rows.setCounter(Int64(limitCount() &+ after.count &- before.count), .limitCount)
+    }
+
     // MARK: Idempotency
 
     mutating func idempotencyRecord(principal: String, key: [UInt8]) -> IdempotencyRecord? {

@@ -54,6 +54,18 @@ package final class KeyView: Sendable {
         }
     }
 
+    // MARK: - Access
+
+    package var approvers: ApproverSet { state.withLock { $0.access.approvers } }
+    /// In the order of their opening; expired ones may be among them.
+    package var approvalRequests: [ApprovalRequest] { state.withLock { $0.access.requests.rows } }
+    package var limits: RateLimits { state.withLock { $0.access.limits } }
+
+    /// The grants on a key, oldest first.
+    package func grants(on name: KeyName) -> [Grant] {
+        state.withLock { state in state.names[name].flatMap { state.access.grants[$0.key.id] } ?? [] }
+    }
+
     // MARK: - The rest
 
     package func tenant(_ name: TenantName) -> Tenant? { state.withLock { $0.tenants[name] } }

@@ -26,6 +26,7 @@ struct KeyViewState: Sendable {
     private(set) var holders = SortedRows<UInt64, Holder>()
     private(set) var epochStatus = EpochStatus()
     private(set) var policies = CompiledPolicies([])
+    private(set) var access = AccessViewState()
     private(set) var placement: PlacementRecord?
     private(set) var featureLevel: UInt32 = 0
     private(set) var position = LogPosition.zero
@@ -80,6 +81,7 @@ struct KeyViewState: Sendable {
             order.sort()
             isLoading = false
         }
+        access.finish()
         guard policiesChanged else { return }
         policies = CompiledPolicies(policyBuckets.rows.flatMap { $0 })
         policiesChanged = false
@@ -120,6 +122,7 @@ struct KeyViewState: Sendable {
         case .featureLevel:
             featureLevel =
                 try value.map { bytes throws(CodecError) in UInt32(clamping: try Counter(bytes: bytes).value) } ?? 0
+        case .approvers, .approvalRequest, .grants, .limits, .limitCount: try access.take(kind, key, value)
         // Nobody reads these but apply; names come with their keys.
         case .clock, .idempotency, .keyNames: break
         case .cluster, .node, .regions, .placements, .group:

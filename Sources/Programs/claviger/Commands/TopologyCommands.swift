@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClientAPI
 import Files
+import NIOCore
 import Topology
 
 /// `claviger topology`
@@ -39,6 +40,10 @@ struct TopologyCommand: ParsableCommand {
                     try await awaitPlacements(
                         file.topology.placements.map(\.name).filter { !founded.contains($0) }, client)
                     try await InitialPolicies(client: client, topology: file.topology).store()
+                }
+                // A placement that does not answer this operator is no reason to fail.
+                for name in founded where file.topology.placements.contains(where: { $0.name == name }) {
+                    try? await client.listApprovals(placement: name, timeout: .seconds(2)).warn(about: name)
                 }
             }
         }

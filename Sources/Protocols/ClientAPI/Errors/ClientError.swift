@@ -19,6 +19,8 @@ public struct ClientError: Error, Sendable, CustomStringConvertible {
         /// Somebody else has changed the key since the generation that was expected.
         case generationConflict
         case quotaExceeded
+        /// The change waits for approvers. Repeat the call when the request that the message names is approved.
+        case approvalRequired
         /// No node could serve the call in time; a later one may succeed.
         case overloaded, noLeader, sealed, auditUnavailable, stale
         /// Nobody said in time whether the change was made.

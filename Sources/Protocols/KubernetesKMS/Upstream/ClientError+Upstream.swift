@@ -15,7 +15,7 @@ extension UpstreamError {
 
     private static func kind(of code: ClientError.Code) -> Kind {
         switch code {
-        case .permissionDenied, .sovereigntyViolation: .refused
+        case .permissionDenied, .sovereigntyViolation, .approvalRequired: .refused
         case .keyNotFound: .notFound
         case .invalidKeyState: .disabled
         case .ciphertextRejected: .rejectedCiphertext

@@ -23,7 +23,7 @@ extension KMSError.Code {
         case .permissionDenied, .sovereigntyViolation: .permissionDenied
         case .keyNotFound: .notFound
         case .alreadyExists: .alreadyExists
-        case .invalidKeyState: .failedPrecondition
+        case .invalidKeyState, .approvalRequired: .failedPrecondition
         case .generationConflict: .aborted
         case .quotaExceeded: .resourceExhausted
         case .overloaded, .noLeader, .sealed, .auditUnavailable, .stale: .unavailable

@@ -179,14 +179,14 @@ package struct KeyHandler: AsyncUnaryService {
                 .invalidRequest, "an action is one of \(Action.allCases.map(\.rawValue).joined(separator: ", "))")
         }
         let entries = request.context.map { ContextEntry(key: $0.name, value: $0.value) }
-        let (decision, statements) = try await service.explain(
+        let (decision, statements, grants) = try await service.explain(
             request.identity, action, key: request.key, entries: entries,
             in: call.context(token: request.consistencyToken))
         var reply = Claviger_V1_ExplainPolicyResponse()
         reply.allowed = decision.isAllowed
         let deciding =
             decision.statements.isEmpty ? "no statement applies" : decision.statements.joined(separator: ", ")
-        reply.reasons = ["\(decision.verdict.rawValue): \(deciding)"] + statements.map(Self.line)
+        reply.reasons = ["\(decision.verdict.rawValue): \(deciding)"] + statements.map(Self.line) + grants
         return reply
     }
 

@@ -23,7 +23,8 @@ extension RecordedCall.Outcome {
         case .alreadyExists, .generationConflict, .invalidKeyState, .quotaExceeded, .ciphertextRejected: return false
         // Said of the attempt that got this answer; one before it may still have its effect.
         case .deadlineExceeded, .unreachable, .cancelled, .overloaded, .noLeader, .sealed, .auditUnavailable, .stale,
-            .permissionDenied, .unauthenticated, .sovereigntyViolation, .keyNotFound, .invalidRequest, .unsupported:
+            .permissionDenied, .unauthenticated, .sovereigntyViolation, .keyNotFound, .invalidRequest, .unsupported,
+            .approvalRequired:
             return mayHaveHappened
         }
     }

@@ -1,0 +1,141 @@
+import Bytes
+
+/// Holds back commands that need approval, and counts the votes. It runs in apply, so each replica decides for itself.
+struct ApprovalGate {
+    let command: KeyCommand
+    let index: UInt64
+    /// The log's clock.
+    let now: Int64
+    let injectedVerifier: (any ApprovalVerifier)?
+
+    var verifier: any ApprovalVerifier {
+        get throws(KMSError) {
+            guard let injectedVerifier else { throw KMSError(.unsupported, "approvals cannot be verified here") }
+            return injectedVerifier
+        }
+    }
+
+    /// The approval that the command uses up; nil if it needs none. Throws `approvalRequired` while it lacks one, and
+    /// opens a request if there is none.
+    func admit<Table: KeyTable>(in table: inout Table) throws(KMSError) -> ApprovalRequest? {
+        let approvers = table.approvers()
+        guard !approvers.isEmpty, let change = try describeChange(in: &table) else { return nil }
+        let placement = try KeyStateMachine.placement(of: &table).placement.name
+        var timeless = command
+        (timeless.header.proposedAt, timeless.header.idempotency) = (0, nil)
+        let digest = try verifier.digest(
+            verifier.digest(verifier.encode(timeless)) + change.joined(separator: "\n").utf8)
+        let request: ApprovalRequest
+        if let present = table.approvalRequests().first(where: { $0.commandDigest == digest && isOpen($0) }) {
+            request = present
+        } else {
+            request = try makeRequest(for: change, digest: digest, in: placement, approvers)
+            try makeRoom(in: &table, approvers)
+            table.put(request)
+        }
+        let id = Hexadecimal.encode(request.id)
+        switch request.state(under: approvers) {
+        case .approved: return request
+        case .pending:
+            throw KMSError(
+                .approvalRequired,
+                "request \(id) has \(request.votes.count(where: \.approves)) of \(approvers.required) approvals: "
+                    + "approvers run `claviger approval approve \(placement) \(id) --key FILE`, then repeat this call")
+        case .rejected:
+            table.remove(request)
+            let names = request.voters(approving: false, among: approvers).joined(separator: ", ")
+            throw KMSError(.permissionDenied, "request \(id) was rejected by \(names)")
+        }
+    }
+
+    func count<Table: KeyTable>(_ vote: ApprovalVote, on id: [UInt8], in table: inout Table) throws(KMSError) {
+        let approvers = table.approvers()
+        guard var request = table.approvalRequests().first(where: { $0.id == id && isOpen($0) }) else {
+            throw ApprovalRequest.absence
+        }
+        guard let approver = approvers.members.first(where: { $0.publicKey == vote.publicKey }) else {
+            throw KMSError(.permissionDenied, "no approver of this placement has this key")
+        }
+        guard try verifier.isValid(vote.signature, of: vote.message(about: id), by: approver.publicKey) else {
+            throw KMSError(.permissionDenied, "the signature is not the approver's for this request")
+        }
+        if approver.principal == request.requester {
+            guard !vote.approves else { throw KMSError(.permissionDenied, "nobody approves their own request") }
+            request.rejectionsNeeded = 1
+        }
+        // A rejection is final, or a replay of the same approver's earlier approval would undo it.
+        let hasRejected = request.votes.contains { $0.publicKey == vote.publicKey && !$0.approves }
+        if vote.approves, hasRejected || request.state(under: approvers) == .rejected {
+            throw KMSError(.invalidKeyState, "the request was rejected, and a rejection is final")
+        }
+        request.votes.removeAll { $0.publicKey == vote.publicKey }
+        request.votes.append(vote)
+        table.put(request)
+    }
+
+    /// Both clocks end a request: the log's stands still after a node's clock has jumped ahead, and a proposer can
+    /// backdate its own.
+    private func isOpen(_ request: ApprovalRequest) -> Bool {
+        request.isOpen(at: command.header.proposedAt) && now - ApprovalRequest.lifetime < request.logClock
+    }
+
+    private func makeRequest(
+        for change: [String], digest: [UInt8], in placement: PlacementName, _ approvers: ApproverSet
+    ) throws(KMSError) -> ApprovalRequest {
+        var request = ApprovalRequest()
+        (request.requester, request.commandDigest, request.nonce) = (command.header.principal, digest, index)
+        (request.openedAt, request.logClock, request.summary) = (command.header.proposedAt, now, change.first ?? "")
+        let spare = approvers.eligibleCount(for: request.requester) - Int(approvers.required)
+        guard spare >= 0 else {
+            throw KMSError(
+                .invalidKeyState,
+                "this needs the approval of every approver, and nobody approves their own request: somebody who is no "
+                    + "approver has to ask")
+        }
+        // No approver can veto their own removal.
+        if case .access(.setApprovers) = command.body { request.rejectionsNeeded = UInt32(clamping: spare + 1) }
+        request.text = """
+            claviger approval request v1
+            cluster: \(Hexadecimal.encode(approvers.cluster)), group \(approvers.group)
+            placement: \(placement)
+            approvers: version \(approvers.version), \(approvers.required) of \(approvers.members.count)
+            requester: \(request.requester)
+            nonce: \(index)
+            expires: \(Self.date(request.expiresAt))
+            command: \(Hexadecimal.encode(digest))
+            change: \(change.joined(separator: "\n  "))
+
+            """
+        guard request.text.utf8.count <= ApprovalRequest.longestText else {
+            throw KMSError(.invalidRequest, "the change is too large for one approval")
+        }
+        request.id = try verifier.digest(Array(request.text.utf8))
+        return request
+    }
+
+    /// Drops expired requests, and rejected ones if the table is full.
+    private func makeRoom<Table: KeyTable>(in table: inout Table, _ approvers: ApproverSet) throws(KMSError) {
+        let all = table.approvalRequests()
+        let waiting = all.filter { isOpen($0) && $0.state(under: approvers) != .rejected }
+        guard waiting.count < ApprovalRequest.most,
+            waiting.count(where: { $0.requester == command.header.principal }) < ApprovalRequest.mostOfOneRequester
+        else {
+            throw KMSError(
+                .quotaExceeded,
+                "at most \(ApprovalRequest.most) requests wait for approval, \(ApprovalRequest.mostOfOneRequester) of "
+                    + "one requester: carry some out, or have them rejected")
+        }
+        let isFull = all.count >= ApprovalRequest.most
+        for request in all where !isOpen(request) || isFull && request.state(under: approvers) == .rejected {
+            table.remove(request)
+        }
+    }
+}
+
+extension ApprovalRequest {
+    /// The refusal of an id that no open request has.
+    package static var absence: KMSError {
+        KMSError(
+            .keyNotFound, "no such request is open: it may be carried out or expired, or the approvers have changed")
+    }
+}

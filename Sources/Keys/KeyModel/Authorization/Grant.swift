@@ -1,0 +1,78 @@
+import Sovereignty
+
+/// One principal's right to use one key until a date. It counts only where no statement of a policy applies.
+package struct Grant: Hashable, Sendable {
+    /// Most grants on one key.
+    package static let most = 64
+
+    /// Unique on its key.
+    package var id = ""
+    /// SPIFFE id.
+    package var principal: String
+    package var actions: [Action]
+    /// Entries that a call's context must have, by key.
+    package var context: [ContextEntry]
+    /// Whether the call's context may have no other entries.
+    package var isContextExact: Bool
+    /// Milliseconds since 1970.
+    package var expiresAt: Int64
+    /// SPIFFE id of whoever made it.
+    package var issuer = ""
+    /// Whether the issuer passes on a right of their own. The grant then covers only calls that policies allow the
+    /// issuer at that moment.
+    package var isDelegated = false
+
+    package init(
+        principal: String, actions: [Action], context: [ContextEntry] = [], isContextExact: Bool = false,
+        expiresAt: Int64
+    ) {
+        self.principal = principal
+        self.actions = actions
+        self.context = context
+        self.isContextExact = isContextExact
+        self.expiresAt = expiresAt
+    }
+
+    /// Its name in decisions and audit records. No policy's name has a colon.
+    package var rule: String { "grant:\(id)" }
+
+    /// The first part of the grant that a request about its key does not meet; nil if the grant covers the request.
+    package func mismatch(with request: AccessRequest, at now: Int64, policies: CompiledPolicies) -> String? {
+        guard NameRules.same(principal, request.principal) else { return "principal" }
+        guard actions.contains(request.action) else { return "action" }
+        guard now < expiresAt else { return "end date" }
+        guard !isContextExact || request.context.count == context.count,
+            context.allSatisfy({ ContextCondition(key: $0.key, test: .equals($0.value)).holds(in: request.context) })
+        else { return "context" }
+        guard isDelegated else { return nil }
+        var own = request
+        own.principal = issuer
+        return policies.decide(own).isAllowed ? nil : "rights of its issuer"
+    }
+
+    /// Throws `invalidRequest` unless the grant is well-formed and has not ended.
+    package func check(at now: Int64) throws(KMSError) {
+        guard NameRules.isName(id) else { throw KMSError(.invalidRequest, "a grant's id is 1-63 of a-z, 0-9 and -") }
+        try PrincipalPattern.checkExact(principal)
+        guard !actions.isEmpty, Set(actions).count == actions.count, actions.allSatisfy(Action.grantable.contains)
+        else { throw Self.wrongActions }
+        guard context.count <= PolicyStatement.mostConditions, context.allSatisfy({ !$0.key.isEmpty }),
+            context.reduce(0, { $0 + $1.key.utf8.count + $1.value.utf8.count }) <= 2048,
+            zip(context, context.dropFirst()).allSatisfy({ NameRules.precedes($0.key, $1.key) })
+        else {
+            throw KMSError(
+                .invalidRequest,
+                "a grant's context has at most \(PolicyStatement.mostConditions) entries and 2048 bytes, and each "
+                    + "entry a name of its own")
+        }
+        guard now < expiresAt, expiresAt <= Milliseconds.latest else {
+            throw KMSError(.invalidRequest, "a grant needs an end date in the future")
+        }
+    }
+
+    /// The refusal of actions that cannot be granted.
+    package static var wrongActions: KMSError {
+        let words = Action.grantable.map(\.rawValue).joined(separator: ", ")
+        return KMSError(.invalidRequest, "a grant names one or more of \(words), each once")
+    }
+}

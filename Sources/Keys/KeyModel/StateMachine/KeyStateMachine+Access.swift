@@ -1,0 +1,110 @@
+import Sovereignty
+
+extension KeyStateMachine {
+    static func apply<Table: KeyTable>(
+        _ command: AccessCommand, _ gate: ApprovalGate, in table: inout Table
+    ) throws(KMSError) -> CommandOutcome {
+        try check(command, gate, in: &table)
+        switch command {
+        case .setApprovers(var approvers):
+            approvers.version = table.approvers().version &+ 1
+            table.setApprovers(approvers)
+            for request in table.approvalRequests() { table.remove(request) }
+        case .vote(let id, let vote): try gate.count(vote, on: id, in: &table)
+        case .export: break
+        case .loosenRule(let staleness, let jurisdictions):
+            var record = try placement(of: &table)
+            (record.placement.maxStaleness, record.placement.servePlaintextAt) = (staleness, jurisdictions)
+            table.setPlacement(record)
+        case .createGrant(let name, let grant):
+            let id = try key(name, in: &table).id
+            var others = table.grants(on: id).filter { $0.id != grant.id }
+            // One ended grant goes, and only for lack of room: a clock that jumps must not delete living ones.
+            if others.count >= Grant.most {
+                guard let ended = others.min(by: { $0.expiresAt < $1.expiresAt }),
+                    ended.expiresAt <= gate.command.header.proposedAt
+                else { throw KMSError(.quotaExceeded, "a key has at most \(Grant.most) grants") }
+                others.removeAll { $0.id == ended.id }
+            }
+            table.setGrants(others + [grant], on: id)
+        case .revokeGrant(let name, let grant):
+            let id = try key(name, in: &table).id
+            let grants = table.grants(on: id)
+            guard grants.contains(where: { NameRules.same($0.id, grant) }) else {
+                throw KMSError(.keyNotFound, "the key \(name) has no such grant")
+            }
+            table.setGrants(grants.filter { !NameRules.same($0.id, grant) }, on: id)
+        case .setLimit(let limit):
+            guard table.limit(limit.scope, subject: limit.subject) != nil || table.limitCount() < RateLimit.most else {
+                throw KMSError(.quotaExceeded, "a placement has at most \(RateLimit.most) limits")
+            }
+            table.setLimit(limit, limit.scope, subject: limit.subject)
+        case .removeLimit(let scope, let subject):
+            guard table.limit(scope, subject: subject) != nil else {
+                throw KMSError(.keyNotFound, "there is no such limit")
+            }
+            table.setLimit(nil, scope, subject: subject)
+        }
+        return .accepted
+    }
+
+    /// Refuses a malformed command. The gate asks too, so that nobody is asked to approve one.
+    static func check<Table: KeyTable>(
+        _ command: AccessCommand, _ gate: ApprovalGate, in table: inout Table
+    ) throws(KMSError) {
+        var placement = try placement(of: &table).placement
+        try FeatureLevel.require(FeatureLevel.keyLifecycle, inForce: table.featureLevel())
+        switch command {
+        case .setApprovers(let next):
+            try next.check(with: gate.verifier)
+            let present = table.approvers()
+            guard next.cluster.count == 16,
+                present.isEmpty || next.cluster == present.cluster && next.group == present.group
+            else { throw KMSError(.invalidRequest, "the approvers are for another cluster or group") }
+        case .export(let name, let number, let recipient):
+            let key = try key(name, in: &table)
+            guard recipient.count == 32 else { throw KMSError(.invalidRequest, "a recipient is named by its SHA-256") }
+            guard key.isExportable, key.version(number) != nil else {
+                throw KMSError(.invalidKeyState, "the key \(name) has no exportable version \(number)")
+            }
+            guard !table.approvers().isEmpty else {
+                throw KMSError(
+                    .invalidKeyState,
+                    "an export needs approval, and placement \(placement.name) has no approvers: name them with "
+                        + "`claviger approval configure`")
+            }
+        case .loosenRule(let staleness, let jurisdictions):
+            (placement.maxStaleness, placement.servePlaintextAt) = (staleness, jurisdictions)
+            if let problem = placement.problemsInItself().first { throw KMSError(.invalidRequest, problem) }
+            // The stored rule has them sorted, and would not be read back otherwise.
+            guard jurisdictions == jurisdictions.sorted(by: NameRules.precedes) else {
+                throw KMSError(.invalidRequest, "the jurisdictions are not sorted")
+            }
+        case .createGrant(_, let grant):
+            try grant.check(at: gate.command.header.proposedAt)
+            guard NameRules.same(grant.issuer, gate.command.header.principal) else {
+                throw KMSError(.invalidRequest, "a grant's issuer is whoever asks for it")
+            }
+        case .setLimit(let limit): try limit.check(in: placement.name)
+        case .removeLimit(let scope, let subject): try RateLimit.check(subject, of: scope, in: placement.name)
+        case .vote, .revokeGrant: break
+        }
+    }
+
+    /// The directory's next rule, without what needs approval. A refusal of the whole would stop replicas from moving.
+    static func approvedPart<Table: KeyTable>(of next: Placement, in table: inout Table) -> Placement {
+        guard !table.approvers().isEmpty, let present = table.placement()?.placement else { return next }
+        return next.noLooser(than: present)
+    }
+}
+
+extension Placement {
+    /// This rule with no longer staleness, and plaintext in no other jurisdictions, than `present` has.
+    package func noLooser(than present: Placement) -> Placement {
+        var rule = self
+        rule.maxStaleness = min(maxStaleness, present.maxStaleness)
+        let common = servePlaintextAt.filter(present.servePlaintextAt.contains)
+        rule.servePlaintextAt = common.isEmpty ? present.servePlaintextAt : common
+        return rule
+    }
+}

@@ -1,0 +1,122 @@
+import FoundationEssentials
+package import KeyModel
+import SwiftProtobuf
+
+extension AccessCommand {
+    init(_ proto: ProtoAccessCommandRow) throws(CodecError) {
+        switch try required(proto.body, "the kind of an access command") {
+        case .setApprovers(let row): self = .setApprovers(ApproverSet(row))
+        case .vote(let row): self = .vote(request: [UInt8](row.request), ApprovalVote(row.vote))
+        case .export(let row):
+            self = .export(
+                try legal(row.key, KeyName.init(parsing:)), KeyVersionNumber(row.version),
+                recipient: [UInt8](row.recipient))
+        case .loosenRule(let row):
+            self = .loosenRule(maxStaleness: row.maxStalenessMs, servePlaintextAt: row.servePlaintextAt)
+        case .createGrant(let row):
+            self = .createGrant(try legal(row.key, KeyName.init(parsing:)), try Grant(row.grant))
+        case .revokeGrant(let row): self = .revokeGrant(try legal(row.key, KeyName.init(parsing:)), id: row.grant.id)
+        case .setLimit(let row): self = .setLimit(try RateLimit(row))
+        case .removeLimit(let row): self = .removeLimit(try RateLimit(row).scope, subject: row.subject)
+        }
+    }
+
+    var proto: ProtoAccessCommandRow {
+        var row = ProtoAccessCommandRow()
+        switch self {
+        case .setApprovers(let approvers): row.setApprovers = approvers.proto
+        case .vote(let id, let vote): row.vote = .with { ($0.request, $0.vote) = (Data(id), vote.proto) }
+        case .export(let name, let version, let recipient):
+            row.export = .with { ($0.key, $0.version, $0.recipient) = ("\(name)", version.rawValue, Data(recipient)) }
+        case .loosenRule(let staleness, let jurisdictions):
+            row.loosenRule = .with { ($0.maxStalenessMs, $0.servePlaintextAt) = (staleness, jurisdictions) }
+        case .createGrant(let name, let grant):
+            row.createGrant = .with { ($0.key, $0.grant) = ("\(name)", grant.proto) }
+        case .revokeGrant(let name, let id): row.revokeGrant = .with { ($0.key, $0.grant.id) = ("\(name)", id) }
+        case .setLimit(let limit): row.setLimit = limit.proto
+        case .removeLimit(let scope, let subject):
+            row.removeLimit = .with { ($0.scope, $0.subject) = (scope.rawValue, subject) }
+        }
+        return row
+    }
+}
+
+extension ApproverSet: StoredRow {
+    package init(_ proto: ProtoApproverSetRow) {
+        self.init(
+            members: proto.members.map { Approver(principal: $0.principal, publicKey: [UInt8]($0.publicKey)) },
+            required: proto.threshold, cluster: [UInt8](proto.cluster), group: proto.group)
+        version = proto.version
+    }
+
+    package var proto: ProtoApproverSetRow {
+        var row = ProtoApproverSetRow()
+        row.members = members.map { member in
+            .with { ($0.principal, $0.publicKey) = (member.principal, Data(member.publicKey)) }
+        }
+        (row.threshold, row.cluster, row.group, row.version) = (required, Data(cluster), group, version)
+        return row
+    }
+}
+
+extension ApprovalVote {
+    init(_ proto: ProtoVoteRow) {
+        self.init(publicKey: [UInt8](proto.publicKey), approves: proto.approves, signature: [UInt8](proto.signature))
+    }
+
+    var proto: ProtoVoteRow {
+        .with { ($0.publicKey, $0.approves, $0.signature) = (Data(publicKey), approves, Data(signature)) }
+    }
+}
+
+extension ApprovalRequest: StoredRow {
+    package init(_ proto: ProtoApprovalRequestRow) {
+        self.init()
+        (id, nonce, text, summary) = ([UInt8](proto.id), proto.nonce, proto.text, proto.summary)
+        (requester, commandDigest) = (proto.requester, [UInt8](proto.commandDigest))
+        (openedAt, logClock, rejectionsNeeded) = (proto.openedAt, proto.logClock, proto.rejectionsNeeded)
+        votes = proto.votes.map(ApprovalVote.init(_:))
+    }
+
+    package var proto: ProtoApprovalRequestRow {
+        var row = ProtoApprovalRequestRow()
+        (row.id, row.nonce, row.text, row.summary) = (Data(id), nonce, text, summary)
+        (row.requester, row.commandDigest) = (requester, Data(commandDigest))
+        (row.openedAt, row.logClock, row.rejectionsNeeded) = (openedAt, logClock, rejectionsNeeded)
+        row.votes = votes.map(\.proto)
+        return row
+    }
+}
+
+extension Grant: StoredRow {
+    package init(_ proto: ProtoGrantRow) throws(CodecError) {
+        self.init(
+            principal: proto.principal,
+            actions: try proto.actions.map { word throws(CodecError) in
+                try required(Action(rawValue: word), "a grant's action")
+            },
+            context: proto.context.map { ContextEntry(key: $0.key, value: $0.value) },
+            isContextExact: proto.contextExact, expiresAt: proto.expiresAt)
+        (id, issuer, isDelegated) = (proto.id, proto.issuer, proto.delegated)
+    }
+
+    package var proto: ProtoGrantRow {
+        var row = ProtoGrantRow()
+        (row.id, row.principal, row.actions) = (id, principal, actions.map(\.rawValue))
+        row.context = context.map { entry in .with { ($0.key, $0.value) = (entry.key, entry.value) } }
+        (row.contextExact, row.expiresAt, row.issuer, row.delegated) = (isContextExact, expiresAt, issuer, isDelegated)
+        return row
+    }
+}
+
+extension RateLimit: StoredRow {
+    package init(_ proto: ProtoLimitRow) throws(CodecError) {
+        self.init(
+            scope: try required(Scope(rawValue: proto.scope), "a limit's scope"), subject: proto.subject,
+            rate: proto.rate, burst: proto.burst)
+    }
+
+    package var proto: ProtoLimitRow {
+        .with { ($0.scope, $0.subject, $0.rate, $0.burst) = (scope.rawValue, subject, rate, burst) }
+    }
+}

@@ -1,0 +1,201 @@
+import ArgumentParser
+import ClientAPI
+
+/// The commands of the access service.
+enum AccessCommands {
+    static let all: [any ParsableCommand.Type] = [ApprovalCommand.self, GrantCommand.self, LimitCommand.self]
+}
+
+/// `claviger grant`
+struct GrantCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "grant", abstract: "Lets somebody use one key until a date, without a change of policy.",
+        subcommands: [Create.self, List.self, Revoke.self])
+
+    struct Target: ParsableArguments {
+        @OptionGroup var federation: FederationOptions
+
+        @Argument(help: ArgumentHelp("placement/tenant/key", valueName: "key"))
+        var key: String
+    }
+
+    struct Create: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(commandName: "create", abstract: "Makes a grant on a key.")
+
+        @OptionGroup var target: Target
+        @OptionGroup var grantee: PrincipalOption
+
+        @Option(help: "What: encrypt, decrypt, sign, …; repeated or with commas for more.")
+        var action: [String]
+
+        @Option(help: ArgumentHelp("An entry that a call's context must have, repeated for more.", valueName: "k=v"))
+        var context: [NamedValue] = []
+
+        @Flag(help: "Allows no other entries in the context.")
+        var exactContext = false
+
+        @Option(help: ArgumentHelp("Its end, as 2030-01-31 (0:00 UTC) or 2030-01-31T18:00:00Z.", valueName: "date"))
+        var until: DateArgument
+
+        func run() async throws {
+            var grant = Claviger_V1_Grant()
+            (grant.principal, grant.expires) = (grantee.principal, until.milliseconds)
+            grant.actions = action.flatMap { $0.split { $0 == "," || $0 == " " }.map(String.init) }
+            (grant.context, grant.contextExact) = (try NamedValue.dictionary(context), exactContext)
+            let answer = try await target.federation.use { try await $0.createGrant(grant, key: target.key) }
+            for row in answer.grants.map(Row.init) {
+                try target.federation.output.item(row, text: "\(target.key): grant \(row.id) until \(row.until ?? "-")")
+            }
+        }
+    }
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(commandName: "list", abstract: "Lists the grants on a key.")
+
+        @OptionGroup var target: Target
+
+        func run() async throws {
+            let answer = try await target.federation.use { try await $0.listGrants(key: target.key) }
+            try target.federation.output.list(answer.grants.map(Row.init), Row.columns)
+        }
+    }
+
+    struct Revoke: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(commandName: "revoke", abstract: "Ends a grant now.")
+
+        @OptionGroup var target: Target
+
+        @Argument(help: ArgumentHelp("The grant.", valueName: "id"))
+        var id: String
+
+        func run() async throws {
+            _ = try await target.federation.use { try await $0.revokeGrant(id.lowercased(), key: target.key) }
+            try target.federation.output.item(
+                ["key": target.key, "revoked": id], text: "\(target.key): grant \(id) revoked")
+        }
+    }
+
+    private struct Row: Encodable {
+        let id: String
+        let principal: String
+        let actions: [String]
+        let context: [String: String]
+        let exactContext: Bool
+        let issuer: String
+        let delegated: Bool
+        @Nullable var until: String?
+
+        init(_ grant: Claviger_V1_Grant) {
+            (id, principal, actions, context) = (grant.id, grant.principal, grant.actions, grant.context)
+            (exactContext, issuer, delegated) = (grant.contextExact, grant.issuer, grant.delegated)
+            until = Timestamp.text(grant.expires)
+        }
+
+        private var constraint: String {
+            let entries = context.map { "\($0.key)=\($0.value)" }.sorted().joined(separator: ",").unlessEmpty
+            return exactContext ? "exactly \(entries ?? "none")" : entries ?? "any"
+        }
+
+        static let columns: [Column<Row>] = [
+            Column("id") { $0.id }, Column("principal") { $0.principal },
+            Column("actions") { $0.actions.joined(separator: ",") }, Column("context") { $0.constraint },
+            Column("until") { $0.until ?? "-" }, Column("issuer") { $0.issuer },
+        ]
+    }
+}
+
+/// `claviger limit`
+struct LimitCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "limit", abstract: "Limits the calls of principals, tenants and keys.",
+        subcommands: [Set.self, List.self, Remove.self])
+
+    enum Scope: String, CaseIterable, ExpressibleByArgument { case principal, tenant, key }
+
+    struct Target: ParsableArguments {
+        @OptionGroup var federation: FederationOptions
+        @OptionGroup var placement: PlacementArgument
+
+        @Argument(help: "What calls are counted by.")
+        var scope: Scope
+
+        @Argument(help: ArgumentHelp("A SPIFFE ID, a tenant, or placement/tenant/key.", valueName: "name"))
+        var subject: RequiredName?
+
+        @Flag(name: .customLong("default"), help: "Means each one of the scope that has no limit of its own.")
+        var isDefault = false
+
+        var title: String { "\(placement.name.text) \(scope.rawValue) \(subject?.text ?? "(default)")" }
+
+        func validate() throws {
+            guard isDefault == (subject == nil) else { throw ValidationError("give either a name or --default") }
+            // The call goes to the placement's holders, and a key's name must not leave its own.
+            if scope == .key, let subject, !subject.text.hasPrefix("\(placement.name.text)/") {
+                throw ValidationError("a key of this placement is \(placement.name.text)/tenant/key")
+            }
+        }
+    }
+
+    struct Set: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(commandName: "set", abstract: "Stores or replaces a limit.")
+
+        @OptionGroup var target: Target
+
+        @Option(help: "Calls a second, at each node.")
+        var rate: UInt32
+
+        @Option(help: "Calls that may come at once; the rate if absent.")
+        var burst: UInt32?
+
+        func run() async throws {
+            let row = Row(scope: target.scope.rawValue, name: target.subject?.text, rate: rate, burst: burst ?? rate)
+            _ = try await target.federation.use {
+                try await $0.setLimit(
+                    placement: target.placement.name.text, scope: row.scope, subject: row.name ?? "", rate: rate,
+                    burst: row.burst)
+            }
+            try target.federation.output.item(row, text: "\(target.title): \(rate) a second, burst \(row.burst)")
+        }
+    }
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "list", abstract: "Lists the limits of a placement.")
+
+        @OptionGroup var federation: FederationOptions
+        @OptionGroup var placement: PlacementArgument
+
+        func run() async throws {
+            let limits = try await federation.use { try await $0.listLimits(placement: placement.name.text) }.limits
+            let rows = limits.map { Row(scope: $0.scope, name: $0.subject.unlessEmpty, rate: $0.rate, burst: $0.burst) }
+            try federation.output.list(rows, Row.columns)
+        }
+    }
+
+    struct Remove: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(commandName: "remove", abstract: "Removes a limit.")
+
+        @OptionGroup var target: Target
+
+        func run() async throws {
+            _ = try await target.federation.use {
+                try await $0.removeLimit(
+                    placement: target.placement.name.text, scope: target.scope.rawValue,
+                    subject: target.subject?.text ?? "")
+            }
+            try target.federation.output.item(["removed": true], text: "\(target.title): removed")
+        }
+    }
+
+    private struct Row: Encodable {
+        let scope: String
+        @Nullable var name: String?
+        let rate: UInt32
+        let burst: UInt32
+
+        static let columns: [Column<Row>] = [
+            Column("scope") { $0.scope }, Column("name") { $0.name ?? "(default)" }, Column("rate") { "\($0.rate)" },
+            Column("burst") { "\($0.burst)" },
+        ]
+    }
+}

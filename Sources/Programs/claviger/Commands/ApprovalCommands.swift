@@ -1,0 +1,259 @@
+import ArgumentParser
+import Bytes
+import ClientAPI
+import FoundationEssentials
+import Glibc
+import Identity
+import ProgramSupport
+
+/// `claviger approval`
+struct ApprovalCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "approval", abstract: "Shows and signs changes that need more than one person.",
+        subcommands: [
+            List.self, Show.self, Approve.self, Reject.self, Keygen.self, Configure.self, Approvers.self,
+            AdoptRule.self,
+        ])
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "list", abstract: "Lists the open requests of a placement.")
+
+        @OptionGroup var federation: FederationOptions
+        @OptionGroup var placement: PlacementArgument
+
+        func run() async throws {
+            let answer = try await federation.use { try await $0.listApprovals(placement: placement.name.text) }
+            answer.warn(about: placement.name.text)
+            try federation.output.list(answer.rows, ApprovalRow.columns)
+        }
+    }
+
+    struct Show: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "show", abstract: "Prints a request as approvers sign it, and who has signed.")
+
+        @OptionGroup var request: RequestArguments
+
+        func run() async throws {
+            let (row, text) = try await request.fetch()
+            try request.federation.output.item(row, text: "\(text)\n\(row.status)")
+        }
+    }
+
+    struct Approve: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "approve", abstract: "Shows a request and signs its approval.")
+
+        @OptionGroup var vote: VoteArguments
+
+        func run() async throws { try await vote.cast(approving: true) }
+    }
+
+    struct Reject: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "reject", abstract: "Shows a request and signs its rejection.")
+
+        @OptionGroup var vote: VoteArguments
+
+        func run() async throws { try await vote.cast(approving: false) }
+    }
+
+    struct Keygen: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "keygen", abstract: "Makes an approver's key on this machine.")
+
+        @OptionGroup var global: GlobalOptions
+
+        @Argument(help: ArgumentHelp("Where the key goes; its public half goes to <file>.pub.", valueName: "file"))
+        var file: RequiredName
+
+        func run() throws {
+            let key = ApproverKey()
+            try key.write(to: file.text)
+            let fingerprint = ApproverKey.fingerprint(of: key.publicKey)
+            try Output(global.output).item(
+                ["key": file.text, "publicKey": "\(file.text).pub", "fingerprint": fingerprint],
+                text: "\(file.text).pub: fingerprint \(fingerprint)")
+        }
+    }
+
+    struct Configure: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "configure", abstract: "Replaces the approvers of a placement. The present ones must approve.")
+
+        @OptionGroup var federation: FederationOptions
+        @OptionGroup var placement: PlacementArgument
+
+        @Option(help: ArgumentHelp("A SPIFFE ID and its public key, repeated for more.", valueName: "uri=file"))
+        var approver: [NamedValue] = []
+
+        @Option(help: ArgumentHelp("How many of them must approve a request.", valueName: "m"))
+        var required: UInt32?
+
+        @Flag(help: "Removes all approvers.")
+        var off = false
+
+        func validate() throws {
+            guard off == approver.isEmpty, off == (required == nil) else {
+                throw ValidationError("give --approver and --required, or --off alone")
+            }
+        }
+
+        func run() async throws {
+            let (name, required) = (placement.name.text, required ?? 0)
+            let members = try approver.map { ($0.name, try ApproverKey.publicKey(path: $0.value)) }
+            _ = try await federation.use { try await $0.setApprovers(placement: name, members, required: required) }
+            if !off, required == members.count {
+                Console.complain("warning: every approver is required: if one key is lost, nothing can be approved")
+            }
+            try federation.output.item(
+                ["required": Int(required), "approvers": members.count],
+                text: off ? "\(name): no approvers" : "\(name): \(required) of \(members.count) approvers")
+        }
+    }
+
+    struct Approvers: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "approvers", abstract: "Lists the approvers of a placement.")
+
+        @OptionGroup var federation: FederationOptions
+        @OptionGroup var placement: PlacementArgument
+
+        private struct Result: Encodable {
+            let required: UInt32
+            let version: UInt64
+            let approvers: [[String: String]]
+        }
+
+        func run() async throws {
+            let name = placement.name.text
+            let answer = try await federation.use { try await $0.listApprovals(placement: name) }
+            let rows = answer.approvers.map { [$0.principal, ApproverKey.fingerprint(of: Array($0.publicKey))] }
+            let result = Result(
+                required: answer.threshold, version: answer.version,
+                approvers: rows.map { ["principal": $0[0], "fingerprint": $0[1]] })
+            let text =
+                "\(name): \(answer.threshold) of \(rows.count) approvers, version \(answer.version)\n"
+                + Output.table(["approver", "fingerprint"], rows)
+            try federation.output.item(result, text: rows.isEmpty ? "\(name): no approvers" : text)
+        }
+    }
+
+    struct AdoptRule: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "adopt-rule",
+            abstract: "Asks that a placement takes the topology's looser maxStaleness or servePlaintextAt.")
+
+        @OptionGroup var federation: FederationOptions
+        @OptionGroup var placement: PlacementArgument
+
+        func run() async throws {
+            let name = placement.name.text
+            _ = try await federation.use { try await $0.adoptRule(placement: name) }
+            try federation.output.item(["placement": name], text: "\(name): the topology's rule is in force")
+        }
+    }
+}
+
+/// The request that a command is about.
+struct RequestArguments: ParsableArguments {
+    @OptionGroup var federation: FederationOptions
+    @OptionGroup var placement: PlacementArgument
+
+    @Argument(help: ArgumentHelp("The request.", valueName: "id"))
+    var id: String
+
+    var digest: [UInt8] { Hexadecimal.decode(id) ?? [] }
+
+    func validate() throws {
+        guard digest.count == 32 else { throw ValidationError("the id of a request is 64 hexadecimal digits") }
+    }
+
+    /// The request, with a text that is checked against the id: a node cannot show one thing and get another signed.
+    fileprivate func fetch() async throws -> (row: ApprovalRow, text: String) {
+        let name = placement.name.text
+        let answer = try await federation.use { try await $0.listApprovals(placement: name, id: digest) }
+        guard let row = answer.rows.first, let text = row.text, ApproverKey.isRequest(text, id: digest, placement: name)
+        else { throw CommandFailure("the node answered with a text that is not request \(id) of placement \(name)") }
+        return (row, text)
+    }
+}
+
+/// What `approve` and `reject` share.
+struct VoteArguments: ParsableArguments {
+    @OptionGroup var request: RequestArguments
+
+    @Option(help: ArgumentHelp("The approver's private key.", valueName: "file"))
+    var key: String
+
+    @Flag(help: "Signs without asking.")
+    var yes = false
+
+    func cast(approving: Bool) async throws {
+        let key = try ApproverKey(path: key)
+        let text = try await request.fetch().text
+        Console.complain(text)
+        if !yes {
+            guard isatty(STDIN_FILENO) == 1 else { throw CommandFailure("nothing is signed: confirm with --yes") }
+            Console.explain("\(approving ? "Approve" : "Reject") this request? [y/N] ")
+            guard ["y", "yes"].contains(readLine()?.lowercased()) else { throw CommandFailure("nothing is signed") }
+        }
+        let signature = try key.sign(text, approving: approving)
+        let row = try await request.federation.use {
+            try await $0.vote(
+                placement: request.placement.name.text, id: request.digest, approves: approving,
+                publicKey: key.publicKey, signature: signature)
+        }.rows.first
+        try request.federation.output.item(row, text: row?.status ?? "signed; the request is no longer open")
+    }
+}
+
+/// A request as commands show it.
+private struct ApprovalRow: Encodable {
+    let id: String
+    let state: String
+    let required: UInt32
+    let approvedBy: [String]
+    let rejectedBy: [String]
+    let requester: String
+    let change: String
+    @Nullable var expires: String?
+    @Nullable var text: String?
+
+    static let columns: [Column<ApprovalRow>] = [
+        Column("id") { $0.id }, Column("state") { $0.state },
+        Column("approvals") { "\($0.approvedBy.count)/\($0.required)" }, Column("expires") { $0.expires ?? "-" },
+        Column("requester") { $0.requester }, Column("change") { $0.change },
+    ]
+
+    var status: String {
+        let next = state == "approved" ? "; \(requester) can now repeat the call" : ""
+        let votes = approvedBy.map { "\n  approved by \($0)" } + rejectedBy.map { "\n  rejected by \($0)" }
+        return "\(state): \(approvedBy.count) of \(required) approvals\(next)\(votes.joined())"
+    }
+}
+
+extension Claviger_V1_ApprovalsResponse {
+    fileprivate var rows: [ApprovalRow] {
+        // Control characters in a field beside the text could redraw it on a terminal.
+        func plain(_ text: String) -> String {
+            String(decoding: text.utf8.filter { $0 >= 0x20 && $0 < 0x7f }, as: UTF8.self)
+        }
+        return requests.map {
+            ApprovalRow(
+                id: Hexadecimal.encode($0.id), state: plain($0.state), required: threshold,
+                approvedBy: $0.approvedBy.map(plain), rejectedBy: $0.rejectedBy.map(plain),
+                requester: plain($0.requester), change: plain($0.summary), expires: Timestamp.text($0.expires),
+                text: $0.text.unlessEmpty)
+        }
+    }
+
+    /// Says so if a part of the topology is not in force.
+    func warn(about placement: String) {
+        guard ruleHeldBack else { return }
+        Console.complain(
+            "warning: placement \(placement) keeps its stricter maxStaleness or servePlaintextAt until "
+                + "`claviger approval adopt-rule \(placement)` is approved")
+    }
+}

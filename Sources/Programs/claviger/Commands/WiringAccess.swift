@@ -1,3 +1,0 @@
-import ArgumentParser
-
-enum AccessCommands { static let all: [any ParsableCommand.Type] = [] }

@@ -1,0 +1,128 @@
+import FoundationEssentials
+package import NIOCore
+import SwiftProtobuf
+
+/// The methods of the access service.
+package enum AccessMethod: String, CaseIterable, Sendable {
+    case setApprovers = "SetApprovers"
+    case listApprovals = "ListApprovals"
+    case vote = "Vote"
+    case adoptRule = "AdoptRule"
+    case createGrant = "CreateGrant"
+    case listGrants = "ListGrants"
+    case revokeGrant = "RevokeGrant"
+    case setLimit = "SetLimit"
+    case listLimits = "ListLimits"
+    case removeLimit = "RemoveLimit"
+
+    package var path: String { "/claviger.v1.AccessService/\(rawValue)" }
+}
+
+extension FailoverClient {
+    private func send<Response: Message>(
+        _ method: AccessMethod, _ request: some Message, to placement: String, isWrite: Bool = true,
+        timeout: TimeAmount? = nil
+    ) async throws(ClientError) -> Response {
+        try await send(
+            method.path, request, route: .holders(placement: placement, isWrite: isWrite), mayHedge: !isWrite,
+            timeout: timeout)
+    }
+
+    // MARK: Approvals
+
+    /// Names the approvers of a placement, or none.
+    package func setApprovers(
+        placement: String, _ approvers: [(principal: String, publicKey: [UInt8])], required: UInt32
+    ) async throws(ClientError) -> Claviger_V1_AccessChangeResponse {
+        var request = Claviger_V1_SetApproversRequest()
+        (request.placement, request.threshold) = (placement, required)
+        request.approvers = approvers.map { approver in
+            .with { ($0.principal, $0.publicKey) = (approver.principal, Data(approver.publicKey)) }
+        }
+        request.idempotencyKey = Data(Self.newIdempotencyKey())
+        return try await send(.setApprovers, request, to: placement)
+    }
+
+    /// The approvers, with all open requests or the one named.
+    package func listApprovals(
+        placement: String, id: [UInt8] = [], timeout: TimeAmount? = nil
+    ) async throws(ClientError) -> Claviger_V1_ApprovalsResponse {
+        let request = Claviger_V1_ListApprovalsRequest.with { ($0.placement, $0.id) = (placement, Data(id)) }
+        return try await send(.listApprovals, request, to: placement, isWrite: false, timeout: timeout)
+    }
+
+    /// Hands in an approver's signature.
+    package func vote(
+        placement: String, id: [UInt8], approves: Bool, publicKey: [UInt8], signature: [UInt8]
+    ) async throws(ClientError) -> Claviger_V1_ApprovalsResponse {
+        var request = Claviger_V1_VoteRequest()
+        (request.placement, request.id, request.approves) = (placement, Data(id), approves)
+        (request.publicKey, request.signature) = (Data(publicKey), Data(signature))
+        request.idempotencyKey = Data(Self.newIdempotencyKey())
+        return try await send(.vote, request, to: placement)
+    }
+
+    /// Puts into force what the placement has held back of the topology's rule.
+    package func adoptRule(placement: String) async throws(ClientError) -> Claviger_V1_AccessChangeResponse {
+        var request = Claviger_V1_AdoptRuleRequest()
+        (request.placement, request.idempotencyKey) = (placement, Data(Self.newIdempotencyKey()))
+        return try await send(.adoptRule, request, to: placement)
+    }
+
+    // MARK: Grants
+
+    /// Stores a grant on a key.
+    package func createGrant(
+        _ grant: Claviger_V1_Grant, key: String
+    ) async throws(ClientError) -> Claviger_V1_GrantsResponse {
+        var request = Claviger_V1_CreateGrantRequest()
+        (request.key, request.grant, request.idempotencyKey) = (key, grant, Data(Self.newIdempotencyKey()))
+        return try await send(AccessMethod.createGrant.path, request, toKey: key, isWrite: true, timeout: nil)
+    }
+
+    /// The grants on a key.
+    package func listGrants(key: String) async throws(ClientError) -> Claviger_V1_GrantsResponse {
+        let request = Claviger_V1_ListGrantsRequest.with { $0.key = key }
+        return try await send(AccessMethod.listGrants.path, request, toKey: key, isWrite: false, timeout: nil)
+    }
+
+    /// Ends a grant.
+    package func revokeGrant(_ id: String, key: String) async throws(ClientError) -> Claviger_V1_AccessChangeResponse {
+        var request = Claviger_V1_RevokeGrantRequest()
+        (request.key, request.id, request.idempotencyKey) = (key, id, Data(Self.newIdempotencyKey()))
+        return try await send(AccessMethod.revokeGrant.path, request, toKey: key, isWrite: true, timeout: nil)
+    }
+
+    // MARK: Limits
+
+    /// Stores a rate limit; with an empty subject, the default of the scope.
+    package func setLimit(
+        placement: String, scope: String, subject: String, rate: UInt32, burst: UInt32
+    ) async throws(ClientError) -> Claviger_V1_AccessChangeResponse {
+        var request = Self.limitRequest(placement, scope, subject)
+        (request.limit.rate, request.limit.burst) = (rate, burst)
+        return try await send(.setLimit, request, to: placement)
+    }
+
+    /// The rate limits of a placement.
+    package func listLimits(placement: String) async throws(ClientError) -> Claviger_V1_ListLimitsResponse {
+        let request = Claviger_V1_ListLimitsRequest.with { $0.placement = placement }
+        return try await send(.listLimits, request, to: placement, isWrite: false)
+    }
+
+    /// Removes a rate limit.
+    package func removeLimit(
+        placement: String, scope: String, subject: String
+    ) async throws(ClientError) -> Claviger_V1_AccessChangeResponse {
+        try await send(.removeLimit, Self.limitRequest(placement, scope, subject), to: placement)
+    }
+
+    private static func limitRequest(
+        _ placement: String, _ scope: String, _ subject: String
+    ) -> Claviger_V1_LimitRequest {
+        .with {
+            ($0.placement, $0.limit.scope, $0.limit.subject) = (placement, scope, subject)
+            $0.idempotencyKey = Data(newIdempotencyKey())
+        }
+    }
+}
