@@ -52,9 +52,11 @@ deps: ## install the Debian packages that are missing
 deps-protos:
 	@$(call install,protobuf-compiler)
 
-# gRPC's own clients: tests that call the server with them say so where they are missing.
+# gRPC's own clients and Python's cryptography: tests that judge by them say so where they are missing.
 deps-interop:
-	@$(call install,golang-go golang-google-grpc-dev python3-grpcio)
+	@$(call install,golang-go golang-google-grpc-dev python3-grpcio python3-venv)
+	@test -x .build/cryptography/bin/pip || python3 -m venv .build/cryptography
+	@.build/cryptography/bin/pip install --quiet --disable-pip-version-check 'cryptography==48.*'
 
 # The measure for failover.
 deps-chaos:

@@ -19,6 +19,9 @@ extension Node {
         metrics.observe(MetricName.descriptorLimit, help: "File descriptors that the process may have.") {
             [MetricSample(descriptors)]
         }
+        metrics.observe(MetricName.compromisedUses, help: "Calls that a compromised version served.", isCounter: true) {
+            [keys] in [MetricSample(Double(keys.compromisedUseCount))]
+        }
         let cluster = cluster
         let perGroup: (@escaping @Sendable (PublishedGroupStatus) -> Double) -> @Sendable () -> [MetricSample] = {
             value in { cluster.publishedStatuses.map { MetricSample(value($0), ["group": "\($0.group.rawValue)"]) } }

@@ -1,11 +1,38 @@
 public import ClientAPI
+public import FoundationEssentials
 
 extension KeyClient {
-    /// Makes a key. Without an algorithm it has the federation's default one.
+    /// Makes a key. The defaults are `aes-256` and the algorithm's first purpose.
     public func createKey(
-        _ name: String, algorithm: String? = nil, tags: [String: String] = [:]
+        _ name: String, algorithm: String? = nil, purpose: String? = nil, exportable: Bool = false,
+        tags: [String: String] = [:]
     ) async throws(ClientError) -> KeyMetadata {
-        KeyMetadata(try await client.createKey(name, algorithm: algorithm ?? "", tags: tags, timeout: limit).key)
+        KeyMetadata(
+            try await client.createKey(
+                name, algorithm: algorithm ?? "", purpose: purpose ?? "", exportable: exportable, tags: tags,
+                timeout: limit
+            ).key)
+    }
+
+    /// Makes a key of material that is wrapped to the public half of `wrappingKey`, whose purpose is import.
+    public func importKey(
+        _ name: String, algorithm: String, purpose: String? = nil, exportable: Bool = false,
+        tags: [String: String] = [:], wrapped: some Sequence<UInt8>, wrappingKey: KeyReference, expires: Date? = nil
+    ) async throws(ClientError) -> KeyMetadata {
+        let key = Claviger_V1_CreateKeyRequest(
+            name, algorithm: algorithm, purpose: purpose ?? "", exportable: exportable, tags: tags)
+        return KeyMetadata(
+            try await client.importKey(
+                key, wrapped: Array(wrapped), wrappingKey: wrappingKey.message, expires: expires, timeout: limit
+            ).key)
+    }
+
+    /// The material of an exportable key, wrapped to a SubjectPublicKeyInfo in DER. Fails with `approvalRequired` until
+    /// the placement's approvers have signed.
+    public func exportKey(_ key: KeyReference, to recipient: some Sequence<UInt8>) async throws(ClientError)
+        -> KeyOutput
+    {
+        KeyOutput(try await client.exportKey(key.message, to: Array(recipient), timeout: limit))
     }
 
     /// The key as the nearest node has it, or with `confirmed` as a quorum has it now.

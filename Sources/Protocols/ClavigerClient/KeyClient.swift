@@ -58,10 +58,12 @@ public struct KeyClient: Sendable {
 
     /// Decrypts with the key and version that the ciphertext names. With `key`, a ciphertext of another one is refused.
     public func decrypt(
-        _ ciphertext: some Sequence<UInt8>, key: String? = nil, context: [String: String] = [:]
+        _ ciphertext: some Sequence<UInt8>, key: String? = nil, context: [String: String] = [:],
+        allowCompromised: Bool = false
     ) async throws(ClientError) -> [UInt8] {
         let answer = try await client.decrypt(
-            ciphertext: Array(ciphertext), context: context, key: key ?? "", timeout: limit)
+            ciphertext: Array(ciphertext), context: context, key: key ?? "", allowCompromised: allowCompromised,
+            timeout: limit)
         return Array(answer.plaintext)
     }
 

@@ -1,7 +1,7 @@
 import ClientAPI
 public import FoundationEssentials
 
-/// All there is to know of a key but its material, which never leaves the nodes.
+/// All there is to know of a key but its material.
 public struct KeyMetadata: Hashable, Sendable {
     /// What a key or version may be used for.
     public enum State: String, Hashable, Sendable {
@@ -13,6 +13,12 @@ public struct KeyMetadata: Hashable, Sendable {
         case disabled
         /// Decrypts only.
         case deactivated
+        /// Decrypts only for a call that allows it.
+        case compromised
+        /// Below the key's floor.
+        case archived
+        /// Imported, and past its end date.
+        case expired
         case pendingDestruction, destroyed
         /// A state that this client does not know.
         case unknown
@@ -23,6 +29,16 @@ public struct KeyMetadata: Hashable, Sendable {
         public let number: UInt32
         public let state: State
         public let created: Date
+        public let expires: Date?
+        public let destroyAfter: Date?
+        public let destroyed: Date?
+    }
+
+    /// The key rotates when its primary version reaches one of these; zero is no limit.
+    public struct Rotation: Hashable, Sendable {
+        public let age: Duration
+        public let uses: UInt64
+        public let bytes: UInt64
     }
 
     /// The full name, `placement/tenant/key`.
@@ -32,6 +48,13 @@ public struct KeyMetadata: Hashable, Sendable {
     /// Grows with each change of the key.
     public let generation: UInt64
     public let algorithm: String
+    public let purpose: String
+    public let isExportable: Bool
+    public let isImported: Bool
+    /// The oldest version that may still be used.
+    public let floor: UInt32
+    /// Nil where the tenant's default holds.
+    public let rotation: Rotation?
     public let created: Date
     public let tags: [String: String]
     /// The version that encrypts.
@@ -43,11 +66,22 @@ public struct KeyMetadata: Hashable, Sendable {
         state = State(key.state)
         generation = key.generation
         algorithm = key.algorithm
+        purpose = key.purpose
+        isExportable = key.exportable
+        isImported = key.imported
+        floor = key.floor
+        let limits = key.rotation
+        rotation =
+            key.hasRotation
+            ? Rotation(age: .milliseconds(limits.ageMilliseconds), uses: limits.uses, bytes: limits.bytes) : nil
         created = Date(milliseconds: key.created)
         tags = key.tags
         primaryVersion = key.primaryVersion
         versions = key.versions.map {
-            Version(number: $0.number, state: State($0.state), created: Date(milliseconds: $0.created))
+            Version(
+                number: $0.number, state: State($0.state), created: Date(milliseconds: $0.created),
+                expires: Date(ifSet: $0.expires), destroyAfter: Date(ifSet: $0.destroyAfter),
+                destroyed: Date(ifSet: $0.destroyed))
         }
     }
 }
@@ -60,6 +94,9 @@ extension KeyMetadata.State {
         case .disabled: self = .disabled
         case .deactivated: self = .deactivated
         case .pendingDestruction: self = .pendingDestruction
+        case .compromised: self = .compromised
+        case .archived: self = .archived
+        case .expired: self = .expired
         case .destroyed: self = .destroyed
         case .unspecified, .UNRECOGNIZED: self = .unknown
         }
@@ -68,4 +105,9 @@ extension KeyMetadata.State {
 
 extension Date {
     fileprivate init(milliseconds: Int64) { self.init(timeIntervalSince1970: Double(milliseconds) / 1000) }
+
+    fileprivate init?(ifSet milliseconds: Int64) {
+        guard milliseconds != 0 else { return nil }
+        self.init(milliseconds: milliseconds)
+    }
 }

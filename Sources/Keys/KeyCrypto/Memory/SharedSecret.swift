@@ -1,7 +1,11 @@
+import Synchronization
+
 /// A secret that many threads hold at once, such as a cached key version. Wiped with its last reference; prints as
 /// `redacted`.
 package final class SharedSecret: Sendable, Redacted {
     package let bytes: SecretBytes
+    /// The private key that the bytes encode, once parsed. It is kept here so that it ends with them.
+    let parsed = Mutex<EVPKey?>(nil)
 
     package init(_ bytes: consuming SecretBytes) { self.bytes = bytes }
 
@@ -9,6 +13,14 @@ package final class SharedSecret: Sendable, Redacted {
     package init(copying other: borrowing SecretBytes) throws(CryptoError) {
         bytes = try other.withUnsafeBytes { (source) throws(CryptoError) in try SecretBytes(copying: source) }
     }
+
+    /// A locked copy of bytes that the caller goes on to own, and to wipe.
+    package init(copying other: [UInt8]) throws(CryptoError) {
+        bytes = try other.withRawBytes { (source) throws(CryptoError) in try SecretBytes(copying: source) }
+    }
+
+    /// A copy in ordinary memory, for a secret that is a call's answer.
+    package func revealed() -> [UInt8] { withUnsafeBytes { [UInt8]($0) } }
 
     package var count: Int { bytes.count }
 

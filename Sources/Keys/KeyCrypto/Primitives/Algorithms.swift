@@ -21,3 +21,30 @@ enum Algorithms {
         }
     }
 }
+
+/// Whether a call of OpenSSL succeeded. A failure's reasons are dropped, as they would stay with the thread.
+func succeeds(_ status: Int32) -> Bool {
+    if status <= 0 { ERR_clear_error() }
+    return status > 0
+}
+
+/// Throws `libraryFailure` unless a call of OpenSSL succeeded.
+func require(_ status: Int32, _ call: String) throws(CryptoError) {
+    guard succeeds(status) else { throw .libraryFailure(call) }
+}
+
+extension SharedSecret {
+    /// What `write` puts into locked memory of `capacity` bytes, cut to the length that it sets. Throws `failure` if it
+    /// returns OpenSSL's status of an error.
+    static func written(
+        capacity: Int, or failure: CryptoError, by write: (UnsafeMutablePointer<UInt8>?, inout Int) -> Int32
+    ) throws(CryptoError) -> SharedSecret {
+        let scratch = try SecretScratch(count: capacity)
+        defer { withExtendedLifetime(scratch) {} }
+        var count = capacity
+        guard succeeds(write(scratch.bytes.baseAddress?.assumingMemoryBound(to: UInt8.self), &count)),
+            (0...capacity).contains(count)
+        else { throw failure }
+        return SharedSecret(try SecretBytes(copying: UnsafeRawBufferPointer(scratch.region(0..<count))))
+    }
+}

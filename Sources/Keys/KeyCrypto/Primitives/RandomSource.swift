@@ -24,8 +24,8 @@ extension RandomSource {
         try SecretBytes(count: count) { (buffer) throws(CryptoError) in try fill(buffer) }
     }
 
-    /// Random bytes that are not secret, such as a salt.
-    func bytes(_ count: Int) throws(CryptoError) -> [UInt8] {
+    /// Random bytes in ordinary memory, such as a salt.
+    package func bytes(_ count: Int) throws(CryptoError) -> [UInt8] {
         try [UInt8](unsafeUninitializedCapacity: count) { (buffer, initialized) throws(CryptoError) in
             try fill(UnsafeMutableRawBufferPointer(buffer))
             initialized = count

@@ -1,5 +1,3 @@
-import KeyModel
-
 /// What is to be encrypted, and bound to what.
 package struct EncryptRequest: Sendable {
     package var key: String
@@ -14,8 +12,6 @@ package struct EncryptRequest: Sendable {
         self.plaintext = plaintext
         self.context = context
     }
-
-    var entries: [ContextEntry] { context.map { ContextEntry(key: $0.key, value: $0.value) } }
 }
 
 /// A ciphertext and the version that made it.
@@ -29,13 +25,13 @@ package struct EncryptReply: Sendable {
 package struct DecryptRequest: Sendable {
     package var ciphertext: [UInt8]
     package var context: [(key: String, value: String)]
+    package var allowsCompromised: Bool
 
-    package init(ciphertext: [UInt8], context: [(key: String, value: String)]) {
+    package init(ciphertext: [UInt8], context: [(key: String, value: String)], allowsCompromised: Bool = false) {
+        self.allowsCompromised = allowsCompromised
         self.ciphertext = ciphertext
         self.context = context
     }
-
-    var entries: [ContextEntry] { context.map { ContextEntry(key: $0.key, value: $0.value) } }
 }
 
 /// A plaintext and the key that had protected it.
@@ -43,4 +39,39 @@ package struct DecryptReply: Sendable {
     package var plaintext: [UInt8]
     package var key: String
     package var version: UInt32
+}
+
+/// The key that a call uses, as in crypto_service.proto.
+package struct KeyReference: Sendable {
+    package var name: String
+    /// Zero where the caller names none.
+    package var version: UInt32
+    package var allowsCompromised: Bool
+    package var context: [(key: String, value: String)]
+
+    package init(
+        _ name: String, version: UInt32 = 0, allowsCompromised: Bool = false,
+        context: [(key: String, value: String)] = []
+    ) {
+        self.name = name
+        self.version = version
+        self.allowsCompromised = allowsCompromised
+        self.context = context
+    }
+}
+
+/// A result and the version that made it.
+package struct KeyOutput: Sendable {
+    package var bytes: [UInt8]
+    package var version: UInt32
+}
+
+/// A new secret, and the ciphertext from which a version recovers it.
+package struct GeneratedSecret: Sendable {
+    /// Empty if it was not asked for.
+    package var plaintext: [UInt8]
+    package var ciphertext: [UInt8]
+    package var version: UInt32
+    /// Of a key pair.
+    package var publicKey: [UInt8] = []
 }

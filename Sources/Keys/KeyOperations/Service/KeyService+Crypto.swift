@@ -11,26 +11,25 @@ extension KeyService {
     package func encrypt(_ request: EncryptRequest, in context: RequestContext, on lane: CryptoLane) -> AuditedResult<
         EncryptReply
     > {
-        var record = record(.encrypt, in: context)
-        var unconfirmed: PlacementName?
+        var call = begin(.encrypt, in: context)
+        call.record.bytesIn = UInt64(request.plaintext.count)
         let result = Result { () throws(KMSError) in
-            try seal(request, in: context, on: lane, record: &record, unconfirmed: &unconfirmed)
+            let key = try admit(.name(KeyName(parsing: request.key)), context: request.context, on: lane, call: &call)
+            let version = try unwrap(request.version, of: key, to: .protect, call: &call)
+            return try seal(request.plaintext, with: version, of: key, on: lane, call: &call)
         }
-        close(&record, result.failure, in: context)
-        return AuditedResult(result, record: record, unconfirmed: context.confirmation == .local ? unconfirmed : nil)
+        close(&call.record, result.failure, in: context)
+        return AuditedResult(result, record: call.record, unconfirmed: call.unconfirmed)
     }
 
     /// Decrypts. Every reason to refuse the ciphertext itself is one and the same error.
     package func decrypt(_ request: DecryptRequest, in context: RequestContext, on lane: CryptoLane) -> AuditedResult<
         DecryptReply
     > {
-        var record = record(.decrypt, in: context)
-        var unconfirmed: PlacementName?
-        let result = Result { () throws(KMSError) in
-            try open(request, in: context, on: lane, record: &record, unconfirmed: &unconfirmed)
-        }
-        close(&record, result.failure, in: context)
-        return AuditedResult(result, record: record, unconfirmed: context.confirmation == .local ? unconfirmed : nil)
+        var call = begin(.decrypt, in: context)
+        let result = Result { () throws(KMSError) in try open(request, on: lane, call: &call) }
+        close(&call.record, result.failure, in: context)
+        return AuditedResult(result, record: call.record, unconfirmed: call.unconfirmed)
     }
 
     /// Whether the state that the caller has seen is applied here; if not, the endpoint waits before it asks again.
@@ -49,118 +48,43 @@ extension KeyService {
         }
     }
 
-    private func seal(
-        _ request: EncryptRequest, in context: RequestContext, on lane: CryptoLane, record: inout AuditRecord,
-        unconfirmed: inout PlacementName?
+    func seal(
+        _ plaintext: [UInt8], with version: OpenVersion, of admitted: AdmittedKey, on lane: CryptoLane,
+        call: inout KeyCall
     ) throws(KMSError) -> EncryptReply {
-        let name = try KeyName(parsing: request.key)
-        record.bytesIn = UInt64(request.plaintext.count)
-        let runtime = try runtime(for: name, record: &record)
-        let bound = try bind(request.context, on: lane, record: &record)
-        let now = monotonicNanoseconds()
-        record.freshnessMilliseconds = try checkFresh(runtime, now: now) / 1_000_000
-        let found = runtime.view.key(named: name)?.key
-        if found == nil { unconfirmed = name.placement }
-        try authorize(
-            .encrypt, AccessTarget(name, tags: found?.tags ?? []), context: request.entries, at: runtime, in: context,
-            record: &record)
-        guard let key = found else { throw KMSError(.keyNotFound, "there is no key \(name)") }
-        let number = request.version == 0 ? key.primary : KeyVersionNumber(request.version)
-        record.keyID = key.id.bytes
-        record.keyVersion = number.rawValue
-        guard let version = key.version(number), key.permits(.protect, version: number) else {
-            // The caller names a later version than protects here: another holder may have seen its activation.
-            if key.isEnabled, number > key.primary {
-                unconfirmed = name.placement
-                if context.confirmation != .confirmed { throw Self.behind(number) }
-            }
-            throw KMSError(.invalidKeyState, "version \(number) of the key may not protect data now")
+        let ciphertext = try mapCryptoErrors {
+            try lane.cipher.encrypt(plaintext, key: version.secret, associatedData: associatedData(admitted, version))
         }
-        let secret = try materials.secret(of: version, in: key, at: runtime, now: now)
-        do throws(CryptoError) {
-            let associated = try AssociatedData(
-                cluster: clusterID, placement: name.placement.rawValue, tenant: name.tenant.rawValue,
-                keyID: key.id.bytes, version: number.rawValue, context: bound)
-            let ciphertext = try lane.cipher.encrypt(request.plaintext, key: secret, associatedData: associated)
-            record.bytesOut = UInt64(ciphertext.count)
-            return EncryptReply(ciphertext: ciphertext, version: number.rawValue, keyID: key.id.bytes)
-        } catch {
-            throw Self.kmsError(error)
-        }
+        call.record.bytesOut = UInt64(ciphertext.count)
+        noteUse(of: version, in: admitted.key, bytes: plaintext.count, call: &call)
+        return EncryptReply(ciphertext: ciphertext, version: version.number.rawValue, keyID: admitted.key.id.bytes)
     }
 
-    private func open(
-        _ request: DecryptRequest, in context: RequestContext, on lane: CryptoLane, record: inout AuditRecord,
-        unconfirmed: inout PlacementName?
-    ) throws(KMSError) -> DecryptReply {
-        let refused = KMSError(.ciphertextRejected, "the ciphertext is refused")
-        record.bytesIn = UInt64(request.ciphertext.count)
+    func open(_ request: DecryptRequest, on lane: CryptoLane, call: inout KeyCall) throws(KMSError) -> DecryptReply {
+        call.record.bytesIn = UInt64(request.ciphertext.count)
         guard let header = try? CiphertextHeader(parsing: request.ciphertext),
             let placement = try? PlacementName(header.placement), let id = KeyID(header.keyID)
-        else { throw refused }
-        record.placement = placement.rawValue
-        let runtime = try runtime(of: placement)
-        record.keyID = header.keyID
-        record.keyVersion = header.version
-        let bound = try bind(request.context, on: lane, record: &record)
-        let now = monotonicNanoseconds()
-        record.freshnessMilliseconds = try checkFresh(runtime, now: now) / 1_000_000
-        guard let key = runtime.view.key(id)?.key else {
-            unconfirmed = placement
-            throw refused
+        else { throw KMSError(CryptoError.ciphertextRejected) }
+        let admitted = try admit(
+            .ciphertext(placement, id, version: header.version), context: request.context, on: lane, call: &call)
+        guard header.version > 0,
+            header.version <= admitted.key.versions.count || call.context.confirmation != .confirmed
+        else { throw KMSError(CryptoError.ciphertextRejected) }
+        let version = try unwrap(
+            header.version, of: admitted, to: .process, allowingCompromised: request.allowsCompromised, call: &call)
+        let plaintext = try mapCryptoErrors {
+            try lane.cipher.decrypt(
+                request.ciphertext, key: version.secret, associatedData: associatedData(admitted, version))
         }
-        record.describe(key.name)
-        try authorize(
-            .decrypt, AccessTarget(key.name, tags: key.tags), context: request.entries, at: runtime, in: context,
-            record: &record)
-        let number = KeyVersionNumber(header.version)
-        guard let version = key.version(number) else {
-            guard number > key.primary, context.confirmation != .confirmed else { throw refused }
-            unconfirmed = placement
-            throw Self.behind(number)
-        }
-        guard key.permits(.process, version: number) else {
-            throw KMSError(.invalidKeyState, "version \(number) of the key may not open data now")
-        }
-        let secret = try materials.secret(of: version, in: key, at: runtime, now: now)
-        do throws(CryptoError) {
-            let associated = try AssociatedData(
-                cluster: clusterID, placement: placement.rawValue, tenant: key.tenant.rawValue, keyID: key.id.bytes,
-                version: number.rawValue, context: bound)
-            let plaintext = try lane.cipher.decrypt(request.ciphertext, key: secret, associatedData: associated)
-            record.bytesOut = UInt64(plaintext.count)
-            return DecryptReply(plaintext: plaintext, key: key.name.description, version: number.rawValue)
-        } catch {
-            throw Self.kmsError(error)
-        }
+        call.record.bytesOut = UInt64(plaintext.count)
+        noteUse(of: version, in: admitted.key, bytes: plaintext.count, call: &call)
+        return DecryptReply(plaintext: plaintext, key: admitted.key.name.description, version: header.version)
     }
 
-    /// The caller's context in its canonical form, with its digest in the record.
-    private func bind(_ pairs: [(key: String, value: String)], on lane: CryptoLane, record: inout AuditRecord)
-        throws(KMSError) -> EncryptionContext
-    {
-        do throws(CryptoError) {
-            let context = try EncryptionContext(pairs)
-            record.contextDigest = try lane.cipher.digest(of: context)
-            return context
-        } catch {
-            throw Self.kmsError(error)
-        }
-    }
-
-    /// Another holder may know more of the key than this one does now.
-    private static func behind(_ number: KeyVersionNumber) -> KMSError {
-        KMSError(.stale, "this node does not know version \(number) of the key as in use yet")
-    }
-
-    private static func kmsError(_ error: CryptoError) -> KMSError {
-        switch error {
-        case .plaintextEmpty: KMSError(.invalidRequest, "the plaintext is empty")
-        case .plaintextTooLarge(let limit): KMSError(.invalidRequest, "the plaintext exceeds \(limit) bytes")
-        case .invalidInput(let what): KMSError(.invalidRequest, what)
-        case .ciphertextRejected: KMSError(.ciphertextRejected, "the ciphertext is refused")
-        default: KMSError(.internalError, "the cryptographic library failed", cause: error)
-        }
+    private func associatedData(_ admitted: AdmittedKey, _ version: OpenVersion) throws(CryptoError) -> AssociatedData {
+        try AssociatedData(
+            cluster: clusterID, placement: admitted.key.placement.rawValue, tenant: admitted.key.tenant.rawValue,
+            keyID: admitted.key.id.bytes, version: version.number.rawValue, context: admitted.context)
     }
 }
 

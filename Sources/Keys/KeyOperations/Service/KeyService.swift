@@ -19,6 +19,7 @@ package final class KeyService: Sendable {
     package let materials: KeyUnwrapper
     let rotations = PendingRotations()
     let usage = UsageTracker()
+    let compromisedUses = Atomic<UInt64>(0)
     let clusterID: [UInt8]
     let audit: AuditLog
     let repeats = Mutex(RepeatedCalls(window: KeyService.repeatWindow))

@@ -9,21 +9,23 @@ struct KeyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "key", abstract: "Makes keys and changes them. A key's full name is placement/tenant/key.",
         subcommands: [Create.self, List.self, Show.self, Rotate.self, Disable.self, Enable.self, Tag.self]
-            + KeyLifecycleCommands.all)
+            + [Public.self, Import.self, Export.self] + KeyLifecycleCommands.all)
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(commandName: "create", abstract: "Makes a key.")
 
         @OptionGroup var key: KeyOptions
-
-        @Option(help: "What the key is for; the federation's default if absent.")
-        var algorithm: String?
-
+        @OptionGroup var kind: KeyKindOptions
         @OptionGroup var tags: TagOptions
 
         func run() async throws {
             let tags = try tags.dictionary()
-            try await key.show { try await $0.createKey(key.name, algorithm: algorithm ?? "", tags: tags).key }
+            try await key.show {
+                try await $0.createKey(
+                    key.name, algorithm: kind.algorithm, purpose: kind.purpose ?? "", exportable: kind.exportable,
+                    tags: tags
+                ).key
+            }
         }
     }
 
@@ -64,7 +66,7 @@ struct KeyCommand: ParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "show", abstract: "Shows a key as a quorum confirms it.")
+            commandName: "show", abstract: "Shows a key as a quorum confirms it.", aliases: ["describe"])
 
         @OptionGroup var key: KeyOptions
 
@@ -150,6 +152,18 @@ struct KeyOptions: ParsableArguments {
     }
 }
 
+/// What a new key is, for its whole life.
+struct KeyKindOptions: ParsableArguments {
+    @Option(help: "Such as ecdsa-p256, ed25519, rsa-3072, hmac-sha256, ml-dsa-65 or x-wing.")
+    var algorithm = "aes-256"
+
+    @Option(help: "For an algorithm with several: sign, encrypt or import for RSA; encapsulate or import for ML-KEM.")
+    var purpose: String?
+
+    @Flag(help: "Lets the key be exported with an approval.")
+    var exportable = false
+}
+
 /// The generation that a change expects; 0 for any.
 struct KeyGeneration: ParsableArguments {
     @Option(help: "Refuses if the key has changed since this generation.")
@@ -178,6 +192,20 @@ struct KeyRow: Encodable {
         @Nullable var created: String?
         @Nullable var activated: String?
         @Nullable var destroyAfter: String?
+        @Nullable var destroyed: String?
+        @Nullable var expires: String?
+    }
+
+    struct RotationRow: Encodable, Sendable {
+        let ageSeconds: Int64
+        let uses: UInt64
+        let bytes: UInt64
+
+        var text: String {
+            let age = ageSeconds.isMultiple(of: 86_400) ? "\(ageSeconds / 86_400) days" : "\(ageSeconds) seconds"
+            let limits = [(ageSeconds > 0, age), (uses > 0, "\(uses) uses"), (bytes > 0, "\(bytes) bytes")].filter(\.0)
+            return limits.isEmpty ? "never" : "after " + limits.map(\.1).joined(separator: " or ")
+        }
     }
 
     let name: String
@@ -187,6 +215,11 @@ struct KeyRow: Encodable {
     let generation: UInt64
     let primaryVersion: UInt32
     let algorithm: String
+    let purpose: String
+    let exportable: Bool
+    let imported: Bool
+    let floor: UInt32
+    @Nullable var rotation: RotationRow?
     @Nullable var created: String?
     let tags: [String: String]
     let versions: [VersionRow]
@@ -199,12 +232,21 @@ struct KeyRow: Encodable {
         generation = key.generation
         primaryVersion = key.primaryVersion
         algorithm = key.algorithm
+        purpose = key.purpose
+        exportable = key.exportable
+        imported = key.imported
+        floor = max(key.floor, 1)
+        let limits = key.rotation
+        rotation =
+            key.hasRotation
+            ? RotationRow(ageSeconds: limits.ageMilliseconds / 1000, uses: limits.uses, bytes: limits.bytes) : nil
         created = Timestamp.text(key.created)
         tags = key.tags
         versions = key.versions.map {
             VersionRow(
                 version: $0.number, state: Self.text($0.state), created: Timestamp.text($0.created),
-                activated: Timestamp.text($0.activated), destroyAfter: Timestamp.text($0.destroyAfter))
+                activated: Timestamp.text($0.activated), destroyAfter: Timestamp.text($0.destroyAfter),
+                destroyed: Timestamp.text($0.destroyed), expires: Timestamp.text($0.expires))
         }
     }
 
@@ -216,6 +258,9 @@ struct KeyRow: Encodable {
         case .pendingDestruction: "pending destruction"
         case .destroyed: "destroyed"
         case .deactivated: "deactivated"
+        case .compromised: "compromised"
+        case .archived: "archived"
+        case .expired: "expired"
         case .unspecified, .UNRECOGNIZED: "unknown"
         }
     }
@@ -233,14 +278,18 @@ struct KeyRow: Encodable {
     private static let versionColumns: [Column<VersionRow>] = [
         Column("version") { "\($0.version)" }, Column("state") { $0.state },
         Column("created") { $0.created ?? "-" }, Column("activated") { $0.activated ?? "-" },
-        Column("destroyed after") { $0.destroyAfter ?? "-" },
+        Column("destroyed after") { $0.destroyAfter ?? "-" }, Column("destroyed") { $0.destroyed ?? "-" },
+        Column("expires") { $0.expires ?? "-" },
     ]
 
     /// The text for one key: its fields, then its versions.
     var details: String {
         [
             "key         \(name)", "id          \(id)", "state       \(state)", "enabled     \(enabled ? "yes" : "no")",
-            "generation  \(generation)", "algorithm   \(algorithm)", "created     \(created ?? "-")",
+            "generation  \(generation)", "algorithm   \(algorithm)", "purpose     \(purpose)",
+            "exportable  \(exportable ? "yes" : "no")", "imported    \(imported ? "yes" : "no")",
+            "floor       \(floor)",
+            "rotation    \(rotation?.text ?? "the tenant's default")", "created     \(created ?? "-")",
             "tags        \(tags.isEmpty ? "-" : tagText)", "", Output.table(Self.versionColumns, of: versions),
         ].joined(separator: "\n")
     }

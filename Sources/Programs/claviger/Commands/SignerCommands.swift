@@ -133,7 +133,7 @@ extension NodeCommand {
             let path = tokenFile == "-" ? "standard input" : tokenFile
             let text =
                 tokenFile == "-"
-                ? try TextFile.decode(StandardInput.read(), source: path, droppingMark: true)
+                ? try TextFile.decode(Input.read(), source: path, droppingMark: true)
                 : try TextFile.read(path, limit: CertificateFile.limit, droppingMark: true)
             let token = try JoinToken(parsing: text, source: path)
             if let present = try? directory.summary().identity, present != token.identity {

@@ -14,6 +14,8 @@ final class CallRace {
         /// Each node of the route is asked once at most: the answer says how they are, not what the federation serves.
         var asksOnce = false
         var trace: CallTrace?
+        /// How much longer than usual a sound node may work on it.
+        var extraTime = TimeAmount.zero
 
         var isWrite: Bool { !mayHedge && !asksOnce }
     }
@@ -86,7 +88,7 @@ final class CallRace {
         if request.mayHedge { hedgeIfSlow(attempt) }
         let bound = NIOLoopBound(self, eventLoop: core.eventLoop)
         running.append((attempt, link))
-        let deadline = min(request.deadline, .now() + core.configuration.attemptTimeout)
+        let deadline = min(request.deadline, .now() + core.configuration.attemptTimeout + request.extraTime)
         let id = request.trace?.begin(node: link.endpoint.node)
         let number = link.client.call(request.method, request.message, deadline: deadline, requestID: id) { result in
             bound.value.ended(attempt, link: bound.value.link(of: attempt), result)
@@ -97,7 +99,7 @@ final class CallRace {
     /// Asks one more node beside each slow one, never more than two at a time, as soon as the budget allows it.
     private func hedgeIfSlow(_ attempt: UInt64) {
         guard next < candidates.count else { return }
-        after(core.configuration.hedgeDelay) { race in
+        after(core.configuration.hedgeDelay + request.extraTime) { race in
             guard race.running.map(\.number) == [attempt] else { return }
             if race.core.hedges.spend() { race.attemptNext() } else { race.hedgeIfSlow(attempt) }
         }

@@ -54,6 +54,9 @@ final class ClientCore {
             ? map.candidates(for: route, preferring: configuration.preferredRegions) : configuration.endpoints
         guard let endpoints = candidates else {
             refreshSoon()
+            if case .commonHolders(let first, let second) = route {
+                return .failure(ClientError(.sovereigntyViolation, "no node holds both \(first) and \(second)"))
+            }
             return .failure(ClientError(.invalidRequest, "no such placement"))
         }
         guard !endpoints.isEmpty else {

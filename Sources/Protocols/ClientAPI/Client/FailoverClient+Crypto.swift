@@ -29,13 +29,15 @@ extension FailoverClient {
 
     /// Decrypts at a holder of the placement that the ciphertext names.
     package func decrypt(
-        ciphertext: [UInt8], context: [String: String] = [:], key: String = "", token: [UInt8] = [],
+        ciphertext: [UInt8], context: [String: String] = [:], key: String = "", allowCompromised: Bool = false,
+        token: [UInt8] = [],
         timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_DecryptResponse {
         var request = Claviger_V1_DecryptRequest()
         request.ciphertext = Data(ciphertext)
         request.context = Self.entries(context)
         request.key = key
+        request.allowCompromised = allowCompromised
         request.consistencyToken = Data(token)
         let route = try route(toCiphertext: ciphertext)
         return try await send(KeyMethod.decrypt, request, route: route, mayHedge: true, timeout: timeout)

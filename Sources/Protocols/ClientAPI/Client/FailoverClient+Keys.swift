@@ -1,18 +1,30 @@
 import FoundationEssentials
 package import NIOCore
 
+extension Claviger_V1_CreateKeyRequest {
+    package init(_ name: String, algorithm: String, purpose: String, exportable: Bool, tags: [String: String]) {
+        self.init()
+        self.name = name
+        self.algorithm = algorithm
+        self.purpose = purpose
+        self.exportable = exportable
+        self.tags = tags
+    }
+}
+
 extension FailoverClient {
-    /// Makes a key. `algorithm` empty means the default one.
+    /// Makes a key. An empty `algorithm` or `purpose` means the default one.
     package func createKey(
-        _ name: String, algorithm: String = "", tags: [String: String] = [:], idempotencyKey: [UInt8]? = nil,
+        _ name: String, algorithm: String = "", purpose: String = "", exportable: Bool = false,
+        tags: [String: String] = [:], idempotencyKey: [UInt8]? = nil,
         timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_KeyResponse {
-        var request = Claviger_V1_CreateKeyRequest()
-        request.name = name
-        request.algorithm = algorithm
-        request.tags = tags
+        var request = Claviger_V1_CreateKeyRequest(
+            name, algorithm: algorithm, purpose: purpose, exportable: exportable, tags: tags)
         request.idempotencyKey = Data(idempotencyKey ?? Self.newIdempotencyKey())
-        return try await send(KeyMethod.createKey, request, toKey: name, isWrite: true, timeout: timeout)
+        return try await send(
+            KeyMethod.createKey, request, toKey: name, isWrite: true, timeout: timeout,
+            extraTime: Self.extraTime(for: algorithm))
     }
 
     /// The key as a holder has it, or with `confirmed` as a quorum has it now.

@@ -45,7 +45,7 @@ package final class FailoverClient: Sendable {
     /// One call: encodes, races, decodes.
     func send<Request: Message, Response: Message>(
         _ method: String, _ request: Request, route: CallRoute, mayHedge: Bool, timeout: TimeAmount?,
-        asksOnce: Bool = false
+        asksOnce: Bool = false, extraTime: TimeAmount = .zero
     ) async throws(ClientError) -> Response {
         let bytes: [UInt8]
         do {
@@ -55,7 +55,7 @@ package final class FailoverClient: Sendable {
         }
         let sent = CallRace.Request(
             method: method, message: ByteBuffer(bytes: bytes), route: route, mayHedge: mayHedge,
-            deadline: .now() + (timeout ?? defaultTimeout), asksOnce: asksOnce, trace: Self.trace)
+            deadline: .now() + (timeout ?? defaultTimeout), asksOnce: asksOnce, trace: Self.trace, extraTime: extraTime)
         let reply = try await race(sent).get()
         do {
             return try Response(serializedBytes: Array(reply.readableBytesView))
@@ -66,10 +66,16 @@ package final class FailoverClient: Sendable {
 
     /// One call to the holders of a placement. Calls that change nothing may ask a second node.
     func send<Request: Message, Response: Message>(
-        _ method: String, _ request: Request, toKey name: String, isWrite: Bool, timeout: TimeAmount?
+        _ method: String, _ request: Request, toKey name: String, isWrite: Bool, timeout: TimeAmount?,
+        extraTime: TimeAmount = .zero
     ) async throws(ClientError) -> Response {
         let route = try route(toKey: name, isWrite: isWrite)
-        return try await send(method, request, route: route, mayHedge: !isWrite, timeout: timeout)
+        return try await send(method, request, route: route, mayHedge: !isWrite, timeout: timeout, extraTime: extraTime)
+    }
+
+    /// What a node needs to make or check a key: finding and testing the primes of RSA takes seconds.
+    static func extraTime(for algorithm: String) -> TimeAmount {
+        algorithm.lowercased().hasPrefix("rsa") ? .seconds(4) : .zero
     }
 
     private func race(_ request: CallRace.Request) async -> Result<ByteBuffer, ClientError> {

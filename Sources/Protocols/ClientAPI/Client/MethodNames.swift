@@ -24,6 +24,16 @@ package enum KeyMethod {
     ]
 }
 
+/// Methods of the crypto service.
+package enum CryptoMethod: String, Sendable, CaseIterable {
+    case getPublicKey, sign, verify, generateMac, verifyMac, asymmetricEncrypt, asymmetricDecrypt
+    case deriveSharedSecret, encapsulate, decapsulate
+    case generateDataKey, generateDataKeyPair, generateRandom, reEncrypt, importKey, exportKey
+
+    package var name: String { rawValue.prefix(1).uppercased() + rawValue.dropFirst() }
+    package var path: String { "/claviger.v1.CryptoService/" + name }
+}
+
 /// Method paths of the federation service.
 package enum FederationMethod {
     package static let describe = "/claviger.v1.FederationService/Describe"

@@ -36,7 +36,7 @@ struct FederationMap: Sendable {
         }
     }
 
-    /// The nodes to ask, best first. Nil: the placement is not known.
+    /// The nodes to ask, best first. Nil: the placement is not known, or no node holds both.
     func candidates(for route: CallRoute, preferring regions: [String]) -> [ClientEndpoint]? {
         switch route {
         case .anywhere:
@@ -50,6 +50,10 @@ struct FederationMap: Sendable {
             var leaderFirst = ordered
             leaderFirst.insert(leaderFirst.remove(at: leader), at: 0)
             return leaderFirst
+        case .commonHolders(let first, let second):
+            guard let first = placements[first], let second = placements[second] else { return nil }
+            let common = first.endpoints.filter(second.endpoints.contains)
+            return common.isEmpty ? nil : order(common, regions)
         }
     }
 
@@ -66,4 +70,6 @@ enum CallRoute: Sendable, Hashable {
     case anywhere
     case node(String)
     case holders(placement: String, isWrite: Bool)
+    /// The nodes that hold both placements.
+    case commonHolders(String, String)
 }

@@ -36,6 +36,15 @@ package nonisolated enum Claviger_V1_KeyState: SwiftProtobuf.Enum, Swift.CaseIte
 
   /// Decrypts, and encrypts nothing new.
   case deactivated // = 6
+
+  /// Decrypts only for a call with allow_compromised.
+  case compromised // = 7
+
+  /// Below the key's floor: unusable until that is lowered.
+  case archived // = 8
+
+  /// Imported, and past its end date.
+  case expired // = 9
   case UNRECOGNIZED(Int)
 
   package init() {
@@ -51,6 +60,9 @@ package nonisolated enum Claviger_V1_KeyState: SwiftProtobuf.Enum, Swift.CaseIte
     case 4: self = .pendingDestruction
     case 5: self = .destroyed
     case 6: self = .deactivated
+    case 7: self = .compromised
+    case 8: self = .archived
+    case 9: self = .expired
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -64,6 +76,9 @@ package nonisolated enum Claviger_V1_KeyState: SwiftProtobuf.Enum, Swift.CaseIte
     case .pendingDestruction: return 4
     case .destroyed: return 5
     case .deactivated: return 6
+    case .compromised: return 7
+    case .archived: return 8
+    case .expired: return 9
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -77,6 +92,9 @@ package nonisolated enum Claviger_V1_KeyState: SwiftProtobuf.Enum, Swift.CaseIte
     .pendingDestruction,
     .destroyed,
     .deactivated,
+    .compromised,
+    .archived,
+    .expired,
   ]
 
 }
@@ -149,6 +167,9 @@ package nonisolated struct Claviger_V1_DecryptRequest: Sendable {
 
   /// If set, a ciphertext of another key is refused.
   package var key: String = String()
+
+  /// Lets a compromised version decrypt.
+  package var allowCompromised: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -325,42 +346,127 @@ package nonisolated struct Claviger_V1_KeyVersion: Sendable {
 
   package var destroyAfter: Int64 = 0
 
+  /// The end date of imported material; 0 for none.
+  package var expires: Int64 = 0
+
+  package var destroyed: Int64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 }
 
-package nonisolated struct Claviger_V1_Key: Sendable {
+package nonisolated struct Claviger_V1_Key: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var name: String = String()
+  package var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
-  package var id: Data = Data()
+  package var id: Data {
+    get {_storage._id}
+    set {_uniqueStorage()._id = newValue}
+  }
 
   /// That of the primary version, or disabled.
-  package var state: Claviger_V1_KeyState = .unspecified
+  package var state: Claviger_V1_KeyState {
+    get {_storage._state}
+    set {_uniqueStorage()._state = newValue}
+  }
 
-  package var enabled: Bool = false
+  package var enabled: Bool {
+    get {_storage._enabled}
+    set {_uniqueStorage()._enabled = newValue}
+  }
 
   /// Grows with each change of the key.
-  package var generation: UInt64 = 0
+  package var generation: UInt64 {
+    get {_storage._generation}
+    set {_uniqueStorage()._generation = newValue}
+  }
 
   /// The version that encrypts.
-  package var primaryVersion: UInt32 = 0
+  package var primaryVersion: UInt32 {
+    get {_storage._primaryVersion}
+    set {_uniqueStorage()._primaryVersion = newValue}
+  }
 
-  package var versions: [Claviger_V1_KeyVersion] = []
+  package var versions: [Claviger_V1_KeyVersion] {
+    get {_storage._versions}
+    set {_uniqueStorage()._versions = newValue}
+  }
 
-  package var tags: Dictionary<String,String> = [:]
+  package var tags: Dictionary<String,String> {
+    get {_storage._tags}
+    set {_uniqueStorage()._tags = newValue}
+  }
 
-  package var algorithm: String = String()
+  package var algorithm: String {
+    get {_storage._algorithm}
+    set {_uniqueStorage()._algorithm = newValue}
+  }
 
-  package var created: Int64 = 0
+  package var created: Int64 {
+    get {_storage._created}
+    set {_uniqueStorage()._created = newValue}
+  }
+
+  package var purpose: String {
+    get {_storage._purpose}
+    set {_uniqueStorage()._purpose = newValue}
+  }
+
+  package var exportable: Bool {
+    get {_storage._exportable}
+    set {_uniqueStorage()._exportable = newValue}
+  }
+
+  package var imported: Bool {
+    get {_storage._imported}
+    set {_uniqueStorage()._imported = newValue}
+  }
+
+  /// The oldest version that may still be used.
+  package var floor: UInt32 {
+    get {_storage._floor}
+    set {_uniqueStorage()._floor = newValue}
+  }
+
+  /// Absent: the tenant's default holds.
+  package var rotation: Claviger_V1_Key.Rotation {
+    get {_storage._rotation ?? Claviger_V1_Key.Rotation()}
+    set {_uniqueStorage()._rotation = newValue}
+  }
+  /// Returns true if `rotation` has been explicitly set.
+  package var hasRotation: Bool {_storage._rotation != nil}
+  /// Clears the value of `rotation`. Subsequent reads from it will return its default value.
+  package mutating func clearRotation() {_uniqueStorage()._rotation = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
+  /// The key rotates when its primary version reaches one of these. 0: no such limit.
+  package nonisolated struct Rotation: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var ageMilliseconds: Int64 = 0
+
+    package var uses: UInt64 = 0
+
+    package var bytes: UInt64 = 0
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
   package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Claviger_V1_CreateKeyRequest: Sendable {
@@ -378,6 +484,11 @@ package nonisolated struct Claviger_V1_CreateKeyRequest: Sendable {
   package var idempotencyKey: Data = Data()
 
   package var consistencyToken: Data = Data()
+
+  /// Empty: the algorithm's first purpose. Neither this nor exportable can be changed later.
+  package var purpose: String = String()
+
+  package var exportable: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -716,7 +827,7 @@ package nonisolated struct Claviger_V1_ExplainPolicyResponse: Sendable {
 fileprivate nonisolated let _protobuf_package = "claviger.v1"
 
 nonisolated extension Claviger_V1_KeyState: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0KEY_STATE_UNSPECIFIED\0\u{1}KEY_STATE_PENDING\0\u{1}KEY_STATE_ACTIVE\0\u{1}KEY_STATE_DISABLED\0\u{1}KEY_STATE_PENDING_DESTRUCTION\0\u{1}KEY_STATE_DESTROYED\0\u{1}KEY_STATE_DEACTIVATED\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0KEY_STATE_UNSPECIFIED\0\u{1}KEY_STATE_PENDING\0\u{1}KEY_STATE_ACTIVE\0\u{1}KEY_STATE_DISABLED\0\u{1}KEY_STATE_PENDING_DESTRUCTION\0\u{1}KEY_STATE_DESTROYED\0\u{1}KEY_STATE_DEACTIVATED\0\u{1}KEY_STATE_COMPROMISED\0\u{1}KEY_STATE_ARCHIVED\0\u{1}KEY_STATE_EXPIRED\0")
 }
 
 nonisolated extension Claviger_V1_ContextEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -846,7 +957,7 @@ nonisolated extension Claviger_V1_EncryptResponse: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Claviger_V1_DecryptRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DecryptRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ciphertext\0\u{1}context\0\u{3}consistency_token\0\u{1}key\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ciphertext\0\u{1}context\0\u{3}consistency_token\0\u{1}key\0\u{3}allow_compromised\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -858,6 +969,7 @@ nonisolated extension Claviger_V1_DecryptRequest: SwiftProtobuf.Message, SwiftPr
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.context) }()
       case 3: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.key) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.allowCompromised) }()
       default: break
       }
     }
@@ -876,6 +988,9 @@ nonisolated extension Claviger_V1_DecryptRequest: SwiftProtobuf.Message, SwiftPr
     if !self.key.isEmpty {
       try visitor.visitSingularStringField(value: self.key, fieldNumber: 4)
     }
+    if self.allowCompromised != false {
+      try visitor.visitSingularBoolField(value: self.allowCompromised, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -884,6 +999,7 @@ nonisolated extension Claviger_V1_DecryptRequest: SwiftProtobuf.Message, SwiftPr
     if lhs.context != rhs.context {return false}
     if lhs.consistencyToken != rhs.consistencyToken {return false}
     if lhs.key != rhs.key {return false}
+    if lhs.allowCompromised != rhs.allowCompromised {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1179,7 +1295,7 @@ nonisolated extension Claviger_V1_DecryptBatchResponse.Item: SwiftProtobuf.Messa
 
 nonisolated extension Claviger_V1_KeyVersion: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyVersion"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}state\0\u{1}created\0\u{1}activated\0\u{3}destroy_after\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}state\0\u{1}created\0\u{1}activated\0\u{3}destroy_after\0\u{1}expires\0\u{1}destroyed\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1192,6 +1308,8 @@ nonisolated extension Claviger_V1_KeyVersion: SwiftProtobuf.Message, SwiftProtob
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.created) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.activated) }()
       case 5: try { try decoder.decodeSingularInt64Field(value: &self.destroyAfter) }()
+      case 6: try { try decoder.decodeSingularInt64Field(value: &self.expires) }()
+      case 7: try { try decoder.decodeSingularInt64Field(value: &self.destroyed) }()
       default: break
       }
     }
@@ -1213,6 +1331,12 @@ nonisolated extension Claviger_V1_KeyVersion: SwiftProtobuf.Message, SwiftProtob
     if self.destroyAfter != 0 {
       try visitor.visitSingularInt64Field(value: self.destroyAfter, fieldNumber: 5)
     }
+    if self.expires != 0 {
+      try visitor.visitSingularInt64Field(value: self.expires, fieldNumber: 6)
+    }
+    if self.destroyed != 0 {
+      try visitor.visitSingularInt64Field(value: self.destroyed, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1222,6 +1346,8 @@ nonisolated extension Claviger_V1_KeyVersion: SwiftProtobuf.Message, SwiftProtob
     if lhs.created != rhs.created {return false}
     if lhs.activated != rhs.activated {return false}
     if lhs.destroyAfter != rhs.destroyAfter {return false}
+    if lhs.expires != rhs.expires {return false}
+    if lhs.destroyed != rhs.destroyed {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1229,7 +1355,175 @@ nonisolated extension Claviger_V1_KeyVersion: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Claviger_V1_Key: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Key"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}id\0\u{1}state\0\u{1}enabled\0\u{1}generation\0\u{3}primary_version\0\u{1}versions\0\u{1}tags\0\u{1}algorithm\0\u{1}created\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}id\0\u{1}state\0\u{1}enabled\0\u{1}generation\0\u{3}primary_version\0\u{1}versions\0\u{1}tags\0\u{1}algorithm\0\u{1}created\0\u{1}purpose\0\u{1}exportable\0\u{1}imported\0\u{1}floor\0\u{1}rotation\0")
+
+  fileprivate class _StorageClass {
+    var _name: String = String()
+    var _id: Data = Data()
+    var _state: Claviger_V1_KeyState = .unspecified
+    var _enabled: Bool = false
+    var _generation: UInt64 = 0
+    var _primaryVersion: UInt32 = 0
+    var _versions: [Claviger_V1_KeyVersion] = []
+    var _tags: Dictionary<String,String> = [:]
+    var _algorithm: String = String()
+    var _created: Int64 = 0
+    var _purpose: String = String()
+    var _exportable: Bool = false
+    var _imported: Bool = false
+    var _floor: UInt32 = 0
+    var _rotation: Claviger_V1_Key.Rotation? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _name = source._name
+      _id = source._id
+      _state = source._state
+      _enabled = source._enabled
+      _generation = source._generation
+      _primaryVersion = source._primaryVersion
+      _versions = source._versions
+      _tags = source._tags
+      _algorithm = source._algorithm
+      _created = source._created
+      _purpose = source._purpose
+      _exportable = source._exportable
+      _imported = source._imported
+      _floor = source._floor
+      _rotation = source._rotation
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeSingularBytesField(value: &_storage._id) }()
+        case 3: try { try decoder.decodeSingularEnumField(value: &_storage._state) }()
+        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._enabled) }()
+        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._generation) }()
+        case 6: try { try decoder.decodeSingularUInt32Field(value: &_storage._primaryVersion) }()
+        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._versions) }()
+        case 8: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._tags) }()
+        case 9: try { try decoder.decodeSingularStringField(value: &_storage._algorithm) }()
+        case 10: try { try decoder.decodeSingularInt64Field(value: &_storage._created) }()
+        case 11: try { try decoder.decodeSingularStringField(value: &_storage._purpose) }()
+        case 12: try { try decoder.decodeSingularBoolField(value: &_storage._exportable) }()
+        case 13: try { try decoder.decodeSingularBoolField(value: &_storage._imported) }()
+        case 14: try { try decoder.decodeSingularUInt32Field(value: &_storage._floor) }()
+        case 15: try { try decoder.decodeSingularMessageField(value: &_storage._rotation) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
+      }
+      if !_storage._id.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._id, fieldNumber: 2)
+      }
+      if _storage._state != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._state, fieldNumber: 3)
+      }
+      if _storage._enabled != false {
+        try visitor.visitSingularBoolField(value: _storage._enabled, fieldNumber: 4)
+      }
+      if _storage._generation != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._generation, fieldNumber: 5)
+      }
+      if _storage._primaryVersion != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._primaryVersion, fieldNumber: 6)
+      }
+      if !_storage._versions.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._versions, fieldNumber: 7)
+      }
+      if !_storage._tags.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._tags, fieldNumber: 8)
+      }
+      if !_storage._algorithm.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._algorithm, fieldNumber: 9)
+      }
+      if _storage._created != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._created, fieldNumber: 10)
+      }
+      if !_storage._purpose.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._purpose, fieldNumber: 11)
+      }
+      if _storage._exportable != false {
+        try visitor.visitSingularBoolField(value: _storage._exportable, fieldNumber: 12)
+      }
+      if _storage._imported != false {
+        try visitor.visitSingularBoolField(value: _storage._imported, fieldNumber: 13)
+      }
+      if _storage._floor != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._floor, fieldNumber: 14)
+      }
+      try { if let v = _storage._rotation {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_Key, rhs: Claviger_V1_Key) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._id != rhs_storage._id {return false}
+        if _storage._state != rhs_storage._state {return false}
+        if _storage._enabled != rhs_storage._enabled {return false}
+        if _storage._generation != rhs_storage._generation {return false}
+        if _storage._primaryVersion != rhs_storage._primaryVersion {return false}
+        if _storage._versions != rhs_storage._versions {return false}
+        if _storage._tags != rhs_storage._tags {return false}
+        if _storage._algorithm != rhs_storage._algorithm {return false}
+        if _storage._created != rhs_storage._created {return false}
+        if _storage._purpose != rhs_storage._purpose {return false}
+        if _storage._exportable != rhs_storage._exportable {return false}
+        if _storage._imported != rhs_storage._imported {return false}
+        if _storage._floor != rhs_storage._floor {return false}
+        if _storage._rotation != rhs_storage._rotation {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_Key.Rotation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Claviger_V1_Key.protoMessageName + ".Rotation"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}age_milliseconds\0\u{1}uses\0\u{1}bytes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1237,66 +1531,31 @@ nonisolated extension Claviger_V1_Key: SwiftProtobuf.Message, SwiftProtobuf._Mes
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 2: try { try decoder.decodeSingularBytesField(value: &self.id) }()
-      case 3: try { try decoder.decodeSingularEnumField(value: &self.state) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.enabled) }()
-      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
-      case 6: try { try decoder.decodeSingularUInt32Field(value: &self.primaryVersion) }()
-      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.versions) }()
-      case 8: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.tags) }()
-      case 9: try { try decoder.decodeSingularStringField(value: &self.algorithm) }()
-      case 10: try { try decoder.decodeSingularInt64Field(value: &self.created) }()
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.ageMilliseconds) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.uses) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.bytes) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    if self.ageMilliseconds != 0 {
+      try visitor.visitSingularInt64Field(value: self.ageMilliseconds, fieldNumber: 1)
     }
-    if !self.id.isEmpty {
-      try visitor.visitSingularBytesField(value: self.id, fieldNumber: 2)
+    if self.uses != 0 {
+      try visitor.visitSingularUInt64Field(value: self.uses, fieldNumber: 2)
     }
-    if self.state != .unspecified {
-      try visitor.visitSingularEnumField(value: self.state, fieldNumber: 3)
-    }
-    if self.enabled != false {
-      try visitor.visitSingularBoolField(value: self.enabled, fieldNumber: 4)
-    }
-    if self.generation != 0 {
-      try visitor.visitSingularUInt64Field(value: self.generation, fieldNumber: 5)
-    }
-    if self.primaryVersion != 0 {
-      try visitor.visitSingularUInt32Field(value: self.primaryVersion, fieldNumber: 6)
-    }
-    if !self.versions.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.versions, fieldNumber: 7)
-    }
-    if !self.tags.isEmpty {
-      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.tags, fieldNumber: 8)
-    }
-    if !self.algorithm.isEmpty {
-      try visitor.visitSingularStringField(value: self.algorithm, fieldNumber: 9)
-    }
-    if self.created != 0 {
-      try visitor.visitSingularInt64Field(value: self.created, fieldNumber: 10)
+    if self.bytes != 0 {
+      try visitor.visitSingularUInt64Field(value: self.bytes, fieldNumber: 3)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Claviger_V1_Key, rhs: Claviger_V1_Key) -> Bool {
-    if lhs.name != rhs.name {return false}
-    if lhs.id != rhs.id {return false}
-    if lhs.state != rhs.state {return false}
-    if lhs.enabled != rhs.enabled {return false}
-    if lhs.generation != rhs.generation {return false}
-    if lhs.primaryVersion != rhs.primaryVersion {return false}
-    if lhs.versions != rhs.versions {return false}
-    if lhs.tags != rhs.tags {return false}
-    if lhs.algorithm != rhs.algorithm {return false}
-    if lhs.created != rhs.created {return false}
+  package static func ==(lhs: Claviger_V1_Key.Rotation, rhs: Claviger_V1_Key.Rotation) -> Bool {
+    if lhs.ageMilliseconds != rhs.ageMilliseconds {return false}
+    if lhs.uses != rhs.uses {return false}
+    if lhs.bytes != rhs.bytes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1304,7 +1563,7 @@ nonisolated extension Claviger_V1_Key: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension Claviger_V1_CreateKeyRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CreateKeyRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}algorithm\0\u{1}tags\0\u{3}idempotency_key\0\u{3}consistency_token\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}algorithm\0\u{1}tags\0\u{3}idempotency_key\0\u{3}consistency_token\0\u{1}purpose\0\u{1}exportable\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1317,6 +1576,8 @@ nonisolated extension Claviger_V1_CreateKeyRequest: SwiftProtobuf.Message, Swift
       case 3: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.tags) }()
       case 4: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
       case 5: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.purpose) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.exportable) }()
       default: break
       }
     }
@@ -1338,6 +1599,12 @@ nonisolated extension Claviger_V1_CreateKeyRequest: SwiftProtobuf.Message, Swift
     if !self.consistencyToken.isEmpty {
       try visitor.visitSingularBytesField(value: self.consistencyToken, fieldNumber: 5)
     }
+    if !self.purpose.isEmpty {
+      try visitor.visitSingularStringField(value: self.purpose, fieldNumber: 6)
+    }
+    if self.exportable != false {
+      try visitor.visitSingularBoolField(value: self.exportable, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1347,6 +1614,8 @@ nonisolated extension Claviger_V1_CreateKeyRequest: SwiftProtobuf.Message, Swift
     if lhs.tags != rhs.tags {return false}
     if lhs.idempotencyKey != rhs.idempotencyKey {return false}
     if lhs.consistencyToken != rhs.consistencyToken {return false}
+    if lhs.purpose != rhs.purpose {return false}
+    if lhs.exportable != rhs.exportable {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

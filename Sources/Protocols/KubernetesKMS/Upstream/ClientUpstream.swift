@@ -47,6 +47,10 @@ package final class ClientUpstream: KeyUpstream {
         do throws(ClientError) {
             let cluster = try await cluster(deadline)
             let found = try await client.describeKey(key, confirmed: confirmed, timeout: try Self.left(until: deadline))
+            guard found.algorithm.isEmpty || found.algorithm == "aes-256" else {
+                throw ClientError(
+                    .invalidKeyState, "the key is unfit: it is \(found.algorithm), and Kubernetes needs aes-256")
+            }
             let primary = found.versions.first { $0.number == found.primaryVersion }
             guard let primary, !found.id.isEmpty else {
                 throw ClientError(.internalError, "a node describes a key without its primary version")

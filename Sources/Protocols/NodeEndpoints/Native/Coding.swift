@@ -28,6 +28,26 @@ extension [Claviger_V1_ContextEntry] {
     var pairs: [(key: String, value: String)] { map { ($0.name, $0.value) } }
 }
 
+extension RawRepresentable<String> where Self: CaseIterable {
+    /// The case that a caller names, in any case of letters; nil for an empty word. Throws with the words there are.
+    init?(_ word: String, as noun: String) throws(KMSError) {
+        if word.isEmpty { return nil }
+        guard let known = Self(rawValue: word.lowercased()) else {
+            throw KMSError(
+                .invalidRequest, "the \(noun) is one of \(Self.allCases.map(\.rawValue).joined(separator: ", "))")
+        }
+        self = known
+    }
+}
+
+extension Claviger_V1_CreateKeyRequest {
+    func specification() throws(KMSError) -> KeySpecification {
+        try KeySpecification(
+            Algorithm(algorithm, as: "algorithm") ?? .aes256, purpose: KeyModel.KeyPurpose(purpose, as: "purpose"),
+            isExportable: exportable)
+    }
+}
+
 extension KeyModel.Key {
     /// The key as callers see it: no material, wrapped or not.
     var message: Claviger_V1_Key {
@@ -35,22 +55,39 @@ extension KeyModel.Key {
         message.name = name.description
         message.id = .init(id.bytes)
         message.enabled = isEnabled
-        message.state = isEnabled ? (primaryVersion?.state.message ?? .unspecified) : .disabled
+        message.state = isEnabled ? (primaryVersion.map(state) ?? .unspecified) : .disabled
         message.generation = generation
         message.primaryVersion = primary.rawValue
         message.versions = versions.map { version in
             var row = Claviger_V1_KeyVersion()
             row.number = version.number.rawValue
-            row.state = version.state.message
+            row.state = state(of: version)
             row.created = version.createdAt
             row.activated = version.activatedAt ?? 0
             if case .pendingDestruction(let deadline, _) = version.state { row.destroyAfter = deadline }
+            row.destroyed = version.destruction?.destroyedAt ?? 0
+            row.expires = version.expiry?.date ?? 0
             return row
         }
         for tag in tags { message.tags[tag.key] = tag.value }
         message.algorithm = algorithm.rawValue
         message.created = createdAt
+        message.purpose = purpose.rawValue
+        message.exportable = isExportable
+        message.imported = isImported
+        message.floor = floor.rawValue
+        if let rotation {
+            message.rotation.ageMilliseconds = Int64(clamping: rotation.age)
+            (message.rotation.uses, message.rotation.bytes) = (rotation.uses, rotation.bytes)
+        }
         return message
+    }
+
+    /// The floor and the end date show where the state alone would let the version be used.
+    private func state(of version: KeyVersion) -> Claviger_V1_KeyState {
+        guard version.state.permits(.process) else { return version.state.message }
+        if let end = version.expiry?.date, end <= Telemetry.Timestamp.now().nanoseconds / 1_000_000 { return .expired }
+        return version.number < floor ? .archived : version.state.message
     }
 }
 
@@ -59,7 +96,8 @@ extension KeyState {
         switch self {
         case .preActive: .pending
         case .active: .active
-        case .suspended, .compromised: .disabled
+        case .suspended: .disabled
+        case .compromised: .compromised
         case .deactivated: .deactivated
         case .pendingDestruction: .pendingDestruction
         case .destroyed: .destroyed

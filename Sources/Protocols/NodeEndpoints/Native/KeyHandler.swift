@@ -58,13 +58,10 @@ package struct KeyHandler: AsyncUnaryService {
 
     private func create(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_KeyResponse {
         let request: Claviger_V1_CreateKeyRequest = try decode(call)
-        let name = request.algorithm.isEmpty ? Algorithm.allCases[0].rawValue : request.algorithm
-        guard let algorithm = Algorithm(rawValue: name) else {
-            let known = Algorithm.allCases.map(\.rawValue).joined(separator: ", ")
-            throw KMSError(.invalidRequest, "the algorithm is one of \(known)")
-        }
+        let kind = try request.specification()
         return try await service.createKey(
-            request.name, algorithm: algorithm, tags: request.tags.keyTags,
+            request.name, algorithm: kind.algorithm, purpose: kind.purpose, isExportable: kind.isExportable,
+            tags: request.tags.keyTags,
             idempotencyKey: Array(request.idempotencyKey), in: call.context(token: request.consistencyToken)
         ).message
     }
@@ -202,7 +199,7 @@ package struct KeyHandler: AsyncUnaryService {
 
 extension [String: String] {
     /// In byte order of their keys, so that equal requests are equal bytes.
-    fileprivate var keyTags: [KeyTag] { map { KeyTag(key: $0.key, value: $0.value) }.sorted() }
+    var keyTags: [KeyTag] { map { KeyTag(key: $0.key, value: $0.value) }.sorted() }
 }
 
 extension Policy {

@@ -8,6 +8,7 @@ package enum MetricName {
     package static let operationDuration = "claviger_operation_duration_seconds"
     /// Calls refused or failed, by code.
     package static let errors = "claviger_errors_total"
+    package static let compromisedUses = "claviger_compromised_uses_total"
 
     /// 1 on the replica that leads the group.
     package static let groupLeader = "claviger_group_leader"

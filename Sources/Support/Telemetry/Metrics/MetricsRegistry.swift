@@ -62,9 +62,11 @@ package final class MetricsRegistry: Sendable {
     }
 
     /// Adds readings that are computed on each scrape, on the scraper's thread. An empty answer leaves no line.
-    package func observe(_ name: String, help: String, _ read: @escaping @Sendable () -> [MetricSample]) {
+    package func observe(
+        _ name: String, help: String, isCounter: Bool = false, _ read: @escaping @Sendable () -> [MetricSample]
+    ) {
         families.withLock { families in
-            let index = Self.index(of: name, help, "gauge", in: &families)
+            let index = Self.index(of: name, help, isCounter ? "counter" : "gauge", in: &families)
             families[index].computed.append(read)
         }
     }

@@ -4,7 +4,51 @@ import KubernetesKMS
 
 /// What callers bring back and what stands sealed on disk. Beyond the form: nothing opens but what was sealed.
 enum CryptoDecoders {
-    static let all = [header, message, wrap, sealed, epochStore, delivery, carried]
+    static let all = [header, message, wrap, sealed, epochStore, delivery, carried, publicKey, material, transport]
+
+    private static let pairs: [KeyType] = [.rsa(bits: 2048), .ellipticCurve(.p256), .ed25519, .postQuantum(.mlKEM768)]
+
+    private static let publicKey = FuzzedDecoder(
+        "public-key", from: "a caller", hasFixedSeeds: false,
+        seeds: { try pairs.map { try $0.privateKey($0.generate()).publicKey().encoded() } },
+        examine: { input in
+            guard let key = try? KeyType.publicKey(parsing: input) else { return .refused }
+            _ = try KeyType.publicKey(parsing: key.encoded(), as: key.type)
+            _ = try? KeyTransport.wrap(KeyType.aes256.generate(), to: key)
+            return .accepted
+        })
+
+    private static let material = FuzzedDecoder(
+        "imported-material", from: "a caller", hasFixedSeeds: false,
+        seeds: { try pairs.map { try $0.generate().revealed() } },
+        examine: { input in
+            for type in pairs {
+                guard let stored = try? type.validated(SharedSecret(copying: input)) else { continue }
+                _ = try KeyType.publicKey(parsing: type.privateKey(stored).publicKey().encoded(), as: type)
+                return .accepted
+            }
+            return .refused
+        })
+
+    private static let transport = FuzzedDecoder(
+        "imported-wrap", from: "a caller", hasFixedSeeds: false,
+        seeds: {
+            let recipient = try KeyType.postQuantum(.mlKEM768).privateKey(importKey()).publicKey()
+            return [try KeyTransport.wrap(SharedSecret(copying: CryptoSamples.secret), to: recipient)]
+        },
+        examine: { input in
+            guard let opened = try? KeyTransport.unwrap(input, with: importKey(), of: .postQuantum(.mlKEM768)) else {
+                return .refused
+            }
+            guard opened.revealed() == CryptoSamples.secret else { throw FuzzFinding("a wrap opens that nobody made") }
+            return .accepted
+        })
+
+    /// Has the same seed in every process.
+    private static func importKey() throws -> SharedSecret {
+        let prefix: [UInt8] = try KeyType.postQuantum(.mlKEM768).generate().revealed().dropLast(64)
+        return try SharedSecret(copying: prefix + [UInt8](repeating: 7, count: 64))
+    }
 
     private static let header = FuzzedDecoder(
         "ciphertext-header", from: "a caller", hasFixedSeeds: false, seeds: { try messages.get() },

@@ -1,0 +1,54 @@
+/// The private half of a key pair. An operation that its type lacks throws `invalidInput`.
+package protocol PrivateKey: Sendable, Redacted {
+    func publicKey() throws(CryptoError) -> any PublicKey
+    func sign(_ input: SignatureInput) throws(CryptoError) -> [UInt8]
+    /// RSA-OAEP with this hash, also for MGF1, and no label. Every failure is `ciphertextRejected`.
+    func decrypt(_ ciphertext: [UInt8], hash: HashAlgorithm) throws(CryptoError) -> SharedSecret
+    /// The raw result of ECDH or X25519.
+    func agree(with peer: any PublicKey) throws(CryptoError) -> SharedSecret
+    /// A wrong ciphertext of the right length gives a wrong secret and no error (FIPS 203, implicit rejection).
+    func decapsulate(_ ciphertext: [UInt8]) throws(CryptoError) -> SharedSecret
+}
+
+/// The public half of a key pair. An operation that its type lacks throws `invalidInput`.
+package protocol PublicKey: Sendable {
+    var type: KeyType { get }
+    /// The SubjectPublicKeyInfo in DER.
+    func encoded() throws(CryptoError) -> [UInt8]
+    func isValid(_ signature: [UInt8], of input: SignatureInput) throws(CryptoError) -> Bool
+    func encrypt(_ plaintext: SharedSecret, hash: HashAlgorithm) throws(CryptoError) -> [UInt8]
+    func encapsulate() throws(CryptoError) -> (secret: SharedSecret, ciphertext: [UInt8])
+}
+
+/// What is signed, and how.
+package struct SignatureInput: Sendable {
+    /// The paddings of RSA signatures. The salt of PSS is as long as the hash.
+    package enum Padding: String, Sendable, CaseIterable { case pss, pkcs1 }
+
+    package var bytes: [UInt8]
+    /// Whether `bytes` are the message's hash already.
+    package var isDigest: Bool
+    /// Nil for the hash that fits the key.
+    package var hash: HashAlgorithm?
+    /// Nil for PSS.
+    package var padding: Padding?
+
+    package init(_ bytes: [UInt8], isDigest: Bool = false, hash: HashAlgorithm? = nil, padding: Padding? = nil) {
+        self.bytes = bytes
+        self.isDigest = isDigest
+        self.hash = hash
+        self.padding = padding
+    }
+
+    /// The message, for a scheme that hashes by itself.
+    func wholeMessage() throws(CryptoError) -> [UInt8] {
+        guard !isDigest, hash == nil, padding == nil else {
+            throw .invalidInput("Ed25519 and ML-DSA sign the message itself, and take no digest, hash or padding")
+        }
+        return bytes
+    }
+}
+
+extension CryptoError {
+    static let unfitKey = invalidInput("a key of this algorithm has no such operation")
+}

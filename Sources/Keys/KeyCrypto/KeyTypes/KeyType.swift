@@ -1,0 +1,81 @@
+import Synchronization
+
+/// What a version's material is: the raw bytes of a symmetric key, or a private key as PKCS #8 in DER.
+package enum KeyType: Hashable, Sendable {
+    case aes256
+    case hmac(HashAlgorithm)
+    case rsa(bits: Int)
+    case ellipticCurve(NamedCurve)
+    case ed25519, x25519
+    case postQuantum(PostQuantumScheme)
+
+    /// Longest encoding of a key that is parsed, in bytes.
+    static let encodingLimit = 8192
+
+    package var isSymmetric: Bool { symmetricSizes != nil }
+
+    /// The lengths of a symmetric key in bytes; a generated key has the shortest.
+    private var symmetricSizes: ClosedRange<Int>? {
+        switch self {
+        case .aes256: 32...32
+        case .hmac(let hash): hash.size...128
+        case .rsa, .ellipticCurve, .ed25519, .x25519, .postQuantum: nil
+        }
+    }
+
+    /// New material. RSA takes up to seconds.
+    package func generate() throws(CryptoError) -> SharedSecret {
+        if let symmetricSizes { return SharedSecret(try SystemRandom().secret(symmetricSizes.lowerBound)) }
+        if case .postQuantum(let scheme) = self { return try scheme.generate() }
+        return try EVPKey.generate(self).privateKeyInfo()
+    }
+
+    /// Material from elsewhere as it is stored. Throws `invalidInput` unless it is a sound key of this type.
+    package func validated(_ material: SharedSecret) throws(CryptoError) -> SharedSecret {
+        if let sizes = symmetricSizes {
+            guard !sizes.contains(material.count) else { return material }
+            let wanted = sizes.count == 1 ? "\(sizes.lowerBound)" : "\(sizes.lowerBound) to \(sizes.upperBound)"
+            throw .invalidInput("the material has \(material.count) bytes, and the algorithm takes \(wanted) raw bytes")
+        }
+        guard let key = try privateKey(material) as? EVPKey else { return material }
+        try key.checkPair()
+        return try key.privateKeyInfo()
+    }
+
+    /// The hash of an HMAC key.
+    package func macHash() throws(CryptoError) -> HashAlgorithm {
+        guard case .hmac(let hash) = self else { throw .unfitKey }
+        return hash
+    }
+
+    /// The private key that the material encodes.
+    package func privateKey(_ material: SharedSecret) throws(CryptoError) -> any PrivateKey {
+        guard !isSymmetric else { throw .invalidInput("a symmetric key is no key pair") }
+        if case .postQuantum(let scheme) = self { return try PostQuantumPrivateKey(scheme, material: material) }
+        if let parsed = material.parsed.withLock({ $0 }), parsed.type == self { return parsed }
+        let parsed = try EVPKey.parse(privateKey: material, as: self)
+        material.parsed.withLock { $0 = parsed }
+        return parsed
+    }
+
+    /// Reads a SubjectPublicKeyInfo in DER. Throws `invalidInput` for a key of no known type, or not of the expected one.
+    package static func publicKey(parsing der: [UInt8], as expected: KeyType? = nil) throws(CryptoError)
+        -> any PublicKey
+    {
+        let key: any PublicKey =
+            if let key = PostQuantumPublicKey(der: der) { key } else { try EVPKey.parse(publicKey: der) }
+        guard key.type == expected ?? key.type else {
+            throw .invalidInput("the public key is of another algorithm or curve")
+        }
+        try (key as? EVPKey)?.checkPublicHalf()
+        return key
+    }
+}
+
+/// The curves of ECDSA and ECDH, by OpenSSL's names.
+package enum NamedCurve: String, Hashable, Sendable, CaseIterable {
+    case p256 = "prime256v1"
+    case p384 = "secp384r1"
+    case p521 = "secp521r1"
+    case secp256k1
+}

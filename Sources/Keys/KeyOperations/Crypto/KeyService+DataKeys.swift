@@ -1,0 +1,95 @@
+import Audit
+import KeyCrypto
+package import KeyModel
+import KeyReplication
+
+/// Data keys, random bytes and ReEncrypt.
+extension KeyService {
+    /// Random bytes and their ciphertext.
+    package func dataKey(length: Int, withPlaintext: Bool, key: KeyReference, in context: RequestContext)
+        async throws(KMSError) -> GeneratedSecret
+    {
+        let action: Action = withPlaintext ? .generateDataKey : .generateDataKeyWithoutPlaintext
+        return try await serve(action, key, in: context) { admitted, call in
+            guard (16...1024).contains(length) else {
+                throw KMSError(.invalidRequest, "a data key has 16 to 1024 bytes")
+            }
+            let version = try unwrap(key.version, of: admitted, to: .protect, call: &call)
+            let secret = SharedSecret(try SystemRandom().secret(length))
+            return try seal(secret, revealing: withPlaintext, with: version, of: admitted, call: &call)
+        }
+    }
+
+    /// A key pair and the ciphertext of its private half.
+    package func dataKeyPair(_ algorithm: Algorithm, withPlaintext: Bool, key: KeyReference, in context: RequestContext)
+        async throws(KMSError) -> GeneratedSecret
+    {
+        let action: Action = withPlaintext ? .generateDataKeyPair : .generateDataKeyPairWithoutPlaintext
+        return try await serve(action, key, in: context) { admitted, call in
+            let version = try unwrap(key.version, of: admitted, to: .protect, call: &call)
+            let secret = try await generateMaterial(for: algorithm, of: admitted.key.name)
+            let publicKey = try await WorkerPool.operations.run(for: admitted.key.name) { _ in
+                try algorithm.keyType.privateKey(secret).publicKey().encoded()
+            }
+            var pair = try seal(secret, revealing: withPlaintext, with: version, of: admitted, call: &call)
+            pair.publicKey = publicKey
+            return pair
+        }
+    }
+
+    private func seal(
+        _ secret: SharedSecret, revealing: Bool, with version: OpenVersion, of admitted: AdmittedKey,
+        call: inout KeyCall
+    ) throws(KMSError) -> GeneratedSecret {
+        var plaintext = secret.revealed()
+        defer { plaintext.wipe() }
+        let sealed = try seal(plaintext, with: version, of: admitted, on: makeLane(), call: &call)
+        return GeneratedSecret(
+            plaintext: revealing ? secret.revealed() : [], ciphertext: sealed.ciphertext, version: sealed.version)
+    }
+
+    /// Random bytes. `scope` is a placement, a tenant in it or a key's name; the key need not exist.
+    package func generateRandom(length: Int, scope: String, in context: RequestContext) async throws(KMSError)
+        -> KeyOutput
+    {
+        try await serve([.generateRandom], in: context) { calls in
+            let parts = scope.split(separator: "/", maxSplits: 2).map(String.init)
+            let placement = try PlacementName(parts.first ?? "")
+            calls[0].record.placement = placement.rawValue
+            let (runtime, now) = (try runtime(of: placement), monotonicNow())
+            calls[0].record.freshnessMilliseconds = try checkFresh(runtime, now: now) / 1_000_000
+            var target = AccessTarget(placement: placement, tenant: parts.count > 1 ? try TenantName(parts[1]) : nil)
+            if parts.count > 2 {
+                let name = try KeyName(parsing: scope)
+                target = AccessTarget(name, tags: runtime.view.key(named: name)?.key.tags ?? [])
+            }
+            calls[0].record.tenant = target.tenant?.rawValue ?? ""
+            calls[0].record.keyName = target.key ?? ""
+            try authorize(.generateRandom, target, at: runtime, in: context, record: &calls[0].record)
+            guard (1...65_536).contains(length) else {
+                throw KMSError(.invalidRequest, "1 to 65536 random bytes are given at a time")
+            }
+            return calls[0].output(try SystemRandom().bytes(length))
+        }
+    }
+
+    /// Moves a ciphertext to `key`. Each side is decided by its own placement, which this node must hold, and gets its
+    /// own record. Unless `source` is empty, a ciphertext of another key is refused.
+    package func reEncrypt(
+        _ request: DecryptRequest, from source: String, to key: KeyReference, in context: RequestContext
+    ) async throws(KMSError) -> KeyOutput {
+        try await serve([.reEncryptFrom, .reEncryptTo], in: context) { calls in
+            // A doubt about the target has the source's placement confirmed, too.
+            calls[0].record.placement = (try? CiphertextHeader(parsing: request.ciphertext))?.placement ?? ""
+            let lane = try makeLane()
+            let target = try admit(.name(KeyName(parsing: key.name)), context: key.context, on: lane, call: &calls[1])
+            let version = try unwrap(key.version, of: target, to: .protect, call: &calls[1])
+            var opened = try open(request, on: lane, call: &calls[0])
+            defer { opened.plaintext.wipe() }
+            calls[0].record.bytesOut = 0
+            guard source.isEmpty || source == opened.key else { throw CryptoError.ciphertextRejected }
+            let sealed = try seal(opened.plaintext, with: version, of: target, on: lane, call: &calls[1])
+            return KeyOutput(bytes: sealed.ciphertext, version: sealed.version)
+        }
+    }
+}

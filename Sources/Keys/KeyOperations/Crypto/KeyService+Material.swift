@@ -1,0 +1,121 @@
+import Audit
+import Bytes
+import KeyCrypto
+package import KeyModel
+import KeyReplication
+import Synchronization
+
+/// Where material comes from, and how it leaves.
+extension KeyService {
+    /// RSA keys that were finished after their caller had left, and that nobody has seen. The next call takes one: a
+    /// client whose attempts are shorter than the search would otherwise never get a key.
+    private static let spares = Mutex<[KeyType: SharedSecret]>([:])
+
+    /// New material, made in the turn of the key's tenant.
+    func generateMaterial(for algorithm: Algorithm, of name: KeyName) async throws(KMSError) -> SharedSecret {
+        let type = algorithm.keyType
+        if type.isSymmetric { return try mapCryptoErrors { try type.generate() } }
+        guard case .rsa = type else {
+            return try await WorkerPool.operations.run(for: name, cost: type.cost) { _ in try type.generate() }
+        }
+        return try await WorkerPool.primes.run(for: name, cost: type.cost) { caller in
+            let material = try Self.spares.withLock { $0.removeValue(forKey: type) } ?? type.generate()
+            guard caller.isCancelled else { return material }
+            Self.spares.withLock { $0[type] = material }
+            throw KMSError.abandoned
+        }
+    }
+
+    /// Makes a key of material that is wrapped to a key of its placement. The caller needs `importKey` on both, and
+    /// each gets a record.
+    package func importKey(
+        _ text: String, as specification: KeySpecification, tags: [KeyTag], wrapped: [UInt8],
+        under wrapping: KeyReference,
+        expiresAt: Int64?, idempotencyKey: [UInt8], in context: RequestContext
+    ) async throws(KMSError) -> Written<Key> {
+        var specification = specification
+        specification.isImported = true
+        return try await serve([.importKey, .importKey], in: context) { calls in
+            let name = try KeyName(parsing: text)
+            let runtime = try runtime(for: name, record: &calls[0].record)
+            try authorize(
+                .importKey, AccessTarget(name, tags: tags), at: runtime, in: context, record: &calls[0].record)
+            try specification.check(featureLevel: runtime.view.featureLevel)
+            guard try KeyName(parsing: wrapping.name).placement == name.placement else {
+                throw KMSError(.invalidRequest, "the wrapping key must be of placement \(name.placement)")
+            }
+            calls[1].record.effect = "wrapping key for \(name)"
+            let admitted = try admit(wrapping, call: &calls[1])
+            let opened = try await firstMatch(wrapping, of: admitted, bytes: wrapped.count, call: &calls[1]) {
+                try KeyTransport.unwrap(wrapped, with: $1, of: $0)
+            }
+            guard let given = opened?.value else {
+                throw KMSError(.ciphertextRejected, "no usable version of the wrapping key opens the material")
+            }
+            let type = specification.algorithm.keyType
+            let pool: WorkerPool = if case .rsa = type { .primes } else { .operations }
+            let material = try await pool.run(for: name, cost: type.cost) { _ in try type.validated(given) }
+            return try await create(
+                specification, name: name, material: material, tags: tags, expiresAt: expiresAt,
+                detail: Hexadecimal.encode(wrapped), at: runtime, idempotencyKey: idempotencyKey, in: context,
+                record: &calls[0].record)
+        }
+    }
+
+    /// A version's material, wrapped to a SubjectPublicKeyInfo. It leaves only with an approval of exactly this.
+    package func exportKey(
+        _ key: KeyReference, to recipient: [UInt8], idempotencyKey: [UInt8], in context: RequestContext
+    ) async throws(KMSError) -> KeyOutput {
+        try await serve(.exportKey, key, in: context) { admitted, call in
+            let version = try unwrap(
+                key.version, of: admitted, to: .process, allowingCompromised: key.allowsCompromised, call: &call)
+            // Wrapping comes first, so that no approval is asked or spent for a recipient that is unfit.
+            let wrapped = try await WorkerPool.operations.run(
+                for: admitted.key.name, cost: KeyType.rsa(bits: 4096).cost
+            ) { _ in
+                try KeyTransport.wrap(version.secret, to: KeyType.publicKey(parsing: recipient))
+            }
+            try await claimExport(
+                of: admitted.key, version: version.number, recipient: SHA256Digest.hash(recipient),
+                at: admitted.runtime, idempotencyKey: idempotencyKey, in: context, record: &call.record)
+            noteUse(of: version, in: admitted.key, bytes: 0, call: &call)
+            return call.output(wrapped)
+        }
+    }
+}
+
+extension Algorithm {
+    var keyType: KeyType {
+        switch self {
+        case .aes256: .aes256
+        case .hmacSHA256: .hmac(.sha256)
+        case .hmacSHA384: .hmac(.sha384)
+        case .hmacSHA512: .hmac(.sha512)
+        case .rsa2048: .rsa(bits: 2048)
+        case .rsa3072: .rsa(bits: 3072)
+        case .rsa4096: .rsa(bits: 4096)
+        case .ecdsaP256, .ecdhP256: .ellipticCurve(.p256)
+        case .ecdsaP384, .ecdhP384: .ellipticCurve(.p384)
+        case .ecdsaP521, .ecdhP521: .ellipticCurve(.p521)
+        case .ecdsaSecp256k1: .ellipticCurve(.secp256k1)
+        case .ed25519: .ed25519
+        case .x25519: .x25519
+        case .mlDSA65: .postQuantum(.mlDSA65)
+        case .mlDSA87: .postQuantum(.mlDSA87)
+        case .mlKEM768: .postQuantum(.mlKEM768)
+        case .mlKEM1024: .postQuantum(.mlKEM1024)
+        case .xWing: .postQuantum(.xWing)
+        }
+    }
+}
+
+extension KeyType {
+    /// An operation's weight in the fair queue: roughly its time in tenths of a millisecond.
+    var cost: Int {
+        switch self {
+        case .aes256, .hmac, .ed25519, .x25519, .ellipticCurve(.p256): 1
+        case .ellipticCurve, .postQuantum: 8
+        case .rsa(let bits): (bits / 1024) * (bits / 1024) * (bits / 1024)
+        }
+    }
+}

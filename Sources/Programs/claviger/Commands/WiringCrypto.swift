@@ -1,3 +1,0 @@
-import ArgumentParser
-
-enum CryptoCommands { static let all: [any ParsableCommand.Type] = [EncryptCommand.self, DecryptCommand.self] }

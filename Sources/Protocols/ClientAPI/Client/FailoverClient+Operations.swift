@@ -1,0 +1,171 @@
+package import FoundationEssentials
+package import NIOCore
+import SwiftProtobuf
+
+extension Claviger_V1_KeyReference {
+    package init(_ name: String, version: UInt32 = 0, allowCompromised: Bool = false, context: [String: String] = [:]) {
+        self.init()
+        self.name = name
+        self.version = version
+        self.allowCompromised = allowCompromised
+        self.context = FailoverClient.entries(context)
+    }
+}
+
+extension Claviger_V1_SignatureOptions {
+    package init(isDigest: Bool, hash: String?, padding: String?) {
+        self.init()
+        self.isDigest = isDigest
+        self.hash = hash ?? ""
+        self.padding = padding ?? ""
+    }
+}
+
+/// The calls of crypto_service.proto, which explains their fields.
+extension FailoverClient {
+    /// The public half of a version.
+    package func publicKey(_ key: Claviger_V1_KeyReference, timeout: TimeAmount? = nil) async throws(ClientError)
+        -> Claviger_V1_PublicKeyResponse
+    {
+        try await use(key, .getPublicKey, key, timeout)
+    }
+
+    /// Signs a message or a digest.
+    package func sign(
+        _ message: [UInt8], key: Claviger_V1_KeyReference, options: Claviger_V1_SignatureOptions = .init(),
+        timeout: TimeAmount? = nil
+    ) async throws(ClientError) -> Claviger_V1_OutputResponse {
+        let request = Claviger_V1_SignRequest.with { ($0.key, $0.message, $0.options) = (key, Data(message), options) }
+        return try await use(key, .sign, request, timeout)
+    }
+
+    /// Checks a signature.
+    package func verify(
+        signature: [UInt8], of message: [UInt8], key: Claviger_V1_KeyReference,
+        options: Claviger_V1_SignatureOptions = .init(), timeout: TimeAmount? = nil
+    ) async throws(ClientError) -> Claviger_V1_VerifyResponse {
+        let request = Claviger_V1_VerifyRequest.with {
+            ($0.key, $0.message, $0.options, $0.signature) = (key, Data(message), options, Data(signature))
+        }
+        return try await use(key, .verify, request, timeout)
+    }
+
+    /// Checks a MAC.
+    package func verify(mac: [UInt8], of message: [UInt8], key: Claviger_V1_KeyReference, timeout: TimeAmount? = nil)
+        async throws(ClientError) -> Claviger_V1_VerifyResponse
+    {
+        let request = Claviger_V1_VerifyMacRequest.with {
+            ($0.key, $0.message, $0.mac) = (key, Data(message), Data(mac))
+        }
+        return try await use(key, .verifyMac, request, timeout)
+    }
+
+    /// Calls `generateMac`, `deriveSharedSecret` or `decapsulate`.
+    package func call(
+        _ method: CryptoMethod, _ input: [UInt8], key: Claviger_V1_KeyReference, timeout: TimeAmount? = nil
+    ) async throws(ClientError) -> Claviger_V1_OutputResponse {
+        try await use(key, method, Claviger_V1_InputRequest.with { ($0.key, $0.input) = (key, Data(input)) }, timeout)
+    }
+
+    /// Calls `asymmetricEncrypt` or `asymmetricDecrypt`.
+    package func oaep(
+        _ method: CryptoMethod, _ input: [UInt8], key: Claviger_V1_KeyReference, hash: String?,
+        timeout: TimeAmount? = nil
+    ) async throws(ClientError) -> Claviger_V1_OutputResponse {
+        let request = Claviger_V1_OAEPRequest.with { ($0.key, $0.input, $0.hash) = (key, Data(input), hash ?? "") }
+        return try await use(key, method, request, timeout)
+    }
+
+    /// A new shared secret and its ciphertext.
+    package func encapsulate(_ key: Claviger_V1_KeyReference, timeout: TimeAmount? = nil) async throws(ClientError)
+        -> Claviger_V1_SecretResponse
+    {
+        try await use(key, .encapsulate, key, timeout)
+    }
+
+    /// Random bytes and their ciphertext under the key.
+    package func dataKey(
+        _ key: Claviger_V1_KeyReference, length: UInt32 = 0, withPlaintext: Bool = true, timeout: TimeAmount? = nil
+    ) async throws(ClientError) -> Claviger_V1_SecretResponse {
+        let request = Claviger_V1_DataKeyRequest.with {
+            ($0.key, $0.length, $0.withoutPlaintext) = (key, length, !withPlaintext)
+        }
+        return try await use(key, .generateDataKey, request, timeout)
+    }
+
+    /// A key pair, and the ciphertext of its private half under the key.
+    package func dataKeyPair(
+        _ key: Claviger_V1_KeyReference, algorithm: String, withPlaintext: Bool = true, timeout: TimeAmount? = nil
+    ) async throws(ClientError) -> Claviger_V1_SecretResponse {
+        let request = Claviger_V1_DataKeyPairRequest.with {
+            ($0.key, $0.algorithm, $0.withoutPlaintext) = (key, algorithm, !withPlaintext)
+        }
+        return try await send(
+            CryptoMethod.generateDataKeyPair.path, request, toKey: key.name, isWrite: false, timeout: timeout,
+            extraTime: Self.extraTime(for: algorithm))
+    }
+
+    /// Random bytes from a holder of the placement that `scope` begins with.
+    package func random(_ length: UInt32, scope: String, timeout: TimeAmount? = nil) async throws(ClientError)
+        -> Claviger_V1_OutputResponse
+    {
+        let request = Claviger_V1_RandomRequest.with { ($0.scope, $0.length) = (scope, length) }
+        return try await send(
+            CryptoMethod.generateRandom.path, request, toKey: scope + "/", isWrite: false, timeout: timeout)
+    }
+
+    /// Moves a ciphertext to `key`, at a node that holds both placements. `key.allowCompromised` counts for the source.
+    package func reEncrypt(
+        _ ciphertext: [UInt8], context: [String: String] = [:], from source: String = "",
+        to key: Claviger_V1_KeyReference, timeout: TimeAmount? = nil
+    ) async throws(ClientError) -> Claviger_V1_OutputResponse {
+        var request = Claviger_V1_ReEncryptRequest()
+        request.key = key
+        request.source.ciphertext = Data(ciphertext)
+        request.source.context = Self.entries(context)
+        request.source.key = source
+        request.source.allowCompromised = key.allowCompromised
+        var route = try route(toKey: key.name, isWrite: false)
+        if case .holders(let old, _) = try self.route(toCiphertext: ciphertext), case .holders(let new, _) = route,
+            old != new
+        {
+            route = .commonHolders(old, new)
+        }
+        return try await send(CryptoMethod.reEncrypt.path, request, route: route, mayHedge: true, timeout: timeout)
+    }
+
+    /// Makes a key of wrapped material.
+    package func importKey(
+        _ key: Claviger_V1_CreateKeyRequest, wrapped: [UInt8], wrappingKey: Claviger_V1_KeyReference,
+        expires: Date? = nil, timeout: TimeAmount? = nil
+    ) async throws(ClientError) -> Claviger_V1_KeyResponse {
+        var request = Claviger_V1_ImportKeyRequest()
+        (request.key, request.wrappingKey, request.wrappedMaterial) = (key, wrappingKey, Data(wrapped))
+        request.key.idempotencyKey = Data(Self.newIdempotencyKey())
+        if let expires {
+            guard let end = Int64(exactly: (expires.timeIntervalSince1970 * 1000).rounded()), end > 0 else {
+                throw ClientError(.invalidRequest, "the end date is out of range")
+            }
+            request.expires = end
+        }
+        return try await send(
+            CryptoMethod.importKey.path, request, toKey: key.name, isWrite: true, timeout: timeout,
+            extraTime: Self.extraTime(for: key.algorithm))
+    }
+
+    /// A version's material, wrapped to the recipient's public key.
+    package func exportKey(_ key: Claviger_V1_KeyReference, to recipient: [UInt8], timeout: TimeAmount? = nil)
+        async throws(ClientError) -> Claviger_V1_OutputResponse
+    {
+        let request = Claviger_V1_ExportKeyRequest.with {
+            ($0.key, $0.recipient, $0.idempotencyKey) = (key, Data(recipient), Data(Self.newIdempotencyKey()))
+        }
+        return try await send(CryptoMethod.exportKey.path, request, toKey: key.name, isWrite: true, timeout: timeout)
+    }
+
+    private func use<Response: Message>(
+        _ key: Claviger_V1_KeyReference, _ method: CryptoMethod, _ request: some Message, _ timeout: TimeAmount?
+    ) async throws(ClientError) -> Response {
+        try await send(method.path, request, toKey: key.name, isWrite: false, timeout: timeout)
+    }
+}
