@@ -5,7 +5,8 @@ import Testing
 /// On `eu/acme/orders` with versions 1 and 2.
 @Suite struct DestructionTests {
     private static let week = 7 * Milliseconds.day
-    private let (name, id) = (KeyFixture.orders, KeyID(high: 0, low: 1))
+    private let name = KeyFixture.orders
+    private let id = KeyID(high: 0, low: 1)
     private let schedule = LifecycleCommand.StateChange.scheduleDestruction(wait: week, evenIfUsed: false)
     private var group = KeyFixture.withKey()
 
