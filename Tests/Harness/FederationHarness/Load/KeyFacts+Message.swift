@@ -17,13 +17,14 @@ extension RecordedCall.KeyFacts {
 }
 
 extension KeyState {
-    /// The state as callers are told it: a compromised version counts as suspended.
+    /// The state as callers are told it: an archived or expired version counts as deactivated.
     fileprivate init?(_ version: Claviger_V1_KeyVersion) {
         switch version.state {
         case .pending: self = .preActive
         case .active: self = .active
         case .disabled: self = .suspended
-        case .deactivated: self = .deactivated
+        case .deactivated, .archived, .expired: self = .deactivated
+        case .compromised: self = .compromised
         case .pendingDestruction: self = .pendingDestruction(deadline: version.destroyAfter, compromised: false)
         case .destroyed: self = .destroyed
         case .unspecified, .UNRECOGNIZED: return nil
