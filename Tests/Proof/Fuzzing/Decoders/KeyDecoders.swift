@@ -11,7 +11,7 @@ enum KeyDecoders {
             row("placement-row") { [PlacementRecord(placement: $0.placement, regions: KeySamples.regions)] },
             row("bucket-row") { [Bucket(rows: [$0.key.bytes, []])] },
             row("group-row") { [DirectoryGroup(id: 2, placement: $0.placement.name, replicas: [65537])] },
-        ]
+        ] + AccessDecoders.all
 
     private static let keyCommand = FuzzedDecoder(
         "key-command", from: "the log", shape: .protobuf, isCanonical: true,
@@ -30,7 +30,7 @@ enum KeyDecoders {
             }
         })
 
-    private static let prepared: Result<InMemoryKeyTable, any Error> = Result {
+    static let prepared: Result<InMemoryKeyTable, any Error> = Result {
         var table = InMemoryKeyTable()
         for (position, command) in try KeySamples().commands.enumerated() {
             _ = KeyStateMachine.apply(command, at: (2, UInt64(position + 1)), to: &table)
@@ -77,11 +77,11 @@ enum KeyDecoders {
         }, decode: { try IdempotencyRecord(bytes: $0) }, encode: { $0.bytes })
 
     /// A stored row: equal values give equal bytes, and no other bytes are read.
-    private static func row<Row: StoredRow & Equatable & Sendable>(
-        _ name: String, _ values: @escaping @Sendable (KeySamples) -> [Row]
+    static func row<Row: StoredRow & Equatable & Sendable>(
+        _ name: String, _ values: @escaping @Sendable (KeySamples) throws -> [Row]
     ) -> FuzzedDecoder {
         FuzzedDecoder(
             name, from: "a table", shape: .protobuf, isCanonical: true,
-            seeds: { values(try KeySamples()).map(\.bytes) }, decode: { try Row(bytes: $0) }, encode: { $0.bytes })
+            seeds: { try values(KeySamples()).map(\.bytes) }, decode: { try Row(bytes: $0) }, encode: { $0.bytes })
     }
 }

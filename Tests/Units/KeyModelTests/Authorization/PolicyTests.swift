@@ -166,8 +166,27 @@ import Testing
         for group in ActionGroup.allCases where group != .use {
             #expect(!group.actions.contains(.encrypt) && !group.actions.contains(.decrypt))
         }
-        for action in Action.allCases {
-            #expect(ActionGroup.allCases.contains { $0.actions.contains(action) }, "\(action)")
+        let groups = { (action: Action) in ActionGroup.allCases.filter { $0.actions.contains(action) } }
+        #expect(Action.allCases.filter { groups($0).isEmpty } == [.exportKey])
+        #expect(groups(.destroyKey) == [.destroy] && groups(.scheduleDestruction) == [.destroy])
+    }
+
+    @Test(
+        "A forbid covers the ways around its action, and an allow does not",
+        arguments: [
+            (Action.encrypt, Action.generateDataKey), (.encrypt, .reEncryptTo), (.decrypt, .reEncryptFrom),
+            (.decrypt, .asymmetricDecrypt), (.decrypt, .exportKey), (.createKey, .importKey),
+            (.putPolicy, .createGrant),
+            (.disableKey, .compromiseKey),
+        ])
+    func equivalents(named: Action, asked: Action) throws {
+        let request = AccessRequest(principal: "spiffe://d/eve", action: asked, target: .cluster)
+        for effect in PolicyStatement.Effect.allCases {
+            let statement = PolicyStatement(
+                id: "s", effect: effect, principals: [try PrincipalPattern(parsing: request.principal)],
+                actions: [.action(named)])
+            let decision = CompiledPolicies([Policy(name: "p", statements: [statement])]).decide(request)
+            #expect(decision.verdict == (effect == .forbid ? .forbidden : .notAllowed))
         }
     }
 
