@@ -25,7 +25,7 @@ package struct Program: Sendable {
         // A closed pipe is an error of a write like any other, so that what must be undone is undone first.
         signal(SIGPIPE, SIG_IGN)
         do {
-            var command = try root.parseAsRoot()
+            var command = try Self.parse(root)
             if var waiting = command as? any AsyncParsableCommand {
                 try await waiting.run()
             } else {
@@ -36,6 +36,29 @@ package struct Program: Sendable {
         } catch {
             cleanUp()
             end(root, error)
+        }
+    }
+
+    /// The parser answers a wrong command line that has `--version` with the program's version and success. Where that
+    /// option names a key's version, a script would take a failed `verify` or `destroy` for done.
+    private static func parse<Root: ParsableCommand>(_ root: Root.Type) throws -> any ParsableCommand {
+        do {
+            return try root.parseAsRoot()
+        } catch {
+            var rest = Array(CommandLine.arguments.dropFirst())
+            guard root.exitCode(for: error) == .success, root.message(for: error) == root.configuration.version,
+                let place = rest.firstIndex(where: { $0 == "--version" || $0.hasPrefix("--version=") })
+            else { throw error }
+            if rest.remove(at: place) == "--version" {
+                guard place > 0, place < rest.count, !rest[place].hasPrefix("-") else { throw error }
+                rest.remove(at: place)
+            }
+            do {
+                _ = try root.parseAsRoot(rest)
+            } catch where root.exitCode(for: error) != .success {
+                throw error
+            } catch {}
+            throw ValidationError("this command takes no --version with a value")
         }
     }
 

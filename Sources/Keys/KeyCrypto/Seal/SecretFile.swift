@@ -57,6 +57,19 @@ enum SecretFile {
         try syncDirectory(of: path)
     }
 
+    /// As `replace`, and then overwrites the old content, which would otherwise stay in the freed blocks. A file with
+    /// another name is somebody's copy, and is left alone.
+    static func replaceAndOverwrite(_ path: String, with bytes: UnsafeRawBufferPointer) throws(CryptoError) {
+        let old = open(path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK)
+        defer { if old >= 0 { close(old) } }
+        try replace(path, with: bytes)
+        var status = stat()
+        guard old >= 0, fstat(old, &status) == 0, status.st_nlink == 0 else { return }
+        try [UInt8](repeating: 0, count: Int(status.st_size)).withRawBytes { (zeros) throws(CryptoError) in
+            try write(zeros, to: old, path)
+        }
+    }
+
     private static func write(
         _ bytes: UnsafeRawBufferPointer, to descriptor: Int32, _ path: String
     ) throws(CryptoError) {
