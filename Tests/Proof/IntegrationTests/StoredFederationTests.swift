@@ -14,7 +14,7 @@ import Topology
     .enabled(if: Release.arePresent, Release.absence), .timeLimit(.minutes(4)))
 struct StoredFederationTests {
     @Test(
-        "What a released federation stored is all there, takes writes and the upgrade, and is there again",
+        "What a released federation stored is all there, takes writes, upgrade and turnover, and is there again",
         arguments: Release.all)
     func opens(release: Release) async throws {
         try await open(release) { stored, federation in
@@ -38,6 +38,12 @@ struct StoredFederationTests {
             try await serve(federation) { client in
                 written = try await write(client)
                 try await federation.completeUpgrade(client)
+                for placement in ["eu", "us"] {
+                    try await eventually("the turnover of \(placement) is asked for") {
+                        try await !client.requestTurnover(of: placement, tenantKeys: true).complete
+                    }
+                    try await eventually("its old keys are wiped") { try await client.epochs(of: placement).complete }
+                }
             }
             try await serve(federation) { client in
                 try await expectCiphertexts(stored, client, isEnabled: true)

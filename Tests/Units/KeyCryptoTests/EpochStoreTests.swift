@@ -41,6 +41,22 @@ struct EpochStoreTests {
         #expect(again.get(placement: "us", epoch: 5) == nil)
     }
 
+    @Test("The file that had a removed key is overwritten, unless it has another name")
+    func overwritten() throws {
+        let store = try open()
+        _ = try store.put(secret(Array(0..<32)), placement: "eu", epoch: 5)
+        let paths = EpochStore.fileNames.map { "\(directory.path)/\($0)" }
+        try #require(link(paths[1], directory.path + "/copy") == 0)
+        let descriptors = paths.map { Glibc.open($0, O_RDONLY) }
+        #expect(try store.remove(placement: "eu", epoch: 5))
+        for (descriptor, isOverwritten) in zip(descriptors, [true, false]) {
+            var bytes = [UInt8](repeating: 0, count: 4096)
+            #expect(Glibc.read(descriptor, &bytes, 4096) > 100)
+            #expect(bytes.allSatisfy { $0 == 0 } == isOverwritten)
+            close(descriptor)
+        }
+    }
+
     @Test("The same key may be stored twice, another key for the epoch may not")
     func conflict() throws {
         let store = try open()
