@@ -209,6 +209,10 @@ package final class EpochKeyDistributor: Sendable {
             throw KMSError(.sovereigntyViolation, "this node does not hold placement \(name)")
         }
         let holder = try check(peer, mayHold: runtime)
+        // A replica that replays the log may ask for a key whose wipes it is not counted among.
+        guard runtime.view.epoch(number)?.isNeeded == true else {
+            throw KMSError(.invalidKeyState, "epoch \(number) is not needed")
+        }
         return try sealed(number, of: name, to: holder)
     }
 
