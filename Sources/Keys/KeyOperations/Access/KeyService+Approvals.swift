@@ -23,7 +23,9 @@ extension KeyService {
                 members: members.sorted { $0.principal < $1.principal }, required: required, cluster: self.clusterID,
                 group: runtime.group.rawValue)
             record.effect = "approvers: \(required) of [\(members.map(\.principal).joined(separator: ", "))]"
-            return try await self.change(.setApprovers(approvers), at: runtime, idempotencyKey, context, &record)
+            return try await self.change(
+                .access(.setApprovers(approvers)), at: runtime, idempotencyKey, context, &record
+            ).token
         }
     }
 
@@ -59,7 +61,7 @@ extension KeyService {
             record.effect =
                 "\(vote.approves ? "approval" : "rejection") of request \(Hexadecimal.encode(id.prefix(32))) by "
                 + "\(signer): \(requests().first?.summary ?? "not open")"
-            _ = try await self.change(.vote(request: id, vote), at: runtime, idempotencyKey, context, &record)
+            _ = try await self.change(.access(.vote(request: id, vote)), at: runtime, idempotencyKey, context, &record)
             return Approvals(
                 approvers: approvers, requests: requests(), isRuleHeldBack: self.heldBackRule(at: runtime) != nil)
         }
@@ -77,8 +79,10 @@ extension KeyService {
             }
             record.effect = "rule of version \(rule.version)"
             return try await self.change(
-                .loosenRule(maxStaleness: rule.maxStaleness, servePlaintextAt: rule.servePlaintextAt), at: runtime,
-                idempotencyKey, context, &record)
+                .access(.loosenRule(maxStaleness: rule.maxStaleness, servePlaintextAt: rule.servePlaintextAt)),
+                at: runtime,
+                idempotencyKey, context, &record
+            ).token
         }
     }
 
@@ -89,7 +93,7 @@ extension KeyService {
         idempotencyKey: [UInt8], in context: RequestContext, record: inout AuditRecord
     ) async throws(KMSError) {
         _ = try await change(
-            .export(key.name, version, recipient: recipient), at: runtime, idempotencyKey, context, &record)
+            .access(.export(key.name, version, recipient: recipient)), at: runtime, idempotencyKey, context, &record)
     }
 
     /// How many requests wait for approvers.

@@ -35,7 +35,8 @@ extension KeyService {
             record.effect =
                 "\(grant.rule) to \(grant.principal): \(grant.actions.map(\.rawValue).joined(separator: ", "))"
             let token = try await self.change(
-                .createGrant(key.name, grant), at: runtime, idempotencyKey, context, &record)
+                .access(.createGrant(key.name, grant)), at: runtime, idempotencyKey, context, &record
+            ).token
             return Written(grant, token: token)
         }
     }
@@ -48,7 +49,9 @@ extension KeyService {
             let (runtime, key) = try await self.confirmedKey(text, .revokeGrant, in: context, record: &record)
             guard NameRules.isName(id) else { throw KMSError(.invalidRequest, "this is not the id of a grant") }
             record.effect = "grant:\(id) revoked"
-            return try await self.change(.revokeGrant(key.name, id: id), at: runtime, idempotencyKey, context, &record)
+            return try await self.change(
+                .access(.revokeGrant(key.name, id: id)), at: runtime, idempotencyKey, context, &record
+            ).token
         }
     }
 

@@ -63,7 +63,8 @@ extension KeyService {
             if let (runtime, tenant) = try self.tenant(text, .setRotation, in: context, record: &record) {
                 guard let policy else { throw KMSError(.invalidRequest, "a tenant has no default to inherit") }
                 let command = LifecycleCommand.setTenantRotation(tenant, policy)
-                let token = try await self.propose(command, at: runtime, 0, idempotencyKey, context, &record).token
+                let token = try await self.change(.lifecycle(command), at: runtime, idempotencyKey, context, &record)
+                    .token
                 return Written(policy, token: token)
             }
             let (runtime, key) = try await self.changeable(text, .setRotation, in: context, record: &record)
@@ -162,25 +163,12 @@ extension KeyService {
                 + "with --even-if-used")
     }
 
-    func propose(
-        _ command: LifecycleCommand, at runtime: PlacementRuntime, _ expected: UInt64, _ idempotencyKey: [UInt8],
-        _ context: RequestContext, _ record: inout AuditRecord
-    ) async throws(KMSError) -> Written<CommandOutcome> {
-        try await requireLifecycle(at: runtime, in: context)
-        let request = KeyCommand(.lifecycle(command), header: CommandHeader(proposedAt: 0, principal: ""))
-        let written = try await propose(
-            request.body, at: runtime, principal: context.principal,
-            idempotency: try idempotency(idempotencyKey, request: KeyCommandCodec.encode(request)),
-            expectedGeneration: expected, deadline: context.deadline)
-        record.change = AuditedChange(group: written.token.group, term: 0, index: written.token.index)
-        return written
-    }
-
     private func write(
         _ command: LifecycleCommand, at runtime: PlacementRuntime, _ expected: UInt64, _ idempotencyKey: [UInt8],
         _ context: RequestContext, _ record: inout AuditRecord
     ) async throws(KMSError) -> Written<Key> {
-        let written = try await propose(command, at: runtime, expected, idempotencyKey, context, &record)
+        let written = try await change(
+            .lifecycle(command), at: runtime, expected: expected, idempotencyKey, context, &record)
         guard let key = written.value.key else { throw KMSError(.internalError, "the write had an unexpected outcome") }
         return Written(key, token: written.token)
     }

@@ -30,7 +30,7 @@ extension KeyService {
         -> TurnoverStatus
     {
         try await audited(.describeEpochs, in: context) { record in
-            TurnoverStatus(try await self.confirmed(placement, .describeEpochs, in: context, record: &record).view)
+            TurnoverStatus(try await self.administered(placement, .describeEpochs, in: context, record: &record).view)
         }
     }
 
@@ -79,21 +79,11 @@ extension KeyService {
         command: (KeyView) throws -> LifecycleCommand
     ) async throws(KMSError) -> TurnoverStatus {
         try await audited(.manageEpochs, in: context) { record in
-            let runtime = try await self.confirmed(placement, .manageEpochs, in: context, record: &record)
+            let runtime = try await self.administered(placement, .manageEpochs, in: context, record: &record)
             record.effect = effect
-            _ = try await self.propose(try command(runtime.view), at: runtime, 0, idempotencyKey, context, &record)
+            _ = try await self.change(
+                .lifecycle(try command(runtime.view)), at: runtime, idempotencyKey, context, &record)
             return TurnoverStatus(runtime.view)
         }
-    }
-
-    private func confirmed(
-        _ placement: String, _ action: Action, in context: RequestContext, record: inout AuditRecord
-    ) async throws(KMSError) -> PlacementRuntime {
-        let name = try PlacementName(placement)
-        record.placement = name.rawValue
-        let runtime = try runtime(of: name)
-        try authorize(action, AccessTarget(placement: name), at: runtime, in: context, record: &record)
-        try await confirm(runtime, in: context)
-        return runtime
     }
 }

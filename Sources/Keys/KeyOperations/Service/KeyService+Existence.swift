@@ -1,3 +1,4 @@
+import Audit
 import Cluster
 package import KeyModel
 import KeyReplication
@@ -31,6 +32,27 @@ extension KeyService {
         } catch {
             throw KMSError(.noLeader, "no quorum confirms the state of placement \(runtime.name) now", cause: error)
         }
+    }
+
+    /// The placement, as a quorum confirms it.
+    func confirmed(
+        _ placement: String, in context: RequestContext, record: inout AuditRecord
+    ) async throws(KMSError) -> PlacementRuntime {
+        let name = try PlacementName(placement)
+        record.placement = name.rawValue
+        let runtime = try runtime(of: name)
+        try checkJurisdiction(of: context, in: name, record: &record)
+        try await confirm(runtime, in: context)
+        return runtime
+    }
+
+    /// As `confirmed`, if the caller may do this to the whole placement.
+    func administered(
+        _ placement: String, _ action: Action, in context: RequestContext, record: inout AuditRecord
+    ) async throws(KMSError) -> PlacementRuntime {
+        let runtime = try await confirmed(placement, in: context, record: &record)
+        try authorize(action, AccessTarget(placement: runtime.name), at: runtime, in: context, record: &record)
+        return runtime
     }
 
     /// The key by its name; nil after a quorum was asked, too, where one answers.

@@ -1,3 +1,4 @@
+import Audit
 import Cluster
 import KeyCrypto
 import KeyModel
@@ -24,6 +25,22 @@ extension KeyService {
         if let refusal = outcome.refusal { throw refusal }
         return Written(
             outcome, token: ConsistencyToken(group: runtime.group.rawValue, index: applied.position.index.rawValue))
+    }
+
+    /// Proposes a caller's command of feature level `keyLifecycle`. The command itself stands for the request, so it
+    /// must have no random part.
+    func change(
+        _ body: KeyCommand.Body, at runtime: PlacementRuntime, expected: UInt64 = 0, _ idempotencyKey: [UInt8],
+        _ context: RequestContext, _ record: inout AuditRecord
+    ) async throws(KMSError) -> Written<CommandOutcome> {
+        try await requireLifecycle(at: runtime, in: context)
+        let request = KeyCommand(body, header: CommandHeader(proposedAt: 0, principal: ""))
+        let written = try await propose(
+            body, at: runtime, principal: context.principal,
+            idempotency: try idempotency(idempotencyKey, request: KeyCommandCodec.encode(request)),
+            expectedGeneration: expected, deadline: context.deadline)
+        record.change = AuditedChange(group: written.token.group, term: 0, index: written.token.index)
+        return written
     }
 
     /// Proposes a command of the node itself; `purpose` stands in its idempotency record.
