@@ -29,15 +29,11 @@ struct AlgorithmTests {
         try await TestFederation.run { federation, client in
             let root = federation.federation.layout.root
             let topology = "\(root)/topology.yaml"
-            let more = """
-                  eu2: {jurisdictions: [EU], replicas: 3, survive: region}
-                  us: {jurisdictions: [US], replicas: 1, survive: node}
-
-                """
+            let more = "  wide: {jurisdictions: [EU, US], regions: [eu-central, eu-north, us-east], replicas: 3}\n"
             try PrivateFile.write(TextFile.read(topology, limit: 1 << 16) + more, to: topology, replacing: true)
             let applied = try await OperatorCommand.run(["topology", "apply", topology], in: federation)
             try #require(applied.code == 0, "\(applied)")
-            for placement in ["eu", "eu2", "us"] {
+            for placement in ["eu", "wide"] {
                 try await eventually("the policy of \(placement) is stored") {
                     let document = Self.policy("allow", "use, manage, exportKey")
                     _ = try await client.putPolicy(placement: placement, name: "all", document: document)
@@ -45,7 +41,10 @@ struct AlgorithmTests {
                 }
             }
             let script = "\(Programs.root)/Tests/Proof/IntegrationTests/interop/algorithms.py"
-            let end = try await blocking { try runProgram(Self.python, [script, Programs.built.command, root]) }
+            let halves = try ["eu-west", "us-east"].map { try federation.node($0).apiEndpoint }
+            let end = try await blocking {
+                try runProgram(Self.python, [script, Programs.built.command, root] + halves)
+            }
             try #require(end.code == 0, "\(end.text)")
 
             let records = try TestFederation.holders.flatMap {

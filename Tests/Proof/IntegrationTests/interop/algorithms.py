@@ -1,7 +1,7 @@
 """Uses every algorithm through `claviger`, and judges the results with openssl and cryptography.
 
-Arguments: the program, and the directory of a local federation whose operator may do everything in tenant acme of the
-placements eu, eu2 (on the same nodes) and us (on another one).
+Arguments: the program; the directory of a local federation whose operator may do everything in tenant acme of the
+placements eu and wide; endpoints of nodes that hold only one of the two.
 """
 import hashlib
 import hmac
@@ -20,7 +20,7 @@ from cryptography.hazmat.primitives import hashes, keywrap, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, mldsa, mlkem, padding, rsa, x25519
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
 
-PROGRAM, ROOT = sys.argv[1:3]
+PROGRAM, ROOT, *HALVES = sys.argv[1:]
 MESSAGE = b"order 7\0\r\n\xff" * 9
 HASHES = {"sha256": hashes.SHA256(), "sha384": hashes.SHA384(), "sha512": hashes.SHA512()}
 CURVES = {"p256": ec.SECP256R1(), "p384": ec.SECP384R1(), "p521": ec.SECP521R1(), "secp256k1": ec.SECP256K1()}
@@ -199,7 +199,7 @@ def data_keys():
 
 
 def reencryption():
-    name, other = create("aes-256"), create("aes-256", "eu2")
+    name, other = create("aes-256"), create("aes-256", "wide")
     old = claviger(f"encrypt {name} --context a=1", MESSAGE)
     claviger(f"key rotate {name}")
     claviger(f"key compromise {name} --version 1")
@@ -210,7 +210,8 @@ def reencryption():
     moved = claviger(f"reencrypt {other} --context a=1 --new-context b=2 --from {name}", new)
     assert claviger(f"decrypt {other} --context b=2", moved) == MESSAGE
     claviger(f"reencrypt {other} --context a=1 --from {other}", new, "refused")
-    claviger(f"reencrypt {create('aes-256', 'us')} --context a=1", new, "no node holds both")
+    for endpoint in HALVES:
+        claviger(f"reencrypt {other} --context a=1 --only --endpoint {endpoint}", new, "not served by node")
 
 
 def rotation():
@@ -247,7 +248,7 @@ def imports(algorithm):
     claviger(f"key import {name} {options} hmac-sha256", flipped(wrapped), "opens the material")
     claviger(f"key import {name} {options} hmac-sha512", wrapped, "has 32 bytes")
     claviger(f"key import {name} {options} hmac-sha256 --expires 2001-01-01", wrapped, "date")
-    claviger(f"key import {new_name('eu2')} {options} hmac-sha256", wrapped, "must be of placement")
+    claviger(f"key import {new_name('wide')} {options} hmac-sha256", wrapped, "must be of placement")
     claviger(f"key import {name} {options} hmac-sha256 --expires 2070-01-01", wrapped)
     shown = fields(f"key show {name}")
     assert shown["imported"] and shown["versions"][0]["expires"] == "2070-01-01T00:00:00Z"
