@@ -120,9 +120,11 @@ final class Node: Sendable {
             ["Encrypt", "Decrypt", "EncryptBatch", "DecryptBatch"] + KeyHandler.operations
                 + OperationsHandler.operations + LifecycleHandler.operations + AccessHandler.operations
                 + FederationHandler.operations + CertificateHandler.operations, in: metrics)
+        let scheduler = FairScheduler(service: keys, metrics: metrics)
+        let crypto = CryptoHandler(service: keys, scheduler: scheduler, metrics: operations)
         return UnaryServer(
             services: [
-                IsolationGate(CryptoHandler(service: keys, metrics: operations), isolation: federation.isolation),
+                IsolationGate(crypto, isolation: federation.isolation),
                 IsolationGate(
                     AsyncUnaryAdapter(KeyHandler(service: keys, metrics: operations)), isolation: federation.isolation),
                 IsolationGate(

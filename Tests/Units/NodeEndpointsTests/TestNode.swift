@@ -101,9 +101,10 @@ final class TestNode: Sendable {
             EpochKeyDistributor(service: keys, keys: nodeKeys, network: network, observe: { _, _ in })
         )
         let operations = OperationMetrics(Self.methods + KeyHandler.operations, in: registry)
+        let scheduler = FairScheduler(service: keys, metrics: registry)
         server = UnaryServer(
             services: [
-                CryptoHandler(service: keys, metrics: operations),
+                CryptoHandler(service: keys, scheduler: scheduler, metrics: operations),
                 AsyncUnaryAdapter(KeyHandler(service: keys, metrics: operations)),
             ], group: MultiThreadedEventLoopGroup.singleton)
     }

@@ -6,6 +6,7 @@ final class AuditHealth: Sendable {
     /// When the running commit began (`MonotonicTime`), zero between commits.
     let commitStarted = Atomic<Int64>(0)
     let lastCommit = Atomic<Int64>(0)
+    let syncTime = Atomic<Int64>(0)
     let wasSlow = Atomic<Bool>(false)
     let isFailing = Atomic<Bool>(false)
     let sequence = Atomic<Int64>(0)
@@ -41,6 +42,16 @@ final class AuditHealth: Sendable {
         sequence.store(head.sequence, ordering: .relaxed)
         commits.observe(nanoseconds: duration)
         records.add(UInt64(count))
+        estimateSyncTime(duration, records: count)
+    }
+
+    /// Follows the median of small commits in small steps. A large commit only shows that a sync takes no longer.
+    private func estimateSyncTime(_ duration: Int64, records: Int) {
+        let known = syncTime.load(ordering: .relaxed)
+        guard duration < known || records <= 16 else { return }
+        let step = known / 64 + 1
+        let next = known == 0 ? duration : duration < known ? known - step : known + step
+        syncTime.store(next, ordering: .relaxed)
     }
 }
 

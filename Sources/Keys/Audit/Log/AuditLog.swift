@@ -68,6 +68,9 @@ package final class AuditLog: Sendable {
     /// True while the log fails or is slow: the node should shed load and let others answer.
     package var isDegraded: Bool { health.isDegraded }
 
+    /// What a commit of few records usually takes.
+    package var syncNanoseconds: Int64 { health.syncTime.load(ordering: .relaxed) }
+
     /// The state of the log now.
     package var statistics: AuditStatistics {
         AuditStatistics(

@@ -61,6 +61,7 @@ struct FIFO<Element> {
     var first: Element? { front.last ?? back.first }
 
     mutating func append(_ element: Element) { back.append(element) }
+    mutating func prepend(_ element: Element) { front.append(element) }
 
     @discardableResult
     mutating func removeFirst() -> Element? {

@@ -14,34 +14,28 @@ package struct AuditedResult<Value> {
         self.record = record
         self.unconfirmed = unconfirmed
     }
+
+    /// Whether policies or grants let the caller use the key, whatever came of it.
+    package var isAllowed: Bool { record.decision == .allow }
+
+    /// The same record with another form of the result.
+    package func map<New>(_ transform: (Value) -> Result<New, KMSError>) -> AuditedResult<New> {
+        AuditedResult<New>(result.flatMap(transform), record: record, unconfirmed: unconfirmed)
+    }
 }
 
 /// The audit records of one tick of an event loop.
 package struct AuditBatch: Sendable {
     var records: [AuditRecord] = []
-    private var unconfirmedPlacements: [PlacementName] = []
 
     package init() {}
 
     package var isEmpty: Bool { records.isEmpty }
-    package var count: Int { records.count }
 
     /// Takes the record of a result and hands the result back: it may leave when the batch is durable.
     package mutating func take<Value>(_ audited: AuditedResult<Value>) -> Result<Value, KMSError> {
         records.append(audited.record)
-        if let unconfirmed = audited.unconfirmed, !unconfirmedPlacements.contains(unconfirmed) {
-            unconfirmedPlacements.append(unconfirmed)
-        }
         return audited.result
-    }
-
-    /// The placements that a call must have confirmed before it is repeated; none for most calls. What the call has put
-    /// behind the first `count` records is taken out then: it is not answered from.
-    package mutating func withdraw(to count: Int) -> [PlacementName] {
-        guard !unconfirmedPlacements.isEmpty else { return [] }
-        defer { unconfirmedPlacements = [] }
-        records.removeLast(records.count - count)
-        return unconfirmedPlacements
     }
 }
 

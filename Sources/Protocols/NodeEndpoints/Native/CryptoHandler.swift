@@ -1,4 +1,5 @@
 import ClientAPI
+import FoundationEssentials
 import KeyModel
 package import KeyOperations
 import NIOCore
@@ -6,7 +7,8 @@ import SwiftProtobuf
 package import UnaryGRPC
 
 /// Serves Encrypt and Decrypt, alone and in batches, on the connection's event loop, without a task or a hop between
-/// the read and the audit queue. All calls of one tick share one audit batch; their replies leave when it is durable.
+/// the read and the audit queue, unless the scheduler holds the call. All calls of one tick share one audit batch;
+/// their replies leave when it is durable.
 package final class CryptoHandler: UnaryService {
     package let methods = Method.allCases.map { "/claviger.v1.KeyService/\($0.rawValue)" }
     private static let batchLimit = 1000
@@ -19,20 +21,28 @@ package final class CryptoHandler: UnaryService {
     }
 
     private let service: KeyService
+    private let scheduler: FairScheduler
     private let metrics: OperationMetrics
 
-    package init(service: KeyService, metrics: OperationMetrics) {
+    package init(service: KeyService, scheduler: FairScheduler, metrics: OperationMetrics) {
         self.service = service
+        self.scheduler = scheduler
         self.metrics = metrics
     }
 
     // MARK: Per event loop
 
-    /// An event loop's ciphers, and what waits for the end of its tick.
+    /// What waits for the end of a tick, and then for its commit.
+    private struct Tick {
+        var batch = AuditBatch()
+        var admitted: [Flow: Int] = [:]
+        /// A call with items to come has no reply yet, but fails with the commit all the same.
+        var replies: [(call: UnaryCall, reply: Result<ByteBuffer, KMSError>?)] = []
+    }
+
     private final class LoopState {
         let crypto: CryptoLane?
-        var batch = AuditBatch()
-        var replies: [(call: UnaryCall, reply: Result<ByteBuffer, KMSError>)] = []
+        var tick = Tick()
 
         init(crypto: CryptoLane?) { self.crypto = crypto }
     }
@@ -43,31 +53,46 @@ package final class CryptoHandler: UnaryService {
 
     package func prepare(_ loop: UnaryLoop) {
         let state = state(of: loop)
-        loop.onTickComplete { [service] in
-            guard !state.replies.isEmpty else { return }
-            let batch = state.batch
-            let replies = state.replies
-            state.batch = AuditBatch()
-            state.replies = []
-            if batch.isEmpty { return Self.release(replies, nil) }
-            service.commit(batch) { Self.release(replies, $0) }
+        loop.onTickComplete { [self] in
+            guard !state.tick.admitted.isEmpty else { return }
+            let tick = state.tick
+            state.tick = Tick()
+            if tick.batch.isEmpty { return release(tick, nil) }
+            service.commit(tick.batch) { self.release(tick, $0) }
         }
     }
 
-    private static func release(
-        _ replies: [(call: UnaryCall, reply: Result<ByteBuffer, KMSError>)], _ failure: KMSError?
-    ) {
+    private func release(_ tick: Tick, _ failure: KMSError?) {
         var released = UnaryReplyBatch()
-        for (call, reply) in replies {
+        for (call, reply) in tick.replies {
             switch failure.map({ .failure($0) }) ?? reply {
             case .success(let message): released.respond(call, message)
             case .failure(let error): released.fail(call, error.grpcStatus)
+            case nil: break
             }
         }
-        released.send()
+        scheduler.finish(tick.admitted) { released.send() }
     }
 
     // MARK: Calls
+
+    /// A call whose items may run over several ticks. Confined to the call's loop.
+    private final class Job<Item: CryptoItem> {
+        let call: UnaryCall
+        let method: Method
+        let items: [Item]
+        var context: RequestContext
+        var results: [Result<Item.Reply, KMSError>] = []
+        /// The items that found no key, and are repeated after a quorum was asked.
+        var doubts: [(index: Int, placement: PlacementName)] = []
+
+        init(_ call: UnaryCall, _ method: Method, _ items: [Item], _ context: RequestContext) {
+            self.call = call
+            self.method = method
+            self.items = items
+            self.context = context
+        }
+    }
 
     package func handle(_ call: UnaryCall) {
         let method = Method.allCases[call.methodIndex]
@@ -75,146 +100,173 @@ package final class CryptoHandler: UnaryService {
             switch method {
             case .encrypt:
                 let request: Claviger_V1_EncryptRequest = try decode(call)
-                serve(call, method, token: request.consistencyToken, request, encrypt)
+                serve(Job(call, method, [request], try call.context(token: request.consistencyToken)))
             case .decrypt:
                 let request: Claviger_V1_DecryptRequest = try decode(call)
-                serve(call, method, token: request.consistencyToken, request, decrypt)
+                serve(Job(call, method, [request], try call.context(token: request.consistencyToken)))
             case .encryptBatch:
                 let request: Claviger_V1_EncryptBatchRequest = try decode(call)
-                serve(call, method, token: request.consistencyToken, request, encryptBatch)
+                serve(Job(call, method, request.items, try call.context(token: request.consistencyToken)))
             case .decryptBatch:
                 let request: Claviger_V1_DecryptBatchRequest = try decode(call)
-                serve(call, method, token: request.consistencyToken, request, decryptBatch)
+                serve(Job(call, method, request.items, try call.context(token: request.consistencyToken)))
             }
         } catch {
             call.fail(error.grpcStatus)
         }
     }
 
-    private typealias Work<Request, Reply> =
-        @Sendable (Request, RequestContext, LoopState, CryptoLane) throws(KMSError) -> Reply
+    /// Submits the job now, or after what the caller has seen is applied here.
+    private func serve<Item>(_ job: Job<Item>) {
+        guard (1...Self.batchLimit).contains(job.items.count) else {
+            return fail(job, KMSError(.invalidRequest, "a batch has 1 to \(Self.batchLimit) items"))
+        }
+        if service.isCurrent(job.context.token) { return submit(job) }
+        submit(job) { [service] context throws(KMSError) in
+            try await service.waitUntilCurrent(context)
+            return context
+        }
+    }
 
-    /// Runs the use case now, or after what the caller has seen is applied here.
-    private func serve<Request: Message, Reply: Message>(
-        _ call: UnaryCall, _ method: Method, token: some Sequence<UInt8>, _ request: Request,
-        _ work: @escaping Work<Request, Reply>
+    /// Waits outside of the tenant's window.
+    private func submit<Item>(
+        _ job: Job<Item>, after wait: @escaping @Sendable (RequestContext) async throws(KMSError) -> RequestContext
     ) {
-        do throws(KMSError) {
-            let context = try call.context(token: token)
-            if service.isCurrent(context.token) { return run(call, method, request, context, work) }
-            Task { [service] in
-                do throws(KMSError) {
-                    try await service.waitUntilCurrent(context)
-                    call.eventLoop.execute { self.run(call, method, request, context, work) }
-                } catch {
-                    call.fail(error.grpcStatus)
+        let bound = NIOLoopBound(job, eventLoop: job.call.eventLoop)
+        Task { [call = job.call, context = job.context] in
+            do throws(KMSError) {
+                let context = try await wait(context)
+                call.eventLoop.execute {
+                    bound.value.context = context
+                    self.submit(bound.value)
                 }
+            } catch {
+                call.fail(error.grpcStatus)
             }
-        } catch {
-            call.fail(error.grpcStatus)
         }
     }
 
-    private func run<Request: Message, Reply: Message>(
-        _ call: UnaryCall, _ method: Method, _ request: Request, _ context: RequestContext,
-        _ work: @escaping Work<Request, Reply>
-    ) {
-        let state = state(of: call.loop)
-        let before = state.batch.count
-        let reply: Result<ByteBuffer, KMSError>
-        do throws(KMSError) {
-            guard let crypto = state.crypto else { throw KMSError(.internalError, "no cipher could be set up") }
-            reply = .success(try encode(try work(request, context, state, crypto)))
-        } catch {
-            reply = .failure(error)
-        }
-        let doubts = state.batch.withdraw(to: before)
-        guard doubts.isEmpty else { return repeatConfirmed(call, method, request, context, work, doubts) }
-        metrics.record(method.rawValue, reply.error, since: context.receivedAt)
-        state.replies.append((call, reply))
-        call.loop.scheduleTick()
-    }
-
-    /// Asks a quorum before the answer is that something was not found.
-    private func repeatConfirmed<Request: Message, Reply: Message>(
-        _ call: UnaryCall, _ method: Method, _ request: Request, _ context: RequestContext,
-        _ work: @escaping Work<Request, Reply>, _ doubts: [PlacementName]
-    ) {
-        Task { [service] in
-            let confirmed = await service.confirm(doubts, in: context)
-            call.eventLoop.execute { self.run(call, method, request, confirmed, work) }
+    /// A batch counts for the tenant of its first item.
+    private func submit<Item>(_ job: Job<Item>) {
+        let bound = NIOLoopBound(job, eventLoop: job.call.eventLoop)
+        let count = job.doubts.isEmpty ? job.items.count : job.doubts.count
+        scheduler.submit(job.call, tenant: job.items[0].flow(in: service), items: count) {
+            self.run(bound.value, $0, count: $1)
         }
     }
 
-    // MARK: Use cases
+    private func run<Item>(_ job: Job<Item>, _ ticket: FairScheduler.Ticket, count: Int) {
+        let state = state(of: job.call.loop)
+        state.tick.admitted[ticket.flow, default: 0] += count
+        job.call.loop.scheduleTick()
+        guard !job.call.isCancelled else { return }
+        guard let crypto = state.crypto else { return fail(job, KMSError(.internalError, "no cipher could be set up")) }
+        let isRepeat = job.results.count == job.items.count
+        for _ in 0..<count {
+            let index = isRepeat ? job.doubts.removeFirst().index : job.results.count
+            let audited = job.items[index].run(by: service, in: job.context, on: crypto)
+            if index == 0 { scheduler.learn(ticket, isAllowed: audited.isAllowed) }
+            if isRepeat {
+                job.results[index] = state.tick.batch.take(audited)
+            } else if let placement = audited.unconfirmed {
+                job.doubts.append((index, placement))
+                job.results.append(audited.result)
+            } else {
+                job.results.append(state.tick.batch.take(audited))
+            }
+        }
+        let isThrough = job.results.count == job.items.count
+        state.tick.replies.append((job.call, isThrough && job.doubts.isEmpty ? reply(to: job) : nil))
+        guard isThrough, !isRepeat, !job.doubts.isEmpty else { return }
+        let placements = Set(job.doubts.map(\.placement)).sorted()
+        submit(job) { [service] in await service.confirm(placements, in: $0) }
+    }
 
-    private func encrypt(
-        _ request: Claviger_V1_EncryptRequest, _ context: RequestContext, _ state: LoopState, _ crypto: CryptoLane
-    ) throws(KMSError) -> Claviger_V1_EncryptResponse {
-        let asked = EncryptRequest(
-            key: request.key, version: request.keyVersion, plaintext: Array(request.plaintext),
-            context: request.context.pairs)
-        let sealed = try state.batch.take(service.encrypt(asked, in: context, on: crypto)).get()
-        var reply = Claviger_V1_EncryptResponse()
-        reply.ciphertext = .init(sealed.ciphertext)
-        reply.keyVersion = sealed.version
-        reply.keyID = .init(sealed.keyID)
+    private func reply<Item>(to job: Job<Item>) -> Result<ByteBuffer, KMSError> {
+        let reply = Result { () throws(KMSError) in
+            switch job.method {
+            case .encrypt, .decrypt: try encode(job.results[0].get())
+            case .encryptBatch, .decryptBatch: try encode(Item.batchReply(job.results))
+            }
+        }
+        metrics.record(job.method.rawValue, reply.error, since: job.context.receivedAt)
         return reply
     }
 
-    private func decrypt(
-        _ request: Claviger_V1_DecryptRequest, _ context: RequestContext, _ state: LoopState, _ crypto: CryptoLane
-    ) throws(KMSError) -> Claviger_V1_DecryptResponse {
-        let asked = DecryptRequest(ciphertext: Array(request.ciphertext), context: request.context.pairs)
-        let opened = try state.batch.take(service.decrypt(asked, in: context, on: crypto)).get()
-        guard request.key.isEmpty || request.key == opened.key else {
-            throw KMSError(.ciphertextRejected, "the ciphertext is refused")
+    private func fail<Item>(_ job: Job<Item>, _ error: KMSError) {
+        metrics.record(job.method.rawValue, error, since: job.context.receivedAt)
+        job.call.fail(error.grpcStatus)
+    }
+}
+
+// MARK: Use cases
+
+/// A request that comes alone or in a batch.
+private protocol CryptoItem: Sendable {
+    associatedtype Reply: Message
+    associatedtype BatchReply: Message
+
+    func flow(in service: KeyService) -> Flow?
+    func run(by service: KeyService, in context: RequestContext, on lane: CryptoLane) -> AuditedResult<Reply>
+    static func batchReply(_ results: [Result<Reply, KMSError>]) -> BatchReply
+}
+
+extension Claviger_V1_EncryptRequest: CryptoItem {
+    fileprivate typealias Reply = Claviger_V1_EncryptResponse
+
+    fileprivate func flow(in service: KeyService) -> Flow? { service.flow(ofKey: key) }
+
+    fileprivate func run(by service: KeyService, in call: RequestContext, on lane: CryptoLane) -> AuditedResult<Reply> {
+        let asked = EncryptRequest(key: key, version: keyVersion, plaintext: Array(plaintext), context: context.pairs)
+        return service.encrypt(asked, in: call, on: lane).map { sealed in
+            var reply = Reply()
+            reply.ciphertext = .init(sealed.ciphertext)
+            reply.keyVersion = sealed.version
+            reply.keyID = .init(sealed.keyID)
+            return .success(reply)
         }
-        var reply = Claviger_V1_DecryptResponse()
-        reply.plaintext = .init(opened.plaintext)
-        reply.key = opened.key
-        reply.keyVersion = opened.version
-        return reply
     }
 
-    private func encryptBatch(
-        _ request: Claviger_V1_EncryptBatchRequest, _ context: RequestContext, _ state: LoopState, _ crypto: CryptoLane
-    ) throws(KMSError) -> Claviger_V1_EncryptBatchResponse {
-        try check(request.items.count)
+    fileprivate static func batchReply(_ results: [Result<Reply, KMSError>]) -> Claviger_V1_EncryptBatchResponse {
         var reply = Claviger_V1_EncryptBatchResponse()
-        reply.items = request.items.map { item in
-            var answer = Claviger_V1_EncryptBatchResponse.Item()
-            do throws(KMSError) {
-                answer.result = try encrypt(item, context, state, crypto)
-            } catch {
-                answer.status = error.itemStatus
+        reply.items = results.map { result in
+            switch result {
+            case .success(let value): .with { $0.result = value }
+            case .failure(let error): .with { $0.status = error.itemStatus }
             }
-            return answer
         }
         return reply
     }
+}
 
-    private func decryptBatch(
-        _ request: Claviger_V1_DecryptBatchRequest, _ context: RequestContext, _ state: LoopState, _ crypto: CryptoLane
-    ) throws(KMSError) -> Claviger_V1_DecryptBatchResponse {
-        try check(request.items.count)
+extension Claviger_V1_DecryptRequest: CryptoItem {
+    fileprivate typealias Reply = Claviger_V1_DecryptResponse
+
+    fileprivate func flow(in service: KeyService) -> Flow? { ciphertext.withUnsafeBytes(service.flow(ofCiphertext:)) }
+
+    fileprivate func run(by service: KeyService, in call: RequestContext, on lane: CryptoLane) -> AuditedResult<Reply> {
+        let asked = DecryptRequest(ciphertext: Array(ciphertext), context: context.pairs)
+        return service.decrypt(asked, in: call, on: lane).map { opened in
+            guard key.isEmpty || key == opened.key else {
+                return .failure(KMSError(.ciphertextRejected, "the ciphertext is refused"))
+            }
+            var reply = Reply()
+            reply.plaintext = .init(opened.plaintext)
+            reply.key = opened.key
+            reply.keyVersion = opened.version
+            return .success(reply)
+        }
+    }
+
+    fileprivate static func batchReply(_ results: [Result<Reply, KMSError>]) -> Claviger_V1_DecryptBatchResponse {
         var reply = Claviger_V1_DecryptBatchResponse()
-        reply.items = request.items.map { item in
-            var answer = Claviger_V1_DecryptBatchResponse.Item()
-            do throws(KMSError) {
-                answer.result = try decrypt(item, context, state, crypto)
-            } catch {
-                answer.status = error.itemStatus
+        reply.items = results.map { result in
+            switch result {
+            case .success(let value): .with { $0.result = value }
+            case .failure(let error): .with { $0.status = error.itemStatus }
             }
-            return answer
         }
         return reply
-    }
-
-    private func check(_ count: Int) throws(KMSError) {
-        guard (1...Self.batchLimit).contains(count) else {
-            throw KMSError(.invalidRequest, "a batch has 1 to \(Self.batchLimit) items")
-        }
     }
 }
 

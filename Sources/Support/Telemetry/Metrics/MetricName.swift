@@ -10,6 +10,13 @@ package enum MetricName {
     package static let errors = "claviger_errors_total"
     package static let compromisedUses = "claviger_compromised_uses_total"
 
+    /// Uses of keys that a rate limit refused, by its scope.
+    package static let throttled = "claviger_throttled_total"
+    /// Calls that fair queueing made wait.
+    package static let heldCalls = "claviger_fair_queue_held_total"
+    /// Calls that fair queueing refused.
+    package static let shedCalls = "claviger_fair_queue_shed_total"
+
     /// 1 on the replica that leads the group.
     package static let groupLeader = "claviger_group_leader"
     /// The group's term as this replica knows it.

@@ -69,7 +69,7 @@ struct BenchFederation: Sendable {
         return federation
     }
 
-    /// The caller makes and uses the keys of one tenant.
+    /// The caller makes and uses the keys of every tenant.
     private static func policy(for caller: String) -> String {
         """
         statements:
@@ -77,7 +77,6 @@ struct BenchFederation: Sendable {
             effect: allow
             principals: ["\(caller)"]
             actions: [use, manage, read, describeKey]
-            keys: {tenant: bench}
         """
     }
 

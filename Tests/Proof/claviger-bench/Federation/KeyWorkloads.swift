@@ -6,8 +6,10 @@ import SwiftProtobuf
 /// The calls of the key service as load.
 enum KeyWorkloads {
     /// Encrypt and Decrypt of `size` bytes, singly and in batches of `batch`, under one new key of the placement.
-    static func crypto(_ federation: BenchFederation, size: Int, batch: Int) async throws -> [CannedWorkload] {
-        let key = "\(federation.placement)/bench/crypto-\(RunName.make())"
+    static func crypto(
+        _ federation: BenchFederation, tenant: String = "bench", size: Int, batch: Int
+    ) async throws -> [CannedWorkload] {
+        let key = "\(federation.placement)/\(tenant)/crypto-\(RunName.make())"
         _ = try await federation.client.createKey(key, timeout: .seconds(10))
         var requests: [Claviger_V1_EncryptRequest] = []
         var sealed: [Claviger_V1_DecryptRequest] = []

@@ -1,4 +1,3 @@
-import Histogram
 import NIOCore
 import NIOPosix
 import UnaryGRPC
@@ -13,34 +12,33 @@ struct LoadGenerator: Sendable {
     var servers: [Int32] = []
 
     func measure(_ workload: any Workload, _ plan: LoadPlan) async throws -> Measurement {
-        let group = MultiThreadedEventLoopGroup(numberOfThreads: plan.threads)
-        let clients = try await connect(plan, group)
-        let start = NIODeadline.now() + .milliseconds(20)
-        let window = (start + plan.warmup)..<(start + plan.warmup + plan.duration)
-        var byLoop: [(loop: any EventLoop, clients: [(Int, UnaryClient)])] = []
-        for (index, client) in clients.enumerated() {
-            if let place = byLoop.firstIndex(where: { $0.loop === client.eventLoop }) {
-                byLoop[place].clients.append((index, client))
-            } else {
-                byLoop.append((client.eventLoop, [(index, client)]))
+        let (counts, used) = try await run([(workload, plan)])
+        return Measurement(subject: subject, workload: workload, plan: plan, counts: counts[0], used: used)
+    }
+
+    /// Runs loads side by side, each on connections and threads of its own, for the times of the first plan.
+    func run(_ loads: [(any Workload, LoadPlan)]) async throws -> (counts: [Tally.Counts], used: Usage) {
+        let groups = loads.map { MultiThreadedEventLoopGroup(numberOfThreads: $1.threads) }
+        var clients: [[UnaryClient]] = []
+        for ((_, plan), group) in zip(loads, groups) { clients.append(try await connect(plan, group)) }
+        let (start, times) = (NIODeadline.now() + .milliseconds(20), loads[0].1)
+        let window = (start + times.warmup)..<(start + times.warmup + times.duration)
+        let running = zip(loads, clients).map { load, clients in
+            let byLoop = Dictionary(grouping: zip(0..., clients)) { ObjectIdentifier($1.eventLoop) }.values
+            let share = (load.1.rate ?? 0) / Double(byLoop.count)
+            return byLoop.map {
+                Self.start($0, load.0, load.1, on: $0[0].1.eventLoop, rate: share, start: start, window: window)
             }
-        }
-        let share = (plan.rate ?? 0) / Double(byLoop.count)
-        let running = byLoop.map { entry in
-            Self.start(entry.clients, workload, plan, on: entry.loop, rate: share, start: start, window: window)
         }
         let before = try await usage(at: window.lowerBound)
         let after = try await usage(at: window.upperBound)
-        var counts = Tally.Counts()
-        for loop in running {
-            let part = try await loop.get()
-            counts.latency.add(part.latency)
-            counts.calls += part.calls
-            counts.errors.merge(part.errors, uniquingKeysWith: +)
+        var counts = loads.map { _ in Tally.Counts() }
+        for (index, loops) in running.enumerated() {
+            for loop in loops { counts[index].add(try await loop.get()) }
         }
-        for client in clients { await client.close() }
-        try await group.shutdownGracefully()
-        return Measurement(subject: subject, workload: workload, plan: plan, counts: counts, used: after - before)
+        for client in clients.joined() { await client.close() }
+        for group in groups { try await group.shutdownGracefully() }
+        return (counts, after - before)
     }
 
     /// Makes all connections and one call to be sure of each.

@@ -48,9 +48,7 @@ struct Measurement: Encodable, Sendable {
         itemsPerCall = workload.itemsPerCall
         itemsPerSecond = (Double(counts.calls * workload.itemsPerCall) / seconds).rounded(to: 1)
         let isEmpty = counts.calls == 0
-        func at(_ percentile: Double) -> Double {
-            isEmpty ? 0 : (Double(counts.latency.valueAtPercentile(percentile)) / 1000).rounded(to: 1)
-        }
+        let at = counts.microseconds(at:)
         latencyMicroseconds = Latency(
             p50: at(50), p90: at(90), p99: at(99), p999: at(99.9), max: at(100),
             mean: isEmpty ? 0 : (counts.latency.mean / 1000).rounded(to: 1))

@@ -9,6 +9,18 @@ final class Tally {
         var latency = Histogram<UInt64>(highestTrackableValue: 120_000_000_000, numberOfSignificantValueDigits: .three)
         var calls = 0
         var errors: [String: Int] = [:]
+
+        mutating func add(_ other: Counts) {
+            latency.add(other.latency)
+            calls += other.calls
+            errors.merge(other.errors, uniquingKeysWith: +)
+        }
+
+        var failures: Int { errors.values.reduce(0, +) }
+
+        func microseconds(at percentile: Double) -> Double {
+            calls == 0 ? 0 : (Double(latency.valueAtPercentile(percentile)) / 1000).rounded(to: 1)
+        }
     }
 
     private(set) var counts = Counts()
