@@ -57,6 +57,43 @@ extension Node {
             [MetricSample(Double(network.statistics.connectedPeers))]
         }
         registerCertificateMetrics()
+        registerPlacementMetrics()
+    }
+
+    private func registerPlacementMetrics() {
+        let (placements, keys) = (placements, keys)
+        func observe(_ name: String, _ help: String, _ value: @escaping @Sendable (PlacementRuntime) -> Int) {
+            metrics.observe(name, help: help) {
+                placements.all.map { MetricSample(Double(value($0)), ["group": "\($0.group.rawValue)"]) }
+            }
+        }
+        observe(MetricName.epochAge, "Seconds since the current epoch was activated.") {
+            let activated = $0.view.epochStatus.current.flatMap($0.view.epoch)?.activatedAt
+            return activated.map { Int(max(0, Self.wallClock() / 1000 - $0 / 1000)) } ?? 0
+        }
+        observe(MetricName.epochPeriod, "Seconds between turnovers of the epoch, 0 for none.") {
+            $0.view.featureLevel < FeatureLevel.keyLifecycle ? 0 : Int($0.view.lifecycle.settings.epochPeriod / 1000)
+        }
+        observe(MetricName.oldEpochs, "Replaced epochs whose key a holder may still have.") {
+            $0.view.openEpochs.count { $0.isSuperseded || $0.state == .retired }
+        }
+        observe(MetricName.unwipedHolders, "Former holders whose wipe is neither confirmed nor attested.") {
+            $0.view.lifecycle.formerHolders.count { $0.wipe.confirmedAt == nil }
+        }
+        observe(MetricName.pendingDestruction, "Versions whose destruction is scheduled.") {
+            $0.view.keysWithDeadline.lazy.flatMap(\.versions).count {
+                if case .pendingDestruction = $0.state { true } else { false }
+            }
+        }
+        observe(MetricName.approvalsPending, "Requests that wait for approvers.") { keys.pendingApprovals(at: $0) }
+        metrics.observe(MetricName.throttled, help: "Uses of keys that a rate limit refused.", isCounter: true) {
+            placements.all.flatMap { runtime in
+                RateLimit.Scope.allCases.map {
+                    let labels: MetricLabels = ["group": "\(runtime.group.rawValue)", "scope": $0.rawValue]
+                    return MetricSample(Double(runtime.throttled[$0] ?? 0), labels)
+                }
+            }
+        }
     }
 
     private func registerCertificateMetrics() {

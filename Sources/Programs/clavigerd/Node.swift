@@ -128,7 +128,7 @@ final class Node: Sendable {
                 IsolationGate(
                     AsyncUnaryAdapter(KeyHandler(service: keys, metrics: operations)), isolation: federation.isolation),
                 IsolationGate(
-                    AsyncUnaryAdapter(OperationsHandler(service: keys, metrics: operations)),
+                    FairOperations(service: keys, scheduler: scheduler, metrics: operations),
                     isolation: federation.isolation),
                 IsolationGate(
                     AsyncUnaryAdapter(LifecycleHandler(service: keys, metrics: operations)),

@@ -69,6 +69,8 @@ extension KeyService {
             guard (1...65_536).contains(length) else {
                 throw KMSError(.invalidRequest, "1 to 65536 random bytes are given at a time")
             }
+            try throttle(
+                context.principal, tenant: target.tenant, key: nil, at: runtime, now: now, record: &calls[0].record)
             return calls[0].output(try SystemRandom().bytes(length))
         }
     }

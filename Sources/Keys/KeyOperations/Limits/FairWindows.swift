@@ -35,8 +35,9 @@ package struct FairWindows<Waiter: Sendable>: Sendable {
         /// The most items outstanding in this period, and in the last one that had any.
         var peak = 0
         var demand = 0
-        /// Rises by one in a period with calls and falls by two in one without.
+        /// Rises by one in a period in which a call began or ended, and falls by two in any other.
         var steadiness = 0
+        var isActive = false
     }
 
     /// Nanoseconds.
@@ -88,6 +89,7 @@ package struct FairWindows<Waiter: Sendable>: Sendable {
         }
         state.inFlight += admitted
         state.outstanding += items
+        state.isActive = true
         state.peak = max(state.peak, state.outstanding)
         return admitted
     }
@@ -102,6 +104,7 @@ package struct FairWindows<Waiter: Sendable>: Sendable {
         defer { flows[flow] = state }
         state.inFlight -= items
         state.outstanding -= items
+        state.isActive = true
         var turns: [(waiter: Waiter, turn: Turn)] = []
         while state.inFlight < window, var held = state.queue.removeFirst() {
             if isCancelled(held.waiter) {
@@ -138,12 +141,12 @@ package struct FairWindows<Waiter: Sendable>: Sendable {
         var idle: [Flow] = []
         for index in Array(flows.indices) {
             var (flow, state) = flows[index]
-            let change = (state.peak > 0 ? 1 : -2) - (state.outstanding > 0 ? 0 : 2 * skipped)
-            state.steadiness = min(2 * Self.steady, state.steadiness + change)
+            let change = (state.isActive ? 1 : -2) - (state.outstanding > 0 ? 0 : 2 * skipped)
+            state.steadiness = max(0, min(2 * Self.steady, state.steadiness + change))
             if state.peak > 0 { state.demand = state.peak }
-            state.peak = state.outstanding
+            (state.peak, state.isActive) = (state.outstanding, false)
             flows.values[index] = state
-            if state.steadiness <= 0, state.outstanding == 0 { idle.append(flow) }
+            if state.steadiness == 0, state.outstanding == 0 { idle.append(flow) }
             if case .tenant = flow, state.steadiness >= Self.steady { lightest.append((flow, state.demand)) }
         }
         for flow in idle { flows[flow] = nil }

@@ -2,17 +2,37 @@ import Audit
 import KeyCrypto
 import KeyModel
 import KeyReplication
+import Synchronization
 
 extension KeyService {
+    /// Counts one use against the placement's rate limits. Only for a caller that is authorized, so that nobody else
+    /// can empty a bucket.
+    func throttle(
+        _ principal: String, tenant: TenantName?, key: KeyName?, at runtime: PlacementRuntime, now: UInt64,
+        record: inout AuditRecord
+    ) throws(KMSError) {
+        let limits = runtime.view.limits
+        guard !limits.isEmpty else { return }
+        let refusal = runtime.limiter.withLock {
+            $0.admit(principal, tenant: tenant, key: key, under: limits, now: now)
+        }
+        guard let refusal else { return }
+        let limit = "the \(refusal.limit.scope.rawValue)'s limit of \(refusal.limit.rate) calls a second"
+        record.effect = "refused by \(limit)"
+        throw KMSError(
+            .quotaExceeded, "\(limit) is reached; try again in \(refusal.waitMilliseconds) ms", cause: refusal)
+    }
+
     /// What an audit commit takes whatever its size, in nanoseconds.
     package var auditSyncTime: Int64 { audit.syncNanoseconds }
 
-    /// The flow of the tenant that a key's name claims. The name is not checked.
+    /// The flow of the tenant in a key's name, or in `placement/tenant`. The name is not checked.
     package func flow(ofKey name: String) -> Flow {
         var name = name
         var hasher = Hasher()
         name.withUTF8 { bytes in
-            let end = bytes.lastIndex(of: UInt8(ascii: "/")) ?? bytes.count
+            let slash = UInt8(ascii: "/")
+            let end = bytes.firstIndex(of: slash).flatMap { bytes[($0 + 1)...].firstIndex(of: slash) } ?? bytes.count
             hasher.combine(bytes: UnsafeRawBufferPointer(start: bytes.baseAddress, count: end))
         }
         return .tenant(hasher.finalize())
@@ -23,6 +43,6 @@ extension KeyService {
         guard let header = try? CiphertextHeader(parsing: ciphertext), let id = KeyID(header.keyID),
             let placement = try? PlacementName(header.placement), let entry = placements[placement]?.view.key(id)
         else { return nil }
-        return flow(ofKey: "\(placement.rawValue)/\(entry.key.tenant.rawValue)/")
+        return flow(ofKey: "\(placement.rawValue)/\(entry.key.tenant.rawValue)")
     }
 }

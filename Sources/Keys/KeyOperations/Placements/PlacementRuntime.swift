@@ -10,6 +10,7 @@ package final class PlacementRuntime: Sendable {
     package let group: GroupID
     package let view: KeyView
     package let status: PublishedGroupStatus
+    let limiter = Mutex(RateLimiter())
     private let isHeld = Mutex(true)
 
     package init(name: PlacementName, group: GroupID, view: KeyView, status: PublishedGroupStatus) {
@@ -28,6 +29,9 @@ package final class PlacementRuntime: Sendable {
     }
 
     func release() { isHeld.withLock { $0 = false } }
+
+    /// Uses that rate limits refused at this node.
+    package var throttled: [RateLimit.Scope: UInt64] { limiter.withLock { $0.refusals } }
 
     /// How long ago the rows were confirmed, in nanoseconds; nil if never or if the replica stopped.
     package func age(now: UInt64) -> UInt64? {

@@ -77,6 +77,8 @@ extension KeyService {
             let kind = "\(key.algorithm.rawValue) with purpose \(key.purpose.rawValue)"
             throw KMSError(.invalidRequest, "\(call.action.rawValue) needs \(needed); \(name) is \(kind)")
         }
+        let principal = call.context.principal
+        try throttle(principal, tenant: name.tenant, key: name, at: runtime, now: now, record: &call.record)
         return AdmittedKey(key: key, runtime: runtime, context: bound, now: now)
     }
 

@@ -134,6 +134,7 @@ final class CallRace {
             if status.metadata[ErrorMetadata.code] != nil, verdict != .final || status.code == .permissionDenied {
                 core.refreshSoon()
             }
+            if waitsForLimit(status) { return }
             if verdict == .final {
                 answeredBy = link.endpoint.node
                 // A status without our code comes from something between client and node, not from the node.
@@ -147,11 +148,30 @@ final class CallRace {
         }
     }
 
+    /// Begins anew when a rate limit has room again, if the deadline allows. The next holder is not asked: limits count
+    /// at each node, so that would multiply them.
+    private func waitsForLimit(_ status: GRPCStatus) -> Bool {
+        guard !request.asksOnce, let hint = status.metadata[ErrorMetadata.retryAfter].flatMap({ UInt32($0) }) else {
+            return false
+        }
+        (lastStatus, next) = (status, candidates.count)
+        guard running.isEmpty else { return true }
+        let pause = .milliseconds(Int64(hint)) + backoff()
+        // A write that an earlier attempt may have made must end as unknown, not as refused.
+        guard .now() + pause < request.deadline || request.isWrite && mayHaveHappened else { return false }
+        after(pause) { $0.beginRound() }
+        return true
+    }
+
     private func pauseBeforeNextRound() {
+        core.refreshSoon()
+        after(backoff()) { $0.beginRound() }
+    }
+
+    private func backoff() -> TimeAmount {
         round += 1
         let longest = Int64(20) << Int64(min(round, 5))
-        core.refreshSoon()
-        after(.milliseconds(Int64.random(in: longest / 2...longest))) { $0.beginRound() }
+        return .milliseconds(Int64.random(in: longest / 2...longest))
     }
 
     private func expire() { finish(.failure(leftOver)) }

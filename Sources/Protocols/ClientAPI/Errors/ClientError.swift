@@ -18,6 +18,7 @@ public struct ClientError: Error, Sendable, CustomStringConvertible {
         case invalidKeyState
         /// Somebody else has changed the key since the generation that was expected.
         case generationConflict
+        /// A rate limit let no call through in time, or there are too many of something.
         case quotaExceeded
         /// The change waits for approvers. Repeat the call when the request that the message names is approved.
         case approvalRequired
@@ -68,6 +69,8 @@ extension ClientError: Equatable {
 package enum ErrorMetadata {
     package static let code = "claviger-code"
     package static let endpoints = "claviger-endpoints"
+    /// Milliseconds until a rate limit lets a call through again.
+    package static let retryAfter = "claviger-retry-after-ms"
 }
 
 extension ClientError {

@@ -11,6 +11,7 @@ extension KMSError {
         if let allowed = cause as? AllowedEndpoints, !allowed.endpoints.isEmpty {
             metadata[ErrorMetadata.endpoints] = allowed.endpoints.joined(separator: ",")
         }
+        if let throttled = cause as? Throttled { metadata[ErrorMetadata.retryAfter] = "\(throttled.waitMilliseconds)" }
         return GRPCStatus(code.grpcCode, message, metadata: metadata)
     }
 }

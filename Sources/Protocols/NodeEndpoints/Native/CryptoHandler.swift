@@ -245,7 +245,8 @@ extension Claviger_V1_DecryptRequest: CryptoItem {
     fileprivate func flow(in service: KeyService) -> Flow? { ciphertext.withUnsafeBytes(service.flow(ofCiphertext:)) }
 
     fileprivate func run(by service: KeyService, in call: RequestContext, on lane: CryptoLane) -> AuditedResult<Reply> {
-        let asked = DecryptRequest(ciphertext: Array(ciphertext), context: context.pairs)
+        let asked = DecryptRequest(
+            ciphertext: Array(ciphertext), context: context.pairs, allowsCompromised: allowCompromised)
         return service.decrypt(asked, in: call, on: lane).map { opened in
             guard key.isEmpty || key == opened.key else {
                 return .failure(KMSError(.ciphertextRejected, "the ciphertext is refused"))

@@ -4,7 +4,6 @@ import NIOCore
 import Synchronization
 package import Telemetry
 import UnaryGRPC
-import Glibc //KNOB
 
 /// Admits the uses of keys by `FairWindows`. There is one for a node, because all event loops share the audit log.
 package final class FairScheduler: Sendable {
@@ -27,9 +26,9 @@ package final class FairScheduler: Sendable {
         var allowed: Set<Int> = []
     }
 
-    private static let leastFactor = getenv("K1").flatMap { Int(String(cString: $0)) } ?? 4
+    private static let leastFactor = 4
     /// A slow disk widens the windows by one item for so many nanoseconds of a sync, which a light tenant waits anyway.
-    private static let syncTimePerItem: Int64 = getenv("K2").flatMap { Int64(String(cString: $0)) } ?? 60_000
+    private static let syncTimePerItem: Int64 = 60_000
     private static let mostClaims = 65_536
     private static let refusal = KMSError(.overloaded, "too many calls of this tenant wait at this node").grpcStatus
 
@@ -85,20 +84,26 @@ package final class FairScheduler: Sendable {
         let now = monotonicNow()
         let turns = state.withLock { state in
             state.windows.factor = factor
-            return items.flatMap { state.windows.finish($0.value, of: $0.key, now: now, isCancelled: \.call.isCancelled) }
+            return items.flatMap {
+                state.windows.finish($0.value, of: $0.key, now: now, isCancelled: \.call.isCancelled)
+            }
         }
         reply()
         // One task for each loop, so that its calls share a tick and a commit.
         for turns in Dictionary(grouping: turns, by: { ObjectIdentifier($0.waiter.call.loop) }).values {
             turns.first?.waiter.call.eventLoop.execute {
                 for (waiter, turn) in turns {
-                    if case .run(let count) = turn { waiter.run(waiter.ticket, count) } else { self.refuse(waiter.call) }
+                    if case .run(let count) = turn {
+                        waiter.run(waiter.ticket, count)
+                    } else {
+                        self.refuse(waiter.call)
+                    }
                 }
             }
         }
     }
 
-    private func refuse(_ call: UnaryCall) {
+    func refuse(_ call: UnaryCall) {
         shed.add()
         call.fail(Self.refusal)
     }

@@ -17,6 +17,19 @@ package enum MetricName {
     /// Calls that fair queueing refused.
     package static let shedCalls = "claviger_fair_queue_shed_total"
 
+    /// Time since the epoch key that wraps was activated.
+    package static let epochAge = "claviger_epoch_age_seconds"
+    /// How long an epoch key is to wrap; 0 until the federation is upgraded to turn epochs over.
+    package static let epochPeriod = "claviger_epoch_period_seconds"
+    /// Replaced epochs whose key a holder may still have.
+    package static let oldEpochs = "claviger_old_epochs"
+    /// Former holders whose wipe is neither confirmed nor attested.
+    package static let unwipedHolders = "claviger_former_holders_unwiped"
+    /// Versions whose destruction is scheduled.
+    package static let pendingDestruction = "claviger_versions_pending_destruction"
+    /// Requests that wait for approvers.
+    package static let approvalsPending = "claviger_approvals_pending"
+
     /// 1 on the replica that leads the group.
     package static let groupLeader = "claviger_group_leader"
     /// The group's term as this replica knows it.
