@@ -64,6 +64,10 @@ struct TagWorkload: Workload {
         let run = RunName.make()
         let keys = (0..<count).map { "\(federation.placement)/bench/w\(run)-\($0)" }
         for key in keys { _ = try await federation.client.createKey(key, timeout: .seconds(10)) }
+        self.init(keys: keys, size: size)
+    }
+
+    init(keys: [String], size: Int) {
         self.keys = keys
         self.size = size
     }

@@ -7,13 +7,13 @@ final class LoadConnection {
     private let workload: any Workload
     private let tally: Tally
     private let plan: LoadPlan
-    private let end: NIODeadline
+    private let end: LoadEnd
     private var number: UInt64
     private var outstanding = 0
     private let idlePromise: EventLoopPromise<Void>
 
     init(
-        client: UnaryClient, workload: any Workload, tally: Tally, plan: LoadPlan, end: NIODeadline, index: Int
+        client: UnaryClient, workload: any Workload, tally: Tally, plan: LoadPlan, end: LoadEnd, index: Int
     ) {
         self.client = client
         self.workload = workload
@@ -55,7 +55,7 @@ final class LoadConnection {
             }
         tally.record(at: isOpen ? start : now, start: start, end: now, error: error)
         guard !isOpen else { return }
-        if now >= end {
+        if now >= end.time {
             finishIfIdle()
         } else if error == nil {
             issue()

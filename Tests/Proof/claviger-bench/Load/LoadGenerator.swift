@@ -17,21 +17,30 @@ struct LoadGenerator: Sendable {
     }
 
     /// Runs loads side by side, each on connections and threads of its own, for the times of the first plan.
-    func run(_ loads: [(any Workload, LoadPlan)]) async throws -> (counts: [Tally.Counts], used: Usage) {
+    /// `event` begins after the warm-up, and the loads end with it.
+    func run(
+        _ loads: [(any Workload, LoadPlan)], during event: (() async throws -> Void)? = nil
+    ) async throws -> (counts: [Tally.Counts], used: Usage) {
         let groups = loads.map { MultiThreadedEventLoopGroup(numberOfThreads: $1.threads) }
         var clients: [[UnaryClient]] = []
         for ((_, plan), group) in zip(loads, groups) { clients.append(try await connect(plan, group)) }
         let (start, times) = (NIODeadline.now() + .milliseconds(20), loads[0].1)
         let window = (start + times.warmup)..<(start + times.warmup + times.duration)
+        let end = LoadEnd(window.upperBound)
         let running = zip(loads, clients).map { load, clients in
             let byLoop = Dictionary(grouping: zip(0..., clients)) { ObjectIdentifier($1.eventLoop) }.values
             let share = (load.1.rate ?? 0) / Double(byLoop.count)
             return byLoop.map {
-                Self.start($0, load.0, load.1, on: $0[0].1.eventLoop, rate: share, start: start, window: window)
+                Self.start(
+                    $0, load.0, load.1, on: $0[0].1.eventLoop, rate: share, start: start, window: window, end: end)
             }
         }
         let before = try await usage(at: window.lowerBound)
-        let after = try await usage(at: window.upperBound)
+        if let event {
+            defer { end.stop() }
+            try await event()
+        }
+        let after = try await usage(at: end.time)
         var counts = loads.map { _ in Tally.Counts() }
         for (index, loops) in running.enumerated() {
             for loop in loops { counts[index].add(try await loop.get()) }
@@ -63,18 +72,18 @@ struct LoadGenerator: Sendable {
 
     private static func start(
         _ clients: [(Int, UnaryClient)], _ workload: any Workload, _ plan: LoadPlan, on loop: any EventLoop,
-        rate: Double, start: NIODeadline, window: Range<NIODeadline>
+        rate: Double, start: NIODeadline, window: Range<NIODeadline>, end: LoadEnd
     ) -> EventLoopFuture<Tally.Counts> {
         loop.flatScheduleTask(deadline: start) {
             let tally = Tally(window: window)
             let connections = clients.map { index, client in
                 LoadConnection(
-                    client: client, workload: workload, tally: tally, plan: plan, end: window.upperBound, index: index)
+                    client: client, workload: workload, tally: tally, plan: plan, end: end, index: index)
             }
             if plan.rate == nil {
                 for connection in connections { connection.startClosedLoop() }
             } else {
-                Pacer(connections: connections, loop: loop, rate: rate, start: start, end: window.upperBound).run()
+                Pacer(connections: connections, loop: loop, rate: rate, start: start, end: end).run()
             }
             let bound = NIOLoopBound(tally, eventLoop: loop)
             return EventLoopFuture.andAllComplete(connections.map(\.idle), on: loop).map { bound.value.counts }

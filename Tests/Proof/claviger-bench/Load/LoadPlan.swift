@@ -1,5 +1,6 @@
 import ArgumentParser
 import NIOCore
+import Synchronization
 
 /// So many connections with so many calls outstanding on each.
 struct LoadShape: Sendable, Hashable, CustomStringConvertible, ExpressibleByArgument {
@@ -33,4 +34,15 @@ struct LoadPlan: Sendable {
     /// Event loops of the generator.
     var threads: Int
     var callTimeout = TimeAmount.seconds(10)
+}
+
+/// When a load issues no more calls. Any thread may bring it forward.
+final class LoadEnd: Sendable {
+    private let nanoseconds: Atomic<UInt64>
+
+    init(_ time: NIODeadline) { nanoseconds = Atomic(time.uptimeNanoseconds) }
+
+    var time: NIODeadline { .uptimeNanoseconds(nanoseconds.load(ordering: .relaxed)) }
+
+    func stop() { nanoseconds.min(NIODeadline.now().uptimeNanoseconds, ordering: .relaxed) }
 }

@@ -7,12 +7,12 @@ final class Pacer {
     private let loop: any EventLoop
     private let interval: Double
     private let start: NIODeadline
-    private let end: NIODeadline
+    private let end: LoadEnd
     private var issued = 0
 
     /// - Parameter rate: calls per second of this loop.
     init(
-        connections: [LoadConnection], loop: any EventLoop, rate: Double, start: NIODeadline, end: NIODeadline
+        connections: [LoadConnection], loop: any EventLoop, rate: Double, start: NIODeadline, end: LoadEnd
     ) {
         self.connections = connections
         self.loop = loop
@@ -24,7 +24,7 @@ final class Pacer {
     private var due: NIODeadline { start + .nanoseconds(Int64(Double(issued) * interval)) }
 
     func run() {
-        let now = NIODeadline.now()
+        let (now, end) = (NIODeadline.now(), end.time)
         while due <= now, due < end {
             connections[issued % connections.count].issue(due: due)
             issued += 1

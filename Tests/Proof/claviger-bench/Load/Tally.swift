@@ -16,8 +16,6 @@ final class Tally {
             errors.merge(other.errors, uniquingKeysWith: +)
         }
 
-        var failures: Int { errors.values.reduce(0, +) }
-
         func microseconds(at percentile: Double) -> Double {
             calls == 0 ? 0 : (Double(latency.valueAtPercentile(percentile)) / 1000).rounded(to: 1)
         }
