@@ -158,3 +158,60 @@ tests:
       - expr: count(ALERTS{alertname="ClavigerMemoryHigh",alertstate="firing"})
         eval_time: 2h
         exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_throttled_total{job="claviger"}', values: 0+50x59 3020+70x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerCallsThrottled"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerCallsThrottled",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_fair_queue_shed_total{job="claviger"}', values: 0+50x59 3020+70x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerCallsShed"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerCallsShed",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_compromised_uses_total{job="claviger"}', values: 0x89 1x60}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerCompromisedVersionUsed"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerCompromisedVersionUsed",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_epoch_age_seconds{job="claviger"}', values: 90000x59 90001x90}
+      - {series: 'claviger_epoch_period_seconds{job="claviger"}', values: 86400x150}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerEpochOverdue"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerEpochOverdue",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_old_epochs{job="claviger"}', values: 1x40 0x18 1x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerOldEpochNotWiped"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerOldEpochNotWiped",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_former_holders_unwiped{job="claviger"}', values: 0x59 1x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerFormerHolderNotWiped"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerFormerHolderNotWiped",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_versions_pending_destruction{job="claviger"}', values: 2x89 3x60}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerDestructionScheduled"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerDestructionScheduled",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]

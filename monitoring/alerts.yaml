@@ -171,3 +171,64 @@ groups:
           summary: "{{ $labels.instance }} uses more than 3 GiB"
           reason: The unit and the chart end a node at 4 GiB.
           action: Raise MemoryMax, and this threshold with it.
+
+      - alert: ClavigerCallsThrottled
+        expr: sum by (job, group, scope) (rate(claviger_throttled_total[5m])) > 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A {{ $labels.scope }} of group {{ $labels.group }} keeps reaching its rate limit"
+          reason: Clients wait out a burst. After a quarter of an hour the limit is too low or a caller is in a loop.
+          action: Look for quotaExceeded in the audit log, and run claviger limit list.
+
+      - alert: ClavigerCallsShed
+        expr: rate(claviger_fair_queue_shed_total[5m]) > 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A tenant keeps sending {{ $labels.instance }} more than its share"
+          reason: Clients go on to another holder, which hides a short flood.
+          action: Give the tenant a rate limit, or spread its callers over the holders.
+
+      - alert: ClavigerCompromisedVersionUsed
+        expr: increase(claviger_compromised_uses_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} served a call with a compromised version"
+          reason: Only a planned recovery of data should ask for that.
+          action: Find the caller in the audit log or with claviger key usage.
+
+      - alert: ClavigerEpochOverdue
+        expr: claviger_epoch_age_seconds > (claviger_epoch_period_seconds > 0) + 3600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The epoch key of group {{ $labels.group }} is an hour past its period"
+          reason: A new epoch takes seconds once a majority of the holders has its key.
+          action: Run claviger placement epochs, and start the nodes that it waits for.
+
+      - alert: ClavigerOldEpochNotWiped
+        expr: max by (job, group) (claviger_old_epochs) > 0
+        for: 45m
+        labels: {severity: warning}
+        annotations:
+          summary: "An old epoch of group {{ $labels.group }} waits for a holder"
+          reason: A holder may be away for a reboot. Until it has wiped the key, no destruction is complete.
+          action: Run claviger placement epochs, and start or remove the nodes that it waits for.
+
+      - alert: ClavigerFormerHolderNotWiped
+        expr: max by (job, group) (claviger_former_holders_unwiped) > 0
+        for: 45m
+        labels: {severity: warning}
+        annotations:
+          summary: "A disk that left group {{ $labels.group }} may still have its keys"
+          reason: That disk opens what existed when it left, so receipts stay open.
+          action: Destroy the disk and run claviger placement attest-wipe.
+
+      - alert: ClavigerDestructionScheduled
+        expr: max by (job, group) (delta(claviger_versions_pending_destruction[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "More versions of group {{ $labels.group }} are scheduled for destruction"
+          reason: The waiting period only helps if somebody knows that it runs.
+          action: Find the keys in the audit log. If it is a mistake, run claviger key cancel-destroy.
