@@ -344,11 +344,9 @@ final class FederationNode: Sendable {
         async throws(KMSError) -> Value
     {
         var batch = AuditBatch()
-        var result = batch.take(ask(context))
-        let unconfirmedPlacements = batch.withdraw(to: 0)
-        if !unconfirmedPlacements.isEmpty {
-            result = batch.take(ask(await keys.confirm(unconfirmedPlacements, in: context)))
-        }
+        var audited = ask(context)
+        if let placement = audited.unconfirmed { audited = ask(await keys.confirm([placement], in: context)) }
+        let result = batch.take(audited)
         let settled = batch
         let failure: KMSError? = await withCheckedContinuation { continuation in
             keys.commit(settled) { continuation.resume(returning: $0) }

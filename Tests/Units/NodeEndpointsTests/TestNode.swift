@@ -38,7 +38,7 @@ final class TestNode: Sendable {
     private let cluster: ClusterNode
     private let audit: AuditLog
     private let controllers: (DirectoryController, PlacementController, EpochKeyDistributor)
-    private let server: UnaryServer
+    let server: UnaryServer
     private let port = Atomic(0)
     private let tasks = Mutex<[Task<Void, Never>]>([])
 
@@ -81,7 +81,7 @@ final class TestNode: Sendable {
         var configuration = AuditConfiguration(directory: auditDirectory, node: "node-1", region: "eu-west")
         configuration.reserve = 0
         configuration.probeInterval = .milliseconds(20)
-        configuration.commitHook = { if broken.isFull { throw AuditError.noSpace } }
+        configuration.commitHook = { try broken.commit() }
         audit = try AuditLog(configuration)
         let wallClock: @Sendable () -> Int64 = { Int64(Date().timeIntervalSince1970 * 1000) }
         let view = DirectoryView()
@@ -101,10 +101,11 @@ final class TestNode: Sendable {
             EpochKeyDistributor(service: keys, keys: nodeKeys, network: network, observe: { _, _ in })
         )
         let operations = OperationMetrics(Self.methods + KeyHandler.operations, in: registry)
-        let scheduler = FairScheduler(service: keys, metrics: registry)
+        let scheduler = FairScheduler(service: keys, metrics: registry, factor: 1)
         server = UnaryServer(
             services: [
                 CryptoHandler(service: keys, scheduler: scheduler, metrics: operations),
+                FairOperations(service: keys, scheduler: scheduler, metrics: operations),
                 AsyncUnaryAdapter(KeyHandler(service: keys, metrics: operations)),
             ], group: MultiThreadedEventLoopGroup.singleton)
     }
@@ -169,14 +170,33 @@ final class TestNode: Sendable {
             configuration: .init(), eventLoop: MultiThreadedEventLoopGroup.singleton.any())
     }
 
+    /// The value of a metric without labels.
+    func metric(_ name: String) -> Int? {
+        let line = registry.exposition().split(separator: "\n").first { $0.hasPrefix(name + " ") }
+        return line.flatMap { Int($0.dropFirst(name.count + 1)) }
+    }
+
+    func raiseFeatureLevel() async throws {
+        _ = try await controllers.0.propose(.raiseFeatureLevel(FeatureLevel.highest))
+        try await eventually("the placement has the level") {
+            self.keys.placements.all.first?.view.featureLevel == FeatureLevel.highest
+        }
+    }
+
     func recordCount() throws -> Int { try AuditReader.tail(directory: auditDirectory, limit: 5000).count }
 }
 
-/// A disk that a test fills while the audit thread writes to it.
+/// A disk that a test fills or stalls while the audit thread writes to it.
 final class BreakingDisk: Sendable {
     private let flag = Atomic<Bool>(false)
-    var isFull: Bool { flag.load(ordering: .acquiring) }
+    private let isStalled = Atomic<Bool>(false)
     func fill(_ value: Bool) { flag.store(value, ordering: .releasing) }
+    func stall(_ value: Bool) { isStalled.store(value, ordering: .releasing) }
+
+    func commit() throws {
+        while isStalled.load(ordering: .acquiring) { usleep(1000) }
+        if flag.load(ordering: .acquiring) { throw AuditError.noSpace }
+    }
 }
 
 extension UnaryClient {

@@ -21,7 +21,7 @@ package final class FairScheduler: Sendable {
     }
 
     private struct State {
-        var windows = FairWindows<Waiter>(factor: FairScheduler.leastFactor)
+        var windows: FairWindows<Waiter>
         /// The claims whose last call was allowed: naming a tenant is not enough to take up its window.
         var allowed: Set<Int> = []
     }
@@ -32,13 +32,15 @@ package final class FairScheduler: Sendable {
     private static let mostClaims = 65_536
     private static let refusal = KMSError(.overloaded, "too many calls of this tenant wait at this node").grpcStatus
 
-    private let service: KeyService
-    private let state = Mutex(State())
+    private let factor: @Sendable () -> Int
+    private let state: Mutex<State>
     private let held: Counter
     private let shed: Counter
 
-    package init(service: KeyService, metrics: MetricsRegistry) {
-        self.service = service
+    /// - Parameter factor: that of the windows; it follows the audit log's disk if nil.
+    package init(service: KeyService, metrics: MetricsRegistry, factor: Int? = nil) {
+        self.factor = { factor ?? max(Self.leastFactor, Int(service.auditSyncTime / Self.syncTimePerItem)) }
+        state = Mutex(State(windows: FairWindows(factor: self.factor())))
         held = metrics.counter(MetricName.heldCalls, help: "Calls that waited for their tenant's window.")
         shed = metrics.counter(MetricName.shedCalls, help: "Calls refused because too many of their tenant waited.")
     }
@@ -80,7 +82,7 @@ package final class FairScheduler: Sendable {
     /// Gives back admitted items, from any thread. `reply` runs after they are counted, so that a caller's next call
     /// does not look like a second one, and before held calls go on.
     func finish(_ items: [Flow: Int], reply: () -> Void) {
-        let factor = max(Self.leastFactor, Int(service.auditSyncTime / Self.syncTimePerItem))
+        let factor = factor()
         let now = monotonicNow()
         let turns = state.withLock { state in
             state.windows.factor = factor
