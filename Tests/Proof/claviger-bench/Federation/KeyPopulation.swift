@@ -13,7 +13,7 @@ struct KeyPopulation: Sendable {
     init(keys: Int, tenants: Int, in bench: BenchFederation) async throws {
         let run = RunName.make()
         names = (0..<keys).map { "\(bench.placement)/bench-\($0 % tenants)/t\(run)-\($0)" }.shuffled()
-        try await withThrowingTaskGroup { [names] group in
+        try await withThrowingTaskGroup(of: Void.self) { [names] group in
             for (index, name) in names.enumerated() {
                 if index >= 64 { try await group.next() }
                 if index % 10_000 == 0 { Progress.tell("\(index) of \(keys) keys made") }
