@@ -105,7 +105,7 @@ let package = Package(
         .target(name: "Cluster", dependencies: ["CPlatform", "Bytes", "Raft", "Wire", "Storage", "Peering"]),
         .target(
             name: "KeyReplication",
-            dependencies: ["Bytes", "Sovereignty", "Raft", "KeyModel", "Storage", "Cluster", protobuf],
+            dependencies: ["Bytes", "Sovereignty", "Raft", "KeyModel", "Storage", "Cluster", protobuf, crypto],
             exclude: ["Protos"]),
 
         // 6: use cases, simulation
@@ -127,7 +127,7 @@ let package = Package(
             name: "NodeEndpoints",
             dependencies: [
                 "Bytes", "Sovereignty", "Addressing", "UnaryGRPC", "KeyModel", "ClientAPI", "Telemetry", "YAMLGuard",
-                "Files", "Topology", "Identity", "KeyOperations", nio, nioPosix, nioHTTP1, protobuf,
+                "Files", "Topology", "Identity", "KeyOperations", "KeyCrypto", nio, nioPosix, nioHTTP1, protobuf,
             ]),
         .target(
             name: "KubernetesKMS",
@@ -196,8 +196,8 @@ let package = Package(
             name: "claviger",
             dependencies: [
                 "Bytes", "Addressing", "Files", "UnaryGRPC", "ClientAPI", "ProgramSupport", "Topology", "Identity",
-                "Authority", "LocalDeployment", "Verification", "Sovereignty", "Telemetry", "Enrollment", "Signer", nio,
-                logging, arguments,
+                "Authority", "LocalDeployment", "Verification", "Sovereignty", "Telemetry", "Enrollment", "Signer",
+                "KeyCrypto", nio, logging, arguments, asn1,
             ]),
         .executableTarget(
             name: "claviger-kms-plugin",
@@ -270,12 +270,14 @@ let package = Package(
             name: "ClusterTests", dependencies: ["Raft", "Wire", "Storage", "Peering", "Cluster", "TestSupport"]),
         .testTarget(
             name: "KeyReplicationTests",
-            dependencies: ["Bytes", "Raft", "KeyModel", "Storage", "Cluster", "KeyReplication", "InMemoryTables"]),
+            dependencies: [
+                "Bytes", "Raft", "KeyModel", "Storage", "Cluster", "KeyReplication", "InMemoryTables", "Identity",
+            ]),
         .testTarget(
             name: "KeyOperationsTests",
             dependencies: [
                 "Addressing", "Raft", "KeyModel", "Wire", "KeyCrypto", "Audit", "Topology", "Storage", "Peering",
-                "Cluster", "KeyReplication", "KeyOperations", "TestSupport", logging,
+                "Cluster", "KeyReplication", "KeyOperations", "TestSupport", "Identity", logging,
             ]),
         .testTarget(
             name: "NodeEndpointsTests",

@@ -35,7 +35,7 @@ struct AlgorithmTests {
             try #require(applied.code == 0, "\(applied)")
             for placement in ["eu", "wide"] {
                 try await eventually("the policy of \(placement) is stored") {
-                    let document = Self.policy("allow", "use, manage, exportKey")
+                    let document = Self.policy("allow", "use, manage, destroy, exportKey")
                     _ = try await client.putPolicy(placement: placement, name: "all", document: document)
                     return true
                 }

@@ -89,6 +89,9 @@ extension Operations {
                 try await change(.cancelDestruction, at: other)
                 for _ in 0..<3 { _ = try await other.encrypt([1, 2]) }
                 #expect(await refusal { try await change(schedule, at: node) }?.code == .invalidKeyState)
+                node.clocks.wall.store(2 * KeyUsage.recent, ordering: .relaxed)
+                #expect(await refusal { try await change(schedule, at: node) }?.code == .invalidKeyState)
+                node.clocks.wall.store(0, ordering: .relaxed)
                 let usage = try await node.keys.usage(of: name, in: node.context()).usage
                 #expect(
                     usage.callers.map { [$0.principal, $0.region] } == [[Federation.workload, other.keys.region.name]])
@@ -109,9 +112,9 @@ extension Operations {
                 let subject = policy.uses > 0 ? "eu/acme" : name
                 try await federation.follow(
                     node.keys.setRotation(policy, of: subject, idempotencyKey: [], in: node.context()).token)
+                federation.followers[1].clocks.wall.store(Int64(policy.age) * 2, ordering: .relaxed)
                 for turn in 0..<5 { _ = try await federation.holders[turn % 3].encrypt([1, 2]) }
-                _ = try await node.keys.usage(of: name, in: node.context())
-                try await Task.sleep(for: .milliseconds(100))
+                try await Task.sleep(for: .milliseconds(300))
                 #expect(key(at: node)?.versions.count == 1)
                 _ = try await federation.followers[0].encrypt([1, 2])
                 for each in federation.holders { each.clocks.wall.store(Int64(policy.age), ordering: .relaxed) }

@@ -53,7 +53,7 @@ package enum ActionGroup: String, Hashable, Sendable, CaseIterable {
             ]
         case .manage:
             [
-                .createKey, .rotateKey, .disableKey, .enableKey, .tagKey, .importKey, .deactivateKey, .compromiseKey,
+                .createKey, .rotateKey, .disableKey, .enableKey, .tagKey, .importKey, .deactivateKey,
                 .setKeyFloor, .setRotation, .cancelDestruction,
             ]
         case .admin:
@@ -66,7 +66,7 @@ package enum ActionGroup: String, Hashable, Sendable, CaseIterable {
                 .describeKey, .listKeys, .getPolicy, .explainPolicy, .readCluster, .getPublicKey, .getKeyUsage,
                 .describeEpochs, .listGrants, .listLimits, .listApprovals,
             ]
-        case .destroy: [.scheduleDestruction, .cancelDestruction, .destroyKey]
+        case .destroy: [.compromiseKey, .scheduleDestruction, .cancelDestruction, .destroyKey]
         }
     }
 }

@@ -6,7 +6,7 @@ import KeyReplication
 package struct UsageSurvey: Sendable {
     package let key: Key
     package let usage: KeyUsage
-    /// Holders that did not answer: their latest uses may be missing.
+    /// Holders that did not answer, or whose clock is far behind: their latest uses may be missing.
     package let silent: [String]
 }
 
@@ -159,8 +159,8 @@ extension KeyService {
         guard isUsable, !survey.silent.isEmpty else { return }
         throw KMSError(
             .invalidKeyState,
-            "\(survey.silent.joined(separator: ", ")) did not say whether the key was used: wait for that, or repeat "
-                + "with --even-if-used")
+            "\(survey.silent.joined(separator: ", ")) did not say whether the key was used, or the clocks differ: "
+                + "see `claviger doctor`, or repeat with --even-if-used")
     }
 
     private func write(

@@ -12,6 +12,8 @@ package final class LifecycleController: Sendable {
 
     /// Keys whose rotation one pass looks at.
     private static let page = 1000
+    /// Versions of a key that are left for people, who may need one after a compromise.
+    private static let spareVersions = 10
 
     /// `monotonicMilliseconds` is the clock that deadlines are counted by.
     package init(
@@ -91,14 +93,17 @@ package final class LifecycleController: Sendable {
     /// Adds the version; `RotationController` activates it. Of two nodes that do so at once one is refused.
     private func rotateIfDue(_ entries: [KeyEntry], at runtime: PlacementRuntime) async {
         for key in entries.lazy.map(\.key) where !Task.isCancelled {
-            let policy = RotationPolicy(of: key, tenant: runtime.view.tenant(key.tenant))
+            var policy = RotationPolicy(of: key, tenant: runtime.view.tenant(key.tenant))
+            // The leader's clock dates the activation. By another one that is far off, every version would be old.
+            if !runtime.status.isLeader { policy.age = 0 }
             guard policy != RotationPolicy(),
                 let bound = policy.reachedBound(
                     of: key, usage: runtime.view.usage(of: key.id), now: service.wallClock())
             else { continue }
-            guard key.versions.count < Key.mostVersions else {
+            guard key.versions.count < Key.mostVersions - Self.spareVersions else {
                 observe(
-                    KMSError(.quotaExceeded, "key \(key.id) is due for rotation, and has no version left"), runtime.name
+                    KMSError(.quotaExceeded, "key \(key.id) is due for rotation, and has too many versions"),
+                    runtime.name
                 )
                 continue
             }

@@ -114,7 +114,11 @@ struct UsageReporter: Sendable {
                     }
                     let answer = try? await service.cluster.network.call(
                         .reportUsage, on: replica, body: body, timeout: time)
-                    return answer == nil ? holder.node : nil
+                    guard var reader = try? PeerBodyReader(answer ?? []), let clock = try? reader.number() else {
+                        return holder.node
+                    }
+                    // By a clock that is ahead of the holder's, its latest uses would look old.
+                    return service.wallClock() - Self.precision > Int64(clamping: clock) ? holder.node : nil
                 }
             }
             var silent: [String] = []
@@ -134,7 +138,7 @@ struct UsageReporter: Sendable {
             else { throw KMSError(.sovereigntyViolation, "\(peer.name) and this node do not both hold \(name)") }
             try await service.requireLifecycle(at: runtime, in: service.ownContext)
             try await UsageReporter(service: service, runtime: runtime).report([key])
-            return PeerBodyWriter().bytes
+            return PeerBodyWriter(numbers: [UInt64(clamping: service.wallClock())]).bytes
         }
     }
 }
