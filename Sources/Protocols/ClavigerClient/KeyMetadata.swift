@@ -53,7 +53,7 @@ public struct KeyMetadata: Hashable, Sendable {
     public let isImported: Bool
     /// The oldest version that may still be used.
     public let floor: UInt32
-    /// Nil where the tenant's default holds.
+    /// Nil where the key has no rule of its own.
     public let rotation: Rotation?
     public let created: Date
     public let tags: [String: String]

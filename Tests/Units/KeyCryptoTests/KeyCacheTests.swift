@@ -83,4 +83,17 @@ struct KeyCacheTests {
         cache.invalidate(keyID: id(1).keyID)
         #expect(watched == nil)
     }
+
+    @Test("Long keys have bounds of their own, and push out no short one") func sizes() throws {
+        let cache = KeyCache(capacity: 64, idleTime: 10)
+        for (key, size) in [32, 138, 2400].enumerated() {
+            for version in UInt32(1)...64 {
+                let secret = SharedSecret(try SystemRandom().secret(size))
+                let id = KeyCache.Identifier(keyID: [UInt8(key)], version: version)
+                cache.insert(secret, for: id, generation: 1, now: 0, ticket: cache.ticket())
+                #expect(cache.value(id, generation: 1, now: 0) === secret)
+            }
+        }
+        #expect([0, 1, 2].map { cache.invalidate(keyID: [$0]) } == [64, 8, 2])
+    }
 }

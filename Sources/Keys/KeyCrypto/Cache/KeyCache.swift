@@ -21,22 +21,30 @@ package final class KeyCache: Sendable, Redacted {
         let invalidations: UInt64
     }
 
-    private let state: Mutex<KeyCacheState>
+    /// A table for each size that `SecretArena` hands out: 64 bytes, 512, a page. So locked memory is bounded, and
+    /// long keys do not push out short ones.
+    private let tables: Mutex<[KeyCacheState]>
 
-    /// Holds at most `capacity` (at least 1) keys; `idleTime` in nanoseconds.
+    /// Holds at most `capacity` (at least 1) short keys, and beside them an 8th and a 32nd as many of the longer sizes;
+    /// `idleTime` in nanoseconds.
     package init(capacity: Int, idleTime: UInt64) {
-        state = Mutex(KeyCacheState(capacity: max(capacity, 1), idleTime: idleTime))
+        tables = Mutex([1, 8, 32].map { KeyCacheState(capacity: max(capacity / $0, 1), idleTime: idleTime) })
     }
 
-    package var count: Int { state.withLock { $0.slots.count } }
+    package var count: Int { sum { $0.slots.count } }
 
     /// The key, if it is held for exactly this generation of the key's state and was used within the idle time.
     package func value(_ id: Identifier, generation: UInt64, now: UInt64) -> SharedSecret? {
-        state.withLock { $0.value(id, generation: generation, now: now) }
+        tables.withLock { tables in
+            for index in tables.indices {
+                if let secret = tables[index].value(id, generation: generation, now: now) { return secret }
+            }
+            return nil
+        }
     }
 
     /// To be taken before a key is unwrapped: any invalidation in between voids the insert that brings it.
-    package func ticket() -> Ticket { Ticket(invalidations: state.withLock { $0.invalidations }) }
+    package func ticket() -> Ticket { Ticket(invalidations: tables.withLock { $0[0].invalidations }) }
 
     /// Adds or replaces a key; false when the ticket is void. A full cache gives up an entry that was not used lately.
     @discardableResult
@@ -44,24 +52,28 @@ package final class KeyCache: Sendable, Redacted {
         _ secret: SharedSecret, for id: Identifier, generation: UInt64, now: UInt64, ticket: Ticket
     ) -> Bool {
         let slot = KeyCacheState.Slot(id: id, generation: generation, secret: secret, lastUse: now)
-        return state.withLock { $0.insert(slot, ticket: ticket) }
+        return tables.withLock { $0[SecretArena.pool(for: secret.count) ?? 2].insert(slot, ticket: ticket) }
     }
 
     /// Drops every version of a key and returns how many there were.
     @discardableResult
     package func invalidate(keyID: [UInt8]) -> Int {
-        state.withLock { $0.invalidate { $0.id.keyID == keyID } }
+        sum { $0.invalidate { $0.id.keyID == keyID } }
     }
 
     /// Drops every key.
-    package func invalidateAll() { _ = state.withLock { $0.invalidate { _ in true } } }
+    package func invalidateAll() { _ = sum { $0.invalidate { _ in true } } }
 
     /// Drops, and so wipes, what was not used for the idle time. Returns how many there were.
     @discardableResult
     package func sweep(now: UInt64) -> Int {
-        state.withLock { state in
+        sum { state in
             let idleTime = state.idleTime
             return state.removeAll { KeyCacheState.isIdle($0.lastUse, now: now, idleTime: idleTime) }
         }
+    }
+
+    private func sum(_ body: (inout KeyCacheState) -> Int) -> Int {
+        tables.withLock { tables in tables.indices.reduce(0) { $0 + body(&tables[$1]) } }
     }
 }

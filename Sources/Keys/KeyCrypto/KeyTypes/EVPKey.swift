@@ -3,7 +3,7 @@ import COpenSSL
 /// An RSA, elliptic-curve, Ed25519 or X25519 key inside OpenSSL, which wipes its private numbers when it is freed.
 final class EVPKey: Sendable {
     let type: KeyType
-    // SAFETY: the key is not changed after init, and each operation has a context of its own (openssl-threads(7)).
+    // SAFETY: the key is not changed once shared, and each operation has a context of its own (openssl-threads(7)).
     private nonisolated(unsafe) let pointer: OpaquePointer
 
     /// Takes over the pointer. Nil for none, and for a key of no known type.
@@ -60,7 +60,11 @@ final class EVPKey: Sendable {
         let identifier = try identifier(of: type)
         let key = der.withUnsafeBytes { decode($0) { d2i_PrivateKey(identifier, nil, &$0, $1) } }
         guard let key, key.type == type else {
-            throw .invalidInput("the material is no private key of this algorithm, as unencrypted PKCS #8 in DER")
+            throw .invalidInput("the material is no private key of this size or named curve, as plain PKCS #8 in DER")
+        }
+        // Not every reader of the public half knows compressed points.
+        if case .ellipticCurve = type {
+            try require(key.withPointer { EVP_PKEY_set_utf8_string_param($0, "point-format", "uncompressed") }, "point")
         }
         return key
     }

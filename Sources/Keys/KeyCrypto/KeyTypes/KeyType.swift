@@ -58,7 +58,7 @@ package enum KeyType: Hashable, Sendable {
         return parsed
     }
 
-    /// Reads a SubjectPublicKeyInfo in DER. Throws `invalidInput` for a key of no known type, or not of the expected one.
+    /// Reads a SubjectPublicKeyInfo in DER. Throws `invalidInput` for a key of an unknown or unexpected type.
     package static func publicKey(parsing der: [UInt8], as expected: KeyType? = nil) throws(CryptoError)
         -> any PublicKey
     {

@@ -61,7 +61,7 @@ final class SecretArena: Sendable {
         state.withLock { $0.observer = observer }
     }
 
-    private static func pool(for count: Int) -> Int? { slotSizes.firstIndex { count <= $0 } }
+    static func pool(for count: Int) -> Int? { slotSizes.firstIndex { count <= $0 } }
 
     private static func grow(_ free: inout [UInt], slotSize: Int) -> UInt? {
         guard let base = SecretPages.map(chunkSize) else { return nil }

@@ -178,7 +178,11 @@ enum CryptoCommands {
         func run() async throws {
             let reference = try use.reference(key.name)
             try await key.federation.showSecret {
-                if let pair { return try await $0.dataKeyPair(reference, algorithm: pair, withPlaintext: !noPlaintext) }
+                if let pair {
+                    return try await $0.dataKeyPair(
+                        reference, algorithm: pair, withPlaintext: !noPlaintext,
+                        timeout: key.federation.limit(making: pair))
+                }
                 return try await $0.dataKey(reference, length: bytes ?? 0, withPlaintext: !noPlaintext)
             }
         }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Bytes
 import ClientAPI
+import NIOCore
 import ProgramSupport
 import Topology
 
@@ -23,7 +24,7 @@ struct KeyCommand: ParsableCommand {
             try await key.show {
                 try await $0.createKey(
                     key.name, algorithm: kind.algorithm, purpose: kind.purpose ?? "", exportable: kind.exportable,
-                    tags: tags
+                    tags: tags, timeout: key.federation.limit(making: kind.algorithm)
                 ).key
             }
         }
@@ -82,7 +83,12 @@ struct KeyCommand: ParsableCommand {
 
         func run() async throws {
             let row = try await key.show {
-                try await $0.rotateKey(key.name, expectedGeneration: expected.generation).key
+                // The algorithm only sets the time limits, so a caller who may not read it rotates all the same.
+                let algorithm = (try? await $0.describeKey(key.name, timeout: .seconds(1)))?.algorithm ?? ""
+                return try await $0.rotateKey(
+                    key.name, expectedGeneration: expected.generation, algorithm: algorithm,
+                    timeout: key.federation.limit(making: algorithm)
+                ).key
             }
             if let newest = row.versions.last, newest.state == "pending" {
                 Console.complain(
@@ -289,7 +295,8 @@ struct KeyRow: Encodable {
             "generation  \(generation)", "algorithm   \(algorithm)", "purpose     \(purpose)",
             "exportable  \(exportable ? "yes" : "no")", "imported    \(imported ? "yes" : "no")",
             "floor       \(floor)",
-            "rotation    \(rotation?.text ?? "the tenant's default")", "created     \(created ?? "-")",
+            "rotation    \(rotation?.text ?? (algorithm == "aes-256" && !imported ? "the tenant's default" : "never"))",
+            "created     \(created ?? "-")",
             "tags        \(tags.isEmpty ? "-" : tagText)", "", Output.table(Self.versionColumns, of: versions),
         ].joined(separator: "\n")
     }

@@ -67,7 +67,10 @@ extension KeyCommand {
                     wrapping.version = answer.keyVersion
                     bytes = try KeyTransport.wrap(secret, to: KeyType.publicKey(parsing: Array(answer.publicKey)))
                 }
-                return try await client.importKey(request, wrapped: bytes, wrappingKey: wrapping, expires: end).key
+                return try await client.importKey(
+                    request, wrapped: bytes, wrappingKey: wrapping, expires: end,
+                    timeout: key.federation.limit(making: kind.algorithm)
+                ).key
             }
         }
     }

@@ -20,8 +20,16 @@ struct FederationOptions: ParsableArguments {
     @Flag(help: "Asks the node at --endpoint and no other one, whatever it says of them.")
     var only = false
 
-    @Option(help: "How many seconds a call may take.")
-    var timeout = 10
+    @Option(
+        name: .customLong("timeout"), help: "How many seconds a call may take; 10 if absent, 60 to make an RSA key.")
+    var seconds: Int?
+
+    var timeout: Int { seconds ?? 10 }
+
+    /// The time for a call that makes or imports a key; nil for the usual one.
+    func limit(making algorithm: String) -> TimeAmount? {
+        seconds == nil && FailoverClient.extraTime(for: algorithm) > .zero ? .seconds(60) : nil
+    }
 
     var output: Output { Output(global.output) }
 

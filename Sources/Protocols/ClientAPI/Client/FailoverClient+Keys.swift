@@ -52,15 +52,18 @@ extension FailoverClient {
         return try await send(KeyMethod.listKeys, request, toKey: prefix, isWrite: false, timeout: timeout)
     }
 
-    /// Makes a new version the primary one. `expectedGeneration` 0 means whatever it is.
+    /// Makes a new version the primary one. `expectedGeneration` 0 means whatever it is. `algorithm`, where it is
+    /// known, tells how long a node may take.
     package func rotateKey(
-        _ name: String, expectedGeneration: UInt64 = 0, timeout: TimeAmount? = nil
+        _ name: String, expectedGeneration: UInt64 = 0, algorithm: String = "", timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_KeyResponse {
         var request = Claviger_V1_RotateKeyRequest()
         request.name = name
         request.expectedGeneration = expectedGeneration
         request.idempotencyKey = Data(Self.newIdempotencyKey())
-        return try await send(KeyMethod.rotateKey, request, toKey: name, isWrite: true, timeout: timeout)
+        return try await send(
+            KeyMethod.rotateKey, request, toKey: name, isWrite: true, timeout: timeout,
+            extraTime: Self.extraTime(for: algorithm))
     }
 
     /// Stops all use of a key. `expectedGeneration` 0 means whatever it is.

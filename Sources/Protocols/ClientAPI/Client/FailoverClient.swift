@@ -74,8 +74,8 @@ package final class FailoverClient: Sendable {
     }
 
     /// What a node needs to make or check a key: finding and testing the primes of RSA takes seconds.
-    static func extraTime(for algorithm: String) -> TimeAmount {
-        algorithm.lowercased().hasPrefix("rsa") ? .seconds(4) : .zero
+    package static func extraTime(for algorithm: String) -> TimeAmount {
+        algorithm.lowercased().hasPrefix("rsa") ? .seconds(6) : .zero
     }
 
     private func race(_ request: CallRace.Request) async -> Result<ByteBuffer, ClientError> {

@@ -37,7 +37,7 @@ def run(words, data, refusal):
 
 
 def claviger(line, data=b"", refusal=None):
-    return run([PROGRAM, *line.split(), "--dir", ROOT, "--timeout", "120"], data, refusal)
+    return run([PROGRAM, *line.split(), "--dir", ROOT], data, refusal)
 
 
 def openssl(line, data=b"", refusal=None):
@@ -256,7 +256,7 @@ def imports(algorithm):
     claviger(f"encrypt {name}", MESSAGE, "needs an aes-256 key")
     for kind, private in privates.items():
         name, pem = new_name(), pkcs8(private, Encoding.PEM)
-        path = file(openssl("pkey -traditional", pem) if kind == "ecdsa-p384" else pem)
+        path = file(openssl("ec -conv_form compressed", pem) if kind == "ecdsa-p384" else pem)
         claviger(f"key import {name} {options} ecdsa-p256 --material {path}", refusal="no private key of this")
         claviger(f"key import {name} {options} {kind} --material {path}")
         assert claviger(f"key public {name}") == spki(private.public_key())
