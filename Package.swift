@@ -127,7 +127,7 @@ let package = Package(
             name: "NodeEndpoints",
             dependencies: [
                 "Bytes", "Sovereignty", "Addressing", "UnaryGRPC", "KeyModel", "ClientAPI", "Telemetry", "YAMLGuard",
-                "Files", "Topology", "Identity", "KeyOperations", "KeyCrypto", nio, nioPosix, nioHTTP1, protobuf,
+                "Files", "Topology", "Identity", "KeyOperations", nio, nioPosix, nioHTTP1, protobuf,
             ]),
         .target(
             name: "KubernetesKMS",

@@ -1,5 +1,5 @@
 import Audit
-package import KeyCrypto
+import KeyCrypto
 package import KeyModel
 import KeyReplication
 
@@ -18,20 +18,20 @@ extension KeyService {
     }
 
     /// Signs with the primary version.
-    package func sign(_ input: SignatureInput, key: KeyReference, in context: RequestContext) async throws(KMSError)
+    package func sign(_ request: SignatureRequest, key: KeyReference, in context: RequestContext) async throws(KMSError)
         -> KeyOutput
     {
-        try await produce(.sign, key, to: .protect, bytes: input.bytes.count, in: context) {
-            try $0.privateKey($1).sign(input)
+        try await produce(.sign, key, to: .protect, bytes: request.input.bytes.count, in: context) {
+            try $0.privateKey($1).sign(request.input)
         }
     }
 
     /// The version that made the signature, or nil.
-    package func verify(signature: [UInt8], of input: SignatureInput, key: KeyReference, in context: RequestContext)
+    package func verify(signature: [UInt8], of request: SignatureRequest, key: KeyReference, in context: RequestContext)
         async throws(KMSError) -> UInt32?
     {
-        try await check(.verify, key, bytes: input.bytes.count, in: context) {
-            try $0.privateKey($1).publicKey().isValid(signature, of: input)
+        try await check(.verify, key, bytes: request.input.bytes.count, in: context) {
+            try $0.privateKey($1).publicKey().isValid(signature, of: request.input)
         }
     }
 
@@ -55,20 +55,21 @@ extension KeyService {
 
     /// RSA-OAEP with the primary version.
     package func asymmetricEncrypt(
-        _ plaintext: [UInt8], hash: HashAlgorithm, key: KeyReference, in context: RequestContext
+        _ plaintext: [UInt8], hash: String, key: KeyReference, in context: RequestContext
     ) async throws(KMSError) -> KeyOutput {
         try await produce(.asymmetricEncrypt, key, to: .protect, bytes: plaintext.count, in: context) {
-            try $0.privateKey($1).publicKey().encrypt(SharedSecret(copying: plaintext), hash: hash)
+            try $0.privateKey($1).publicKey().encrypt(
+                SharedSecret(copying: plaintext), hash: HashAlgorithm(hash, as: "hash") ?? .sha256)
         }
     }
 
     /// RSA-OAEP with the version that fits.
     package func asymmetricDecrypt(
-        _ ciphertext: [UInt8], hash: HashAlgorithm, key: KeyReference, in context: RequestContext
+        _ ciphertext: [UInt8], hash: String, key: KeyReference, in context: RequestContext
     ) async throws(KMSError) -> KeyOutput {
         try await serve(.asymmetricDecrypt, key, in: context) { admitted, call in
             let opened = try await firstMatch(key, of: admitted, bytes: ciphertext.count, call: &call) {
-                try $0.privateKey($1).decrypt(ciphertext, hash: hash)
+                try $0.privateKey($1).decrypt(ciphertext, hash: HashAlgorithm(hash, as: "hash") ?? .sha256)
             }
             guard let opened else { throw CryptoError.ciphertextRejected }
             return call.output(opened.value.revealed())

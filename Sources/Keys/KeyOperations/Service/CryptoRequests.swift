@@ -1,3 +1,6 @@
+import KeyCrypto
+package import KeyModel
+
 /// What is to be encrypted, and bound to what.
 package struct EncryptRequest: Sendable {
     package var key: String
@@ -74,4 +77,28 @@ package struct GeneratedSecret: Sendable {
     package var version: UInt32
     /// Of a key pair.
     package var publicKey: [UInt8] = []
+}
+
+/// What is to be signed or verified, and how.
+package struct SignatureRequest: Sendable {
+    let input: SignatureInput
+
+    /// `hash` and `padding` are the caller's words, empty for the defaults.
+    package init(_ message: [UInt8], isDigest: Bool, hash: String, padding: String) throws(KMSError) {
+        input = try SignatureInput(
+            message, isDigest: isDigest, hash: HashAlgorithm(hash, as: "hash"),
+            padding: SignatureInput.Padding(padding, as: "padding"))
+    }
+}
+
+extension RawRepresentable<String> where Self: CaseIterable {
+    /// The case that a caller names, in any case of letters; nil for an empty word. Throws with the words there are.
+    package init?(_ word: String, as noun: String) throws(KMSError) {
+        if word.isEmpty { return nil }
+        guard let known = Self(rawValue: word.lowercased()) else {
+            throw KMSError(
+                .invalidRequest, "the \(noun) is one of \(Self.allCases.map(\.rawValue).joined(separator: ", "))")
+        }
+        self = known
+    }
 }

@@ -28,22 +28,10 @@ extension [Claviger_V1_ContextEntry] {
     var pairs: [(key: String, value: String)] { map { ($0.name, $0.value) } }
 }
 
-extension RawRepresentable<String> where Self: CaseIterable {
-    /// The case that a caller names, in any case of letters; nil for an empty word. Throws with the words there are.
-    init?(_ word: String, as noun: String) throws(KMSError) {
-        if word.isEmpty { return nil }
-        guard let known = Self(rawValue: word.lowercased()) else {
-            throw KMSError(
-                .invalidRequest, "the \(noun) is one of \(Self.allCases.map(\.rawValue).joined(separator: ", "))")
-        }
-        self = known
-    }
-}
-
 extension Claviger_V1_CreateKeyRequest {
     func specification() throws(KMSError) -> KeySpecification {
         try KeySpecification(
-            Algorithm(algorithm, as: "algorithm") ?? .aes256, purpose: KeyModel.KeyPurpose(purpose, as: "purpose"),
+            Algorithm(algorithm, as: "algorithm") ?? .aes256, purpose: KeyPurpose(purpose, as: "purpose"),
             isExportable: exportable)
     }
 }

@@ -1,5 +1,4 @@
 import ClientAPI
-import KeyCrypto
 import KeyModel
 package import KeyOperations
 package import NIOCore
@@ -89,12 +88,12 @@ package struct OperationsHandler: AsyncUnaryService {
     }
 
     private func encrypt(_ request: Claviger_V1_OAEPRequest, _ use: Use) async throws(KMSError) -> any Message {
-        let (input, hash) = (Array(request.input), try HashAlgorithm(request.hash, as: "hash") ?? .sha256)
+        let (input, hash) = (Array(request.input), request.hash)
         return try await service.asymmetricEncrypt(input, hash: hash, key: use.key, in: use.context).message
     }
 
     private func decrypt(_ request: Claviger_V1_OAEPRequest, _ use: Use) async throws(KMSError) -> any Message {
-        let (input, hash) = (Array(request.input), try HashAlgorithm(request.hash, as: "hash") ?? .sha256)
+        let (input, hash) = (Array(request.input), request.hash)
         return try await service.asymmetricDecrypt(input, hash: hash, key: use.key, in: use.context).message
     }
 
@@ -174,10 +173,8 @@ extension Claviger_V1_ImportKeyRequest {
 }
 
 extension Claviger_V1_SignatureOptions {
-    fileprivate func input(_ message: some Sequence<UInt8>) throws(KMSError) -> SignatureInput {
-        try SignatureInput(
-            Array(message), isDigest: isDigest, hash: HashAlgorithm(hash, as: "hash"),
-            padding: SignatureInput.Padding(padding, as: "padding"))
+    fileprivate func input(_ message: some Sequence<UInt8>) throws(KMSError) -> SignatureRequest {
+        try SignatureRequest(Array(message), isDigest: isDigest, hash: hash, padding: padding)
     }
 }
 
