@@ -26,9 +26,9 @@ package final class FairScheduler: Sendable {
         var allowed: Set<Int> = []
     }
 
-    private static let leastFactor = 4
+    private static let leastFactor = 2
     /// A slow disk widens the windows by one item for so many nanoseconds of a sync, which a light tenant waits anyway.
-    private static let syncTimePerItem: Int64 = 60_000
+    private static let syncTimePerItem: Int64 = 250_000
     private static let mostClaims = 65_536
     private static let refusal = KMSError(.overloaded, "too many calls of this tenant wait at this node").grpcStatus
 
