@@ -64,7 +64,7 @@ struct CheckHistoryCommand: ParsableCommand {
         } catch {
             throw ValidationError("\(file): \(error)")
         }
-        let specification = KeySpecification(
+        let specification = KeyCallSpecification(
             for: history.operations.map(\.request), materialMayBeRefused: materialMayBeRefused)
         switch LinearizabilityChecker(specification, budget: budget).check(history) {
         case .linearizable: try Console.say("linearizable: \(history.count) requests")

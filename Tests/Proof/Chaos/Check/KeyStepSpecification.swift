@@ -3,7 +3,7 @@ import Simulation
 
 /// A key as clients see it, in steps that happen at one moment each.
 ///
-/// `KeySpecification` defines each command. A client's rotation is more than one: a version is added, activated once
+/// `KeyCallSpecification` defines each command. A client's rotation is more than one: a version is added, activated once
 /// every holder has it, and then the key is returned as it is at that moment. So an answered rotation is two steps, one
 /// that adds and one that reads. Activations are steps of their own, as nodes make them by themselves.
 struct KeyStepSpecification: SequentialSpecification {
@@ -25,11 +25,11 @@ struct KeyStepSpecification: SequentialSpecification {
 
     let name: KeyName
     // Histories contain no idempotency keys, and epochs may change during a run.
-    private let keys = KeySpecification(for: [KeyRequest](), materialMayBeRefused: true)
+    private let keys = KeyCallSpecification(for: [KeyRequest](), materialMayBeRefused: true)
 
     init(_ name: KeyName) { self.name = name }
 
-    var initialState: KeySpecification.State { keys.initialState }
+    var initialState: KeyCallSpecification.State { keys.initialState }
 
     func objects(of request: Request) -> [Object] { [.key] }
 
@@ -48,22 +48,22 @@ struct KeyStepSpecification: SequentialSpecification {
         }
     }
 
-    func perform(_ request: Request, on state: inout KeySpecification.State) -> Answer {
+    func perform(_ request: Request, on state: inout KeyCallSpecification.State) -> Answer {
         let answer = keys.perform(command(request, in: state), on: &state)
         if case .rotate = request, case .key = answer { return .accepted }
         return Self.answer(answer)
     }
 
     func alternative(
-        to request: Request, answered answer: Answer, in state: KeySpecification.State
-    ) -> KeySpecification.State? {
+        to request: Request, answered answer: Answer, in state: KeyCallSpecification.State
+    ) -> KeyCallSpecification.State? {
         guard case .refused(let code) = answer else { return nil }
         // Another change may come between the node's read of the generation and the command.
         if case .rotate(expected: 0) = request, code == .generationConflict, state.keys[name] != nil { return state }
         return keys.alternative(to: command(request, in: state), answered: .refused(code), in: state)
     }
 
-    func mayAnswer(_ answer: Answer, to request: Request, from state: KeySpecification.State) -> Bool {
+    func mayAnswer(_ answer: Answer, to request: Request, from state: KeyCallSpecification.State) -> Bool {
         switch (request, answer) {
         case (_, .key(let facts)): keys.mayAnswer(.key(facts), to: command(request, in: state), from: state)
         case (.rotate(let expected), .accepted):
@@ -72,7 +72,7 @@ struct KeyStepSpecification: SequentialSpecification {
         }
     }
 
-    private func command(_ request: Request, in state: KeySpecification.State) -> KeyRequest {
+    private func command(_ request: Request, in state: KeyCallSpecification.State) -> KeyRequest {
         switch request {
         case .ask(let action): KeyRequest(action, of: name)
         case .rotate(let expected):
@@ -106,5 +106,5 @@ struct KeyStepSpecification: SequentialSpecification {
         }
     }
 
-    func text(of state: KeySpecification.State) -> String { keys.text(of: state) }
+    func text(of state: KeyCallSpecification.State) -> String { keys.text(of: state) }
 }

@@ -61,6 +61,7 @@ final class GroupHistory {
     /// By payload: callers' requests that may be sent more than once, and what they came to; nil before that.
     var requests: [[UInt8]: CommandOutcome?] = [:]
     var keys: [KeyName: Key] = [:]
+    let wraps = WrapHistory()
 
     init(membership: Membership) {
         steps = [(.zero, membership)]

@@ -75,7 +75,8 @@ extension InvariantChecker {
             "group \(group.rawValue): the key \(key.name) went back at index \(index.rawValue)")
         for (old, new) in zip(known.versions, key.versions) {
             require(
-                old.number == new.number && old.wrapped == new.wrapped, "I16",
+                old.number == new.number && (new.state == .destroyed || old.wrapped?.inner == new.wrapped?.inner),
+                "I16",
                 "group \(group.rawValue): version \(old.number) of \(key.name) became another one")
         }
     }
@@ -84,6 +85,8 @@ extension InvariantChecker {
     func oneOutcome(_ group: GroupID, payload: [UInt8], _ outcome: KnownOutcome) {
         guard case .key(let outcome) = outcome, let known = groups[group]?.requests[payload] else { return }
         guard let known else {
+            // This refusal is not recorded: a node wraps anew under the same idempotency key.
+            if outcome.refusal?.code == .stale { return }
             groups[group]?.requests[payload] = .some(outcome)
             return
         }

@@ -16,7 +16,7 @@ extension SimulatedFederation {
         for voter in members.voters where !known.value.allVoters.contains(voter) {
             let node = node(SimulatedNode.number(of: voter))
             checker.require(
-                node.epochKeys.contains(group), "I28",
+                node.epochKeys[group]?.isEmpty == false, "I28",
                 "group \(group.rawValue): \(voter.label) votes without the epoch key")
             if node.disk.removed.contains(group) { events.note(.replicaReturned) }
         }
@@ -64,7 +64,7 @@ extension SimulatedFederation {
             let group = placement.group
             guard target.directory.group(group.rawValue)?.involves(UInt16(node.number)) != true else { continue }
             checker.require(
-                (try? node.disk.store.log(of: group)) == nil && !node.epochKeys.contains(group), "I30",
+                (try? node.disk.store.log(of: group)) == nil && node.epochKeys[group] == nil, "I30",
                 "group \(group.rawValue): \(node.name) has left, and still has its replica or epoch key")
         }
     }

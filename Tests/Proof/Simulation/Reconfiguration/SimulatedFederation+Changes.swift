@@ -9,9 +9,6 @@ extension SimulatedFederation {
 
     func beginReconfigurations() {
         troubleEnds += Self.extraTrouble
-        for placement in plan.placements {
-            for number in placement.holders { node(number).epochKeys.insert(placement.group) }
-        }
         // The first upgrade may stop the only node that has applied the whole setup.
         observeDirectory()
         if target.isUpgrading { upgrade() }

@@ -91,7 +91,6 @@ extension SimulatedFederation {
         if let step = LeaderStep(for: row, in: state, view: view, status: status) {
             perform(step, for: group, at: node)
         }
-        deliverEpochKey(of: group, from: node, view)
     }
 
     /// The replica, the epoch key and the confirmation are a step each, so that crashes come between them.
@@ -100,28 +99,13 @@ extension SimulatedFederation {
             checkWipe(of: group, at: node)
             record(.management, node, about: group, "wipes its replica")
             node.replicas.removeAll { $0.group == group }
-            node.views.removeAll { $0.group == group }
+            node.holders.removeAll { $0.group == group }
             turn(node, [.removeGroup(group) { _ in }])
-        } else if node.epochKeys.remove(group) == nil, node.disk.isSwept {
+        } else if node.epochKeys.removeValue(forKey: group) == nil, node.disk.isSwept {
             let done = DirectoryCommand.Body.confirmWipe(
                 group: group.rawValue, node: departure.node, version: departure.version)
             perform(.tellDirectory(done), for: group, at: node)
         }
-    }
-
-    /// The leader tries one holder at a time, so a log is often there long before its key.
-    private func deliverEpochKey(of group: GroupID, from leader: SimulatedNode, _ view: KeyView) {
-        let holders = view.holders
-        guard leader.condition == .running, leader.epochKeys.contains(group), !holders.isEmpty else { return }
-        let replica = holders[random.draw(below: holders.count)].replica
-        let node = node(SimulatedNode.number(of: ReplicaID(replica)))
-        guard view.epochs.contains(where: { $0.isMissing(at: replica) }), node.condition == .running,
-            node.replica.rawValue == replica, node.view(of: group)?.holder(replica) != nil,
-            !network.isCut(leader.number, node.number)
-        else { return }
-        node.epochKeys.insert(group)
-        guard !network.isCut(node.number, leader.number) else { return }
-        perform(.propose(.recordReceipt(.first, replica: replica, digest: [1])), for: group, at: leader)
     }
 
     // MARK: Steps
@@ -163,7 +147,7 @@ extension SimulatedFederation {
 extension LeaderStep {
     fileprivate var words: String {
         switch self {
-        case .propose(let body): caseName(of: body)
+        case .propose(let body): body.words
         case .tellDirectory(let body): caseName(of: body)
         case .changeMembers(.change(let changes)):
             changes.map { "\($0.kind) \($0.replica.label)" }.joined(separator: ", ")

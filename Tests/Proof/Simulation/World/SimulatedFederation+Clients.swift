@@ -45,7 +45,9 @@ struct CallLog {
     mutating func write(
         _ pending: SimulatedClient.Pending, _ client: Int, _ applied: AppliedProposal, answeredAt: UInt64
     ) {
-        guard let outcome = applied.outcome as? CommandOutcome, let answer = KeyAnswer(outcome),
+        // A wrap under a replaced tenant key has no effect, and nodes do not show callers that refusal.
+        guard let outcome = applied.outcome as? CommandOutcome, outcome.refusal?.code != .stale,
+            let answer = KeyAnswer(outcome),
             let number = begin(pending, client, at: pending.asked)
         else { return }
         // A repeated request gets the answer of the first entry, whose index is not known here.
@@ -73,7 +75,7 @@ struct CallLog {
 
     /// What of the history no order explains, or nil. Nothing is decided where the search was too long.
     func verdict() -> LinearizabilityVerdict {
-        LinearizabilityChecker(KeySpecification(for: history.operations.map(\.request)), budget: Self.budget).check(
+        LinearizabilityChecker(KeyCallSpecification(for: history.operations.map(\.request)), budget: Self.budget).check(
             history)
     }
 }
@@ -118,25 +120,25 @@ extension SimulatedFederation {
         return try? KeyName(parsing: "\(placement.name)/acme/k\(random.draw(below: 4))")
     }
 
-    private func anyNode(in group: GroupID) -> SimulatedNode? {
+    func anyNode(in group: GroupID) -> SimulatedNode? {
         let hosts = nodes.filter { $0.condition == .running && !$0.isTurnedAway && $0.place(of: group) != nil }
         return hosts.isEmpty ? nil : hosts[random.draw(below: hosts.count)]
     }
 
     private func command(for place: Int, _ name: KeyName, seenBy node: SimulatedNode, _ group: GroupID) -> KeyCommand {
         let key = node.view(of: group)?.key(named: name)?.key
-        let wrapped = WrappedKeyMaterial(bytes: bytes(16), wrapping: .tenantKey(.first))
+        let wrapped = wrapper(at: node, group)?.makeVersion(of: name.tenant)
         let body: KeyCommand.Body
-        switch (key, random.draw(below: 8)) {
-        case (nil, _), (_, 0):
+        switch (key, wrapped, random.draw(below: 8)) {
+        case (nil, let wrapped?, _), (_, let wrapped?, 0):
             body = .createKey(
                 KeyCommand.CreateKey(
                     id: KeyID(high: random.next(), low: random.next()), name: name, algorithm: .aes256,
                     wrapped: wrapped))
-        case (let key?, 1...2): body = .rotateKey(name, expected: key.generation, wrapped: wrapped)
-        case (let key?, 3): body = .activateVersion(name, key.pendingVersion?.number ?? key.primary)
-        case (_, 4): body = .disableKey(name)
-        case (_, 5): body = .enableKey(name)
+        case (let key?, let wrapped?, 1...2): body = .rotateKey(name, expected: key.generation, wrapped: wrapped)
+        case (let key?, _, 3): body = .activateVersion(name, key.pendingVersion?.number ?? key.primary)
+        case (_, _, 4): body = .disableKey(name)
+        case (_, _, 5): body = .enableKey(name)
         default: body = .setTags(name, [KeyTag(key: "t", value: "\(random.draw(below: 1000))")])
         }
         return KeyCommand(
@@ -210,6 +212,8 @@ extension SimulatedFederation {
                 case .manager(let group): manager.answered(group, result)
                 case .intrusion: intruded(result)
                 case .controller(let group): node.busyUntil[group] = nil
+                case .maintenance(let next):
+                    next((try? result.get().outcome as? CommandOutcome).map { $0.refusal == nil } ?? false)
                 case .removalWithKeys: checkRefusal(ofRemoval: result)
                 default: break
                 }

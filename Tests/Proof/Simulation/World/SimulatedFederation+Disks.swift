@@ -11,7 +11,8 @@ extension SimulatedFederation {
 
     func putDisk(into node: SimulatedNode) {
         node.forgetful = nil
-        node.epochKeys = []
+        for (group, store) in node.epochKeys { checker.groups[group]?.wraps.lostDisks[node.replica] = store }
+        node.epochKeys = [:]
         node.file = target.endpoints
         do {
             node.disk = SimulatedDisk(try plan.stores.make())

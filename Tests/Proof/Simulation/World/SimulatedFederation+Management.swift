@@ -10,6 +10,8 @@ extension SimulatedFederation {
         if phase == .setup { finishSetup() }
         if phase == .healing { recoverNodes() }
         if plan.isReconfigured, phase != .setup { runControllers() }
+        if phase != .setup { runMaintenance() }
+        attestWipes()
         rejoin()
         for node in nodes where node.mustBeWiped && isFoundOut(node) && mayLoseDisk(node) { wipe(node) }
         for place in manager.work.indices {
@@ -53,6 +55,7 @@ extension SimulatedFederation {
         record(.management, nil, "the federation stands")
         schedule(at: now + 100_000_000) { self.injectFaults() }
         if plan.isReconfigured { beginReconfigurations() }
+        if plan.faults.contains(.turnover) { operateKeys() }
     }
 
     // MARK: Requests
@@ -107,8 +110,10 @@ extension SimulatedFederation {
         host(members.replicas.filter(wanted.contains), place)
         let obsolete = members.replicas.filter { !wanted.contains($0) }
         let voters = wanted.filter { shouldVote($0, work.group) && !members.voters.contains($0) }
-        let ready = voters.filter {
-            members.learners.contains($0) && isCaughtUp($0, status) && isHosted($0, work.group)
+        let epochs = leader.view(of: work.group)?.openEpochs ?? []
+        let ready = voters.filter { voter in
+            members.learners.contains(voter) && isCaughtUp(voter, status) && isHosted(voter, work.group)
+                && !epochs.contains { $0.isMissing(at: voter.rawValue) }
         }
         if !ready.isEmpty, ready.count == voters.count || waitsNoLonger {
             let old = obsolete.filter(members.voters.contains).prefix(ready.count)
@@ -192,6 +197,7 @@ extension SimulatedFederation {
         for node in nodes where node.condition == .running && node.place(of: work.group) != nil {
             guard !members.replicas.contains(node.replica) else { continue }
             node.replicas.removeAll { $0.group == work.group }
+            node.epochKeys[work.group] = nil
             turn(node, [.removeGroup(work.group) { _ in }])
         }
         if phase == .healing, !work.isProbed { propose(probe(work.group), to: place, isProbe: true) }

@@ -38,7 +38,7 @@ extension SimulatedFederation {
         node.writtenChanges = []
         node.judged = []
         node.replicas = []
-        node.views = []
+        node.holders = []
         node.listening = [node.file[node.number - 1]]
         node.busyUntil = [:]
         node.directory = DirectoryView()
@@ -122,8 +122,8 @@ extension SimulatedFederation {
             inner = DirectoryReplica(view: node.directory, highestFeatureLevel: level)
         } else {
             let replica = KeyReplica(highestFeatureLevel: level)
-            node.views.removeAll { $0.group == group }
-            node.views.append((group, replica.view))
+            node.holders.removeAll { $0.group == group }
+            node.holders.append(SimulatedHolder(node, group: group, view: replica.view))
             inner = replica
         }
         return CheckedStateMachine(
@@ -365,6 +365,7 @@ extension SimulatedFederation {
                     events.note(.digestsCompared)
                 }
             }
+            if new.applied > old.applied { observeKeys(of: published.group, at: node) }
             if new.freshAt != old.freshAt {
                 checker.freshnessIsTrue(
                     published.group, freshAt: node.clock.global(new.freshAt), applied: new.applied, on: node.replica)

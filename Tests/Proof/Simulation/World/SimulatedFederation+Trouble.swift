@@ -1,4 +1,5 @@
 import Cluster
+import KeyModel
 import Raft
 import Storage
 
@@ -17,7 +18,7 @@ extension SimulatedFederation {
     /// Faults that strike; the others are a property of the network, the disks or the clocks all the time.
     private static let comesAtOnce: Faults = [
         .oneWayCuts, .partitions, .clogging, .pauses, .crashes, .writeCrashes, .diskFull, .wipes, .moves, .transfers,
-        .drains, .intrusions, .diskStalls, .bitRot, .forgetfulDisks, .mixedPrograms,
+        .drains, .intrusions, .diskStalls, .bitRot, .forgetfulDisks, .mixedPrograms, .clockJumps,
     ]
 
     private func inject(_ fault: Faults) {
@@ -53,6 +54,10 @@ extension SimulatedFederation {
         case .bitRot: damage(node)
         case .forgetfulDisks: watchForgetful(node)
         case .mixedPrograms: raiseLevel()
+        case .clockJumps:
+            node.clock.jump =
+                Int64(random.draw(below: Int(2 * SimulatedClock.longestJump))) - SimulatedClock.longestJump
+            record(.fault, node, "its date is off by \(node.clock.jump / Milliseconds.minute) minutes")
         default: break
         }
     }
@@ -202,6 +207,7 @@ extension SimulatedFederation {
             fill(node, to: .good)
             node.disk.stall = nil
             node.disk.slowness = nil
+            node.clock.jump = 0
         }
     }
 
@@ -251,6 +257,6 @@ extension SimulatedFederation {
         if let first = work.desired.first, work.group != SimulationPlan.directory, leader.number != first {
             return ("I27", "\(leader.name) leads, n\(first) should")
         }
-        return nil
+        return work.group == SimulationPlan.directory ? nil : pendingTurnover(of: work.group).map { ("I36", $0) }
     }
 }

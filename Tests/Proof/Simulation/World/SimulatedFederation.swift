@@ -52,6 +52,8 @@ package final class SimulatedFederation {
         case intrusion
         case controller(GroupID)
         case removalWithKeys
+        /// Is told whether the command was accepted.
+        case maintenance((Bool) -> Void)
     }
 
     package init(plan: SimulationPlan, keeping: Trace.Keeping = .nothing) {
@@ -92,7 +94,7 @@ package final class SimulatedFederation {
     /// Runs to the end: standing up, trouble, healing. Returns what did not hold, or nil.
     package func run() -> Violation? {
         // What is still to happen holds the federation.
-        defer { queue = EventQueue() }
+        defer { (queue, operations) = (EventQueue(), [:]) }
         begin()
         while let (at, happen) = queue.popFirst() {
             now = max(now, at)
@@ -121,7 +123,10 @@ package final class SimulatedFederation {
         }
         for placement in plan.placements {
             let membership = Membership(voters: placement.holders.map { node($0).replica })
-            for number in placement.holders { create(placement.group, membership, on: node(number)) }
+            for number in placement.holders {
+                node(number).epochKeys[placement.group] = [.first: WrapHistory.firstEpochKey]
+                create(placement.group, membership, on: node(number))
+            }
         }
         for client in clients.indices { schedule(at: now + UInt64(client) * 1_000_000) { self.act(client) } }
         schedule(at: now, manageAgain)
@@ -162,6 +167,10 @@ package final class SimulatedFederation {
     }
 
     private func checkRest(_ group: GroupID) {
+        checkKeys(of: group)
+        for key in checker.groups[group]?.wraps.view.tenants.compactMap(\.current) ?? [] {
+            events.note(.tenantKeyReplaced, UInt64(key.number.rawValue - 1))
+        }
         guard let known = checker.groups[group], let last = known.acknowledged.last?.index else { return }
         checker.require(
             known.lastApplied.index >= last, "I4",

@@ -1,3 +1,4 @@
+import Bytes
 import Cluster
 import KeyModel
 import KeyReplication
@@ -126,13 +127,15 @@ struct SimulatedManager {
         let bodies: [KeyCommand.Body] =
             [
                 .initialize(placement: rule, regions: regions, holders: placement.holders.map { holder($0, 1, plan) }),
-                .beginEpoch(.first, keyCheckValue: [9]),
+                .beginEpoch(.first, keyCheckValue: [UInt8](bigEndian: WrapHistory.firstEpochKey)),
             ] + receipts + [
                 .activateEpoch(.first),
                 .putTenantKey(
                     KeyCommand.PutTenantKey(
                         tenant: tenant, number: .first,
-                        wrapped: WrappedKeyMaterial(bytes: [1, 2, 3], wrapping: .epoch(.first)), checkValue: [5])),
+                        wrapped: WrappedKeyMaterial(
+                            WrapHistory.firstTenantKey, under: WrapHistory.firstEpochKey, .epoch(.first)),
+                        checkValue: [5])),
             ]
         return bodies.map(payload)
     }

@@ -130,8 +130,7 @@ final class SimulatedNode {
     var isTurnedAway = false
     /// Its program knows no feature level of changes.
     var isOutdated = false
-    /// The groups whose epoch keys are on its disk.
-    var epochKeys: Set<GroupID> = []
+    var epochKeys: [GroupID: SimulatedEpochStore] = [:]
     /// Its topology file: the endpoints of all machines, in their order.
     var file: [EndpointPair] = []
     /// What its process listens at; it registers the last.
@@ -145,7 +144,7 @@ final class SimulatedNode {
     var gate = GroupGate()
     let answers = AnswerBox()
     var replicas: [SimulatedReplica] = []
-    var views: [(group: GroupID, view: KeyView)] = []
+    var holders: [SimulatedHolder] = []
     var directory = DirectoryView()
     /// By peer: the process whose hello was judged, whether it may take part, and whether the shard knows of its end.
     var judged: [(replica: ReplicaID, process: UInt64, isAccepted: Bool, isOver: Bool)] = []
@@ -177,7 +176,8 @@ final class SimulatedNode {
         { [answers] in answers.put(.proposal(operation, $0)) }
     }
 
-    func view(of group: GroupID) -> KeyView? { views.first { $0.group == group }?.view }
+    func view(of group: GroupID) -> KeyView? { holder(of: group)?.view }
+    func holder(of group: GroupID) -> SimulatedHolder? { holders.first { $0.group == group } }
     func place(of group: GroupID) -> Int? { replicas.indices.first { replicas[$0].group == group } }
     func published(of group: GroupID) -> PublishedGroupStatus? { place(of: group).map { replicas[$0].published } }
 
@@ -194,6 +194,16 @@ struct SimulatedClock {
     var rate: UInt64
     /// What it showed when time began.
     var offset: UInt64
+    /// Milliseconds by which its date is wrong.
+    var jump: Int64 = 0
+
+    /// Nanoseconds that count as a millisecond for dates and deadlines, so that hours pass within a run.
+    static let millisecond: UInt64 = 1600
+    /// Many waiting periods, but less than idempotency records last.
+    static let longestJump = 6 * Milliseconds.hour
+
+    func uptime(_ now: UInt64) -> Int64 { Int64(local(now) / Self.millisecond) }
+    func date(_ now: UInt64) -> Int64 { Self.longestJump + Int64(now / Self.millisecond) + jump }
 
     func local(_ now: UInt64) -> UInt64 { offset + now / 1000 * rate }
 

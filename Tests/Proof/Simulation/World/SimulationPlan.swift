@@ -58,6 +58,12 @@ package struct Faults: OptionSet, Hashable, Sendable {
     /// A new certificate ends the connections of a node that runs on.
     package static let certificateChanges = Faults(rawValue: 1 << 29)
 
+    /// Versions are destroyed, and epochs and tenant keys turn over.
+    package static let turnover = Faults(rawValue: 1 << 30)
+    /// Dates jump by hours, forwards and backwards.
+    package static let clockJumps = Faults(rawValue: 1 << 31)
+    package static let lifecycle: Faults = [.turnover, .clockJumps]
+
     /// What operators change. With any of these, nodes change members themselves, as their directories say.
     package static let reconfigurations: Faults = [
         .replicaChanges, .nodeChanges, .voterChanges, .addressChanges, .placementRemovals, .upgrades,
@@ -73,7 +79,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
         (.bitRot, "bit-rot"), (.forgetfulDisks, "forgetful-disks"), (.mixedPrograms, "mixed-programs"),
         (.replicaChanges, "replica-changes"), (.nodeChanges, "node-changes"), (.voterChanges, "voter-changes"),
         (.addressChanges, "address-changes"), (.placementRemovals, "placement-removals"), (.upgrades, "upgrades"),
-        (.certificateChanges, "certificate-changes"),
+        (.certificateChanges, "certificate-changes"), (.turnover, "turnover"), (.clockJumps, "clock-jumps"),
     ]
 
     var elements: [Faults] { Self.names.map(\.fault).filter(contains) }
@@ -167,7 +173,8 @@ package struct SimulationPlan: Hashable, Sendable {
         distance = UInt64(1 + random.draw(below: 40)) * 1_000_000
         var drawn: Faults = []
         let share = 1 + random.draw(below: 8)
-        for (fault, _) in Faults.names where !Faults.reconfigurations.contains(fault) && random.draw(below: 8) < share {
+        for (fault, _) in Faults.names
+        where fault.isDisjoint(with: [.reconfigurations, .lifecycle]) && random.draw(below: 8) < share {
             drawn.insert(fault)
         }
         faults = chosen ?? drawn
@@ -175,8 +182,11 @@ package struct SimulationPlan: Hashable, Sendable {
         if random.draw(below: 2) == 0 { limits.append = [1, 600][random.draw(below: 2)] }
         if random.draw(below: 3) == 0 { limits.inflight = 1 + random.draw(below: 3) }
         if random.draw(below: 3) == 0 { limits.apply = 1 }
-        guard chosen == nil, random.draw(below: 2) == 0 else { return }
-        for fault in Faults.reconfigurations.elements where random.draw(below: 3) > 0 { faults.insert(fault) }
+        guard chosen == nil else { return }
+        if random.draw(below: 2) == 0 {
+            for fault in Faults.reconfigurations.elements where random.draw(below: 3) > 0 { faults.insert(fault) }
+        }
+        if random.draw(below: 2) == 0 { faults.formUnion(random.draw(below: 2) == 0 ? .turnover : .lifecycle) }
     }
 
     var isReconfigured: Bool { !faults.isDisjoint(with: .reconfigurations) }

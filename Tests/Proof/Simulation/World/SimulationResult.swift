@@ -60,17 +60,20 @@ package enum SeedRun {
 /// The sum of many seeds.
 package struct SimulationTotals: Sendable {
     package private(set) var seeds = 0
-    package private(set) var failures = 0
+    /// By invariant. A seed ends with its first violation.
+    private var violations: [String: Int] = [:]
     package private(set) var coreSteps: UInt64 = 0
     package private(set) var time: UInt64 = 0
     package private(set) var events = RareEventCounts()
 
     package init() {}
 
+    package var failures: Int { violations.values.reduce(0, +) }
+
     /// Takes one result in.
     package mutating func add(_ result: SimulationResult) {
         seeds += 1
-        if result.violation != nil { failures += 1 }
+        if let violation = result.violation { violations[violation.invariant, default: 0] += 1 }
         coreSteps += result.coreSteps
         time += result.time / 1_000_000
         events += result.events
@@ -82,6 +85,10 @@ package struct SimulationTotals: Sendable {
         let rare = RareEvent.allCases.map { "\($0.name) \(events[$0])" }
         return [
             "\(seeds) seeds, \(failures) failed, \(coreSteps) core steps (\(rate)/s on each thread), \(age)",
+            "keys: \(events[.epochTurnedOver]) epochs and \(events[.tenantKeyReplaced]) tenant keys turned over, "
+                + "\(events[.destroyedAtDeadline] + events[.destroyedOnRequest]) versions destroyed, "
+                + "\(violations["I32"] ?? 0) lost, \(violations["I33"] ?? 0) resurrected, "
+                + "\(violations["I34"] ?? 0) destroyed early, \(violations["I35"] ?? 0) false receipts",
             "events: " + rare.joined(separator: ", "),
         ]
     }
@@ -109,6 +116,8 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case replicasGrown, replicasShrunk, replicaMoved, changeSuperseded, leaderLeft, replicaWiped, replicaReturned
     case nodeAdded, nodeRemoved, nodeReplaced, nodeAbandoned, votersChanged, portsChanged, hostChanged
     case placementRemoved, removalRefused, nodeUpgraded, nodeDowngraded, upgradeCompleted, connectionsReset
+    case epochTurnedOver, tenantKeyReplaced, crashInTurnover, wipeAttested
+    case destroyedAtDeadline, destroyedOnRequest, destructionCancelled, receiptCompleted
     case droppedByLoss, duplicated, delivered, digestsCompared
     case historyOrdered, historyUnknown
 

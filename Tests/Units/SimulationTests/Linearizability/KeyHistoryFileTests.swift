@@ -24,7 +24,7 @@ struct KeyHistoryFileTests {
 
     private func verdict(_ lines: [String]) throws -> LinearizabilityVerdict {
         let history = try KeyHistoryFile.read(lines.joined(separator: "\n") + "\n\n")
-        let specification = KeySpecification(for: history.operations.map(\.request))
+        let specification = KeyCallSpecification(for: history.operations.map(\.request))
         return LinearizabilityChecker(specification).check(history)
     }
 

@@ -10,7 +10,7 @@ struct KeyHistoryTests {
     private func verdict(_ steps: [Step], materialMayBeRefused: Bool = false, budget: Int = 1_000_000)
         -> LinearizabilityVerdict
     {
-        let specification = KeySpecification(for: steps.map(\.request), materialMayBeRefused: materialMayBeRefused)
+        let specification = KeyCallSpecification(for: steps.map(\.request), materialMayBeRefused: materialMayBeRefused)
         return LinearizabilityChecker(specification, budget: budget).check(ClientHistory(steps))
     }
 
@@ -22,7 +22,7 @@ struct KeyHistoryTests {
         var generator = Randomness(seed: seed)
         var source = KeyRequests()
         let requests = (0..<4_000).map { _ in source.next(&generator) }
-        let specification = KeySpecification(for: requests)
+        let specification = KeyCallSpecification(for: requests)
         var real = RealKeys()
         var state = specification.initialState
         var kinds: Set<String> = []
@@ -56,7 +56,7 @@ struct KeyHistoryTests {
             requests.append(.orders(.activate(KeyVersionNumber(version))))
             generation += 2
         }
-        let specification = KeySpecification(for: requests)
+        let specification = KeyCallSpecification(for: requests)
         var real = RealKeys()
         var state = specification.initialState
         var last: [KeyAnswer] = []
@@ -196,7 +196,7 @@ struct KeyHistoryTests {
         history.withdraw(1)
         let read = history.invoke(reads[0].request, by: 1, at: 5)
         history.answer(read, .key(Self.tagged), at: 6)
-        #expect(LinearizabilityChecker(KeySpecification(for: [])).check(history).violation?.operations == [0, 2])
+        #expect(LinearizabilityChecker(KeyCallSpecification(for: [])).check(history).violation?.operations == [0, 2])
     }
 
     @Test("A revoked key still encrypts: wrong, unless it may be known so late") func revocation() {
@@ -299,7 +299,7 @@ struct KeyHistoryTests {
             steps = Array(steps.prefix(7))
             guard steps.contains(where: { $0.to != nil }) else { continue }
             for steps in [steps, mutate(steps, &generator)] {
-                let specification = KeySpecification(for: steps.map(\.request))
+                let specification = KeyCallSpecification(for: steps.map(\.request))
                 let isRight = BruteForce.isLinearizable(ClientHistory(steps), specification)
                 let verdict = LinearizabilityChecker(specification).check(ClientHistory(steps))
                 #expect(verdict != .unknown && (verdict.violation == nil) == isRight)

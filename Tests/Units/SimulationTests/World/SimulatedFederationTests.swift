@@ -35,7 +35,8 @@ struct SimulatedFederationTests {
     ]
 
     @Test("What was mended stays mended", arguments: regressions.map(\.seed)) func staysMended(seed: UInt64) {
-        let result = SeedRun.result(of: seed, faults: SimulationPlan(seed: seed).faults.subtracting(.reconfigurations))
+        let result = SeedRun.result(
+            of: seed, faults: SimulationPlan(seed: seed).faults.subtracting([.reconfigurations, .lifecycle]))
         #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation))")
     }
 
@@ -52,6 +53,13 @@ struct SimulatedFederationTests {
         (.voterChanges, [.votersChanged]), (.addressChanges, [.portsChanged, .hostChanged]),
         (.placementRemovals, [.placementRemoved, .removalRefused]),
         (.upgrades, [.nodeUpgraded, .nodeDowngraded, .upgradeCompleted]), (.certificateChanges, [.connectionsReset]),
+        (
+            [.lifecycle, .crashes, .wipes],
+            [
+                .epochTurnedOver, .tenantKeyReplaced, .crashInTurnover, .wipeAttested, .destroyedAtDeadline,
+                .destroyedOnRequest, .destructionCancelled, .receiptCompleted,
+            ]
+        ),
     ]
 
     @Test("Each kind of reconfiguration takes effect", arguments: changes)

@@ -5,7 +5,7 @@ package import KeyModel
 ///
 /// Not in it: placements, tenants' keys and epochs, whose refusals a history has to be kept free of or, for tenants'
 /// keys, allowed by `materialMayBeRefused`; and that idempotency records are forgotten after a day or 10,000 others.
-package struct KeySpecification: SequentialSpecification {
+package struct KeyCallSpecification: SequentialSpecification {
     /// The keys that the requests are about, and what became of requests that may come again.
     package struct State: Hashable, Sendable {
         package internal(set) var keys: [KeyName: KeyFacts] = [:]
@@ -309,7 +309,8 @@ package struct KeyRequest: Hashable, Sendable {
         case .enableKey(let name): (action, key) = (.enable, name)
         case .setTags(let name, let tags): (action, key) = (.setTags(tags), name)
         case .initialize, .admitHolder, .removeHolder, .updatePlacement, .beginEpoch, .recordReceipt, .activateEpoch,
-            .retireEpoch, .putTenantKey, .putPolicy, .deletePolicy, .raiseFeatureLevel, .assignReplicas, .close:
+            .retireEpoch, .putTenantKey, .putPolicy, .deletePolicy, .raiseFeatureLevel, .assignReplicas, .close,
+            .lifecycle, .maintenance, .access:
             return nil
         }
         self.init(action, of: key, principal: command.header.principal, idempotency: command.header.idempotency)

@@ -1,0 +1,126 @@
+import Bytes
+import KeyModel
+import KeyReplication
+import Raft
+
+/// What must hold of key material, judged by the newest rows and the epoch keys on all disks.
+extension SimulatedFederation {
+    /// Checks a node's rows if no other node has shown as new ones.
+    func observeKeys(of group: GroupID, at node: SimulatedNode) {
+        guard let history = checker.groups[group]?.wraps, let view = node.view(of: group),
+            view.position.index > history.checked.index
+        else { return }
+        history.view = view
+        checkKeys(of: group)
+    }
+
+    /// I32 to I35. Called whenever rows or epoch stores have changed.
+    func checkKeys(of group: GroupID) {
+        guard let known = checker.groups[group] else { return }
+        let (history, view) = (known.wraps, known.wraps.view)
+        while history.checked.index < view.position.index {
+            history.checked.index = LogIndex(history.checked.index.rawValue + 1)
+            follow(entryAt: history.checked.index, of: known)
+        }
+        checkActivation(in: group, history)
+        let holders = view.holders.map { ReplicaID($0.replica) }
+        if view.featureLevel >= FeatureLevel.keyLifecycle { history.holders.formUnion(holders) }
+        let surviving = nodes.filter { holders.contains($0.replica) }.compactMap { $0.epochKeys[group] }
+            .reduce(into: SimulatedEpochStore()) { $0.merge($1) { first, _ in first } }
+        let wrapper = SymbolicWrapper(history: history, view: view, store: surviving)
+        let keys = view.keys(limit: max(1, view.keyCount))
+        checker.require(keys.count == history.versions.count, "I32", "group \(group.rawValue) has lost a key")
+        for entry in keys {
+            for place in (history.versions[entry.key.id] ?? []).indices { check(place, of: entry.key, group, wrapper) }
+        }
+    }
+
+    /// Learns new versions from an entry's outcome, and from when each may be destroyed.
+    private func follow(entryAt index: LogIndex, of known: GroupHistory) {
+        guard case .key(let outcome) = known.outcomes[index], outcome.refusal == nil else { return }
+        let request = known.applied[index].flatMap { known.wraps.requests[$0.payload] }
+        if case .attestWipe = request?.command { events.note(.wipeAttested) }
+        guard let key = outcome.key else { return }
+        var versions = known.wraps.versions[key.id] ?? []
+        defer { known.wraps.versions[key.id] = versions }
+        versions += key.versions.dropFirst(versions.count).compactMap(\.wrapped).map { .init(key: $0.inner) }
+        guard let request, case .changeState(_, let number, let change) = request.command else { return }
+        for (place, version) in zip(versions.indices, key.versions) where version.number == number ?? version.number {
+            switch change {
+            case .scheduleDestruction(let wait, _) where versions[place].destructibleFrom == nil:
+                let fastest = machines.map(\.clock.rate).max() ?? 1000
+                versions[place].destructibleFrom =
+                    request.at + UInt64(wait) * SimulatedClock.millisecond * 1000 / fastest
+            case .cancelDestruction where version.state != .destroyed:
+                versions[place].destructibleFrom = nil
+                events.note(.destructionCancelled)
+            case .destroy where versions[place].destructibleFrom != nil: versions[place].destructibleFrom = 0
+            default: break
+            }
+        }
+    }
+
+    /// I32: an epoch wraps only after a majority has stored its key.
+    private func checkActivation(in group: GroupID, _ history: WrapHistory) {
+        guard let replicas = history.view.placement?.placement.replicas,
+            let epoch = history.view.epochStatus.current.flatMap(history.view.epoch)
+        else { return }
+        defer { (history.checked.epoch, history.checked.replicas) = (epoch.number, replicas) }
+        guard epoch.number > history.checked.epoch else { return }
+        events.note(.epochTurnedOver)
+        let copies = history.copies[epoch.keyCheckValue.bigEndian(at: 0)]?.count ?? 0
+        checker.require(
+            copies > min(replicas, history.checked.replicas) / 2, "I32",
+            "group \(group.rawValue): epoch \(epoch.number) wraps, and \(copies) of \(replicas) disks have its key")
+    }
+
+    private func check(_ place: Int, of key: Key, _ group: GroupID, _ wrapper: SymbolicWrapper) {
+        let history = wrapper.history
+        var name: String { "version \(place + 1) of \(key.name)" }
+        guard var known = history.versions[key.id]?[place], place < key.versions.count else {
+            return checker.fail("I32", "\(name) is missing")
+        }
+        let version = key.versions[place]
+        guard known.isDestroyed || version.state == .destroyed else {
+            return checker.require((try? wrapper.open(version, of: key)) == known.key, "I32", "no holder opens \(name)")
+        }
+        defer { history.versions[key.id]?[place] = known }
+        checker.require(version.state == .destroyed && version.wrapped == nil, "I33", "\(name) is back")
+        if !known.isDestroyed {
+            known.isDestroyed = true
+            events.note(known.destructibleFrom == 0 ? .destroyedOnRequest : .destroyedAtDeadline)
+            checker.require(now >= known.destructibleFrom ?? .max, "I34", "\(name) was destroyed before its deadline")
+        }
+        if !known.isReceiptComplete {
+            guard history.view.receipt(for: version)?.goneFromStores != nil else { return }
+            known.isReceiptComplete = true
+            events.note(.receiptCompleted)
+        }
+        for replica in history.holders.sorted() {
+            let present = node(SimulatedNode.number(of: replica))
+            let store = history.lostDisks[replica] ?? (present.replica == replica ? present.epochKeys[group] : nil)
+            checker.require(
+                store?.values.contains { history.leads(from: $0, to: known.key) } != true, "I35",
+                "the receipt of \(name) is complete, and an epoch key of \(replica.label) leads to it")
+        }
+    }
+
+    /// I36: what is left of turnovers and destructions, or nil.
+    func pendingTurnover(of group: GroupID) -> String? {
+        guard let history = checker.groups[group]?.wraps else { return nil }
+        let (view, epochs) = (history.view, history.view.openEpochs)
+        guard epochs.count == 1, epochs[0].number > view.lifecycle.outgoingEpoch else {
+            return "the turnover is not complete: epochs \(epochs.map { "\($0.number) \($0.state)" })"
+        }
+        for holder in view.holders {
+            let store = node(SimulatedNode.number(of: ReplicaID(holder.replica))).epochKeys[group] ?? [:]
+            if Array(store.keys) != [epochs[0].number] { return "\(holder.node) has epoch keys \(store.keys.sorted())" }
+        }
+        if let key = view.keysWithDeadline.first { return "\(key.name) waits for its destruction" }
+        if let former = view.lifecycle.formerHolders.first(where: { $0.wipe.confirmedAt == nil }) {
+            return "the wipe of \(former.wipe.node), which has left, is not confirmed"
+        }
+        let isOpen = history.versions.values.joined().contains { $0.isDestroyed && !$0.isReceiptComplete }
+        return isOpen ? "a receipt is not complete" : nil
+    }
+}

@@ -1,0 +1,92 @@
+import KeyModel
+import KeyReplication
+import Raft
+
+/// Operators who make and destroy keys in the first placement and ask for turnovers, at any node and without waiting
+/// for answers.
+extension SimulatedFederation {
+    /// The clients' keys are of the first tenant. The last one destroys nothing, so its key is wrapped again.
+    private static let tenants = ["acme", "acme", "beta", "gamma"]
+
+    func operateKeys() {
+        guard phase == .trouble, let placement = plan.placements.first else { return }
+        schedule(at: now + UInt64(20 + random.draw(below: 200)) * 1_000_000) { self.operateKeys() }
+        guard !target.isUpgrading, let node = anyNode(in: placement.group),
+            let wrapper = wrapper(at: node, placement.group), let body = nextRequest(in: placement.name, by: wrapper)
+        else { return }
+        request(body, of: placement.group, at: node)
+    }
+
+    private func nextRequest(in placement: String, by wrapper: SymbolicWrapper) -> KeyCommand.Body? {
+        let view = wrapper.view
+        if view.featureLevel < FeatureLevel.keyLifecycle { return .raiseFeatureLevel(FeatureLevel.keyLifecycle) }
+        switch random.draw(below: 60) {
+        case 0: return .lifecycle(.configure(epochPeriod: 2 * Milliseconds.hour, backupRetention: nil))
+        case 1, 2: return .lifecycle(.requestTurnover(tenantKeys: random.draw(below: 2) == 0))
+        default: break
+        }
+        guard let tenant = try? TenantName(Self.tenants[random.draw(below: Self.tenants.count)]) else { return nil }
+        if view.tenant(tenant) == nil {
+            return view.epochStatus.current.flatMap { try? wrapper.makeTenantKey(.first, of: tenant, under: $0) }
+                .map { .putTenantKey(.init(tenant: tenant, number: .first, wrapped: $0)) }
+        }
+        let prefix = "\(placement)/\(tenant)/d"
+        let keys = view.keys(withPrefix: prefix, limit: 1000).map(\.key)
+        if let key = keys.first(where: { $0.versions.contains { $0.state != .destroyed } }) {
+            return tenant.rawValue == Self.tenants.last ? nil : nextChange(of: key, by: wrapper)
+        }
+        guard let name = try? KeyName(parsing: "\(prefix)\(keys.count)"), let wrapped = wrapper.makeVersion(of: tenant)
+        else { return nil }
+        let id = KeyID(high: random.next(), low: random.next())
+        return .createKey(KeyCommand.CreateKey(id: id, name: name, algorithm: .aes256, wrapped: wrapped))
+    }
+
+    private func nextChange(of key: Key, by wrapper: SymbolicWrapper) -> KeyCommand.Body? {
+        if let pending = key.pendingVersion { return .activateVersion(key.name, pending.number) }
+        let living = key.versions.filter { $0.state != .destroyed }
+        let version = living[random.draw(below: living.count)]
+        let change: LifecycleCommand.StateChange
+        switch (version.state, random.draw(below: 8)) {
+        case (.pendingDestruction, 0): change = .cancelDestruction
+        case (.pendingDestruction, 1): change = .destroy(evenIfUsed: false)
+        case (.pendingDestruction, _): return nil
+        case (.active, 0..<5):
+            return wrapper.makeVersion(of: key.tenant).map {
+                .rotateKey(key.name, expected: key.generation, wrapped: $0)
+            }
+        default:
+            let wait = Int64(1 + random.draw(below: 20)) * Milliseconds.minute
+            change = .scheduleDestruction(wait: wait, evenIfUsed: false)
+        }
+        return .lifecycle(.changeState(key.name, version: version.state == .active ? nil : version.number, change))
+    }
+
+    /// Destroys the disks of former holders that cannot confirm their wipe, and vouches for that. Without the
+    /// directory's controllers none can.
+    func attestWipes() {
+        for placement in plan.placements {
+            let group = placement.group
+            guard let history = checker.groups[group]?.wraps else { continue }
+            for former in history.view.lifecycle.formerHolders where former.wipe.confirmedAt == nil {
+                let replica = ReplicaID(former.wipe.replica)
+                let node = node(SimulatedNode.number(of: replica))
+                let isGone = node.replica != replica || target.dead.contains(node.number)
+                guard isGone || !plan.isReconfigured && node.epochKeys[group] == nil, random.draw(below: 15) == 0,
+                    let leader = leader(of: group)
+                else { continue }
+                history.lostDisks[replica] = nil
+                if node.replica == replica { node.epochKeys[group] = nil }
+                request(.lifecycle(.attestWipe(replica: replica.rawValue, by: "operator")), of: group, at: leader)
+            }
+        }
+    }
+
+    private func request(_ body: KeyCommand.Body, of group: GroupID, at node: SimulatedNode) {
+        record(.management, node, about: group, body.words)
+        // The number tells equal requests apart in the log.
+        let header = CommandHeader(proposedAt: node.clock.date(now), principal: "operator/\(lastOperation)")
+        let payload = KeyCommandCodec.encode(KeyCommand(body, header: header))
+        if case .lifecycle(let command) = body { checker.groups[group]?.wraps.requests[payload] = (command, now) }
+        submit(payload, to: group, at: node, for: .maintenance { _ in })
+    }
+}

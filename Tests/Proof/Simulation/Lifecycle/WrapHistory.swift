@@ -1,0 +1,120 @@
+import Bytes
+import KeyModel
+import KeyReplication
+import Raft
+
+/// A number that stands for key material. An epoch key's check value is that number.
+typealias SymbolicKey = UInt64
+
+/// The epoch keys of one placement on one disk. They are synced when stored, so they survive crashes.
+typealias SimulatedEpochStore = [EpochNumber: SymbolicKey]
+
+extension WrappedKeyMaterial {
+    /// A symbolic wrap names the key inside and the one that opens it.
+    init(_ inner: SymbolicKey, under outer: SymbolicKey, _ wrapping: Wrapping) {
+        self.init(bytes: [UInt8](bigEndian: inner) + [UInt8](bigEndian: outer), wrapping: wrapping)
+    }
+
+    var inner: SymbolicKey { bytes.bigEndian(at: 0) }
+    var outer: SymbolicKey { bytes.bigEndian(at: 8) }
+}
+
+/// Every wrap that was ever made for a placement, committed or not, and what became of each version.
+final class WrapHistory {
+    struct Version {
+        let key: SymbolicKey
+        /// The true time from which it may be destroyed.
+        var destructibleFrom: UInt64?
+        var isDestroyed = false
+        var isReceiptComplete = false
+    }
+
+    static let firstEpochKey: SymbolicKey = 1
+    static let firstTenantKey: SymbolicKey = 2
+
+    private var lastKey = firstTenantKey
+    /// By key: those that it was wrapped under.
+    private var outerKeys: [SymbolicKey: Set<SymbolicKey>] = [firstTenantKey: [firstEpochKey]]
+    var versions: [KeyID: [Version]] = [:]
+    /// By payload: what operators asked, and the true time of that.
+    var requests: [[UInt8]: (command: LifecycleCommand, at: UInt64)] = [:]
+    /// By epoch key: the replicas that have ever stored it.
+    var copies: [SymbolicKey: Set<ReplicaID>] = [:]
+    /// Disks that were taken out of their machines. Their keys exist until an operator destroys them.
+    var lostDisks: [ReplicaID: SimulatedEpochStore] = [:]
+    /// Holders since feature level `keyLifecycle`; receipts do not speak of earlier ones.
+    var holders: Set<ReplicaID> = []
+    /// The newest rows that any node has shown.
+    var view = KeyView()
+    /// What the last check saw of them.
+    var checked = (index: LogIndex.zero, epoch: EpochNumber.first, replicas: 1)
+
+    func newKey() -> SymbolicKey {
+        lastKey += 1
+        return lastKey
+    }
+
+    func wrap(_ inner: SymbolicKey, under outer: SymbolicKey, _ wrapping: WrappedKeyMaterial.Wrapping)
+        -> WrappedKeyMaterial
+    {
+        outerKeys[inner, default: []].insert(outer)
+        return WrappedKeyMaterial(inner, under: outer, wrapping)
+    }
+
+    /// Whether some chain of wraps leads from one key down to the other.
+    func leads(from outer: SymbolicKey, to inner: SymbolicKey) -> Bool {
+        outer == inner || outerKeys[inner]?.contains { leads(from: outer, to: $0) } == true
+    }
+}
+
+/// Wraps as a node does: only with what its own rows and epoch keys open.
+struct SymbolicWrapper: KeyWrapping {
+    let history: WrapHistory
+    let view: KeyView
+    let store: SimulatedEpochStore
+
+    var opensAllTenantKeys: Bool { view.tenants.flatMap(\.keys).allSatisfy { (try? open($0)) != nil } }
+
+    /// Nil where the node cannot open the tenant's newest key.
+    func makeVersion(of tenant: TenantName) -> WrappedKeyMaterial? {
+        guard let current = view.tenant(tenant)?.current, let outer = try? open(current) else { return nil }
+        return history.wrap(history.newKey(), under: outer, .tenantKey(current.number))
+    }
+
+    func makeTenantKey(_ number: TenantKeyNumber, of tenant: TenantName, under epoch: EpochNumber) throws(KMSError)
+        -> WrappedKeyMaterial
+    {
+        history.wrap(history.newKey(), under: try key(of: epoch), .epoch(epoch))
+    }
+
+    func rewrap(_ key: TenantKey, of tenant: TenantName, under epoch: EpochNumber) throws(KMSError)
+        -> WrappedKeyMaterial
+    {
+        history.wrap(try open(key), under: try self.key(of: epoch), .epoch(epoch))
+    }
+
+    func rewrap(_ version: KeyVersion, of key: Key, under tenantKey: TenantKeyNumber) throws(KMSError)
+        -> WrappedKeyMaterial
+    {
+        let outer = try open(view.tenant(key.tenant)?.key(tenantKey))
+        return history.wrap(try open(version, of: key), under: outer, .tenantKey(tenantKey))
+    }
+
+    func open(_ version: KeyVersion, of key: Key) throws(KMSError) -> SymbolicKey {
+        try open(version.wrapped, with: try open(version.tenantKey.flatMap { view.tenant(key.tenant)?.key($0) }))
+    }
+
+    private func open(_ key: TenantKey?) throws(KMSError) -> SymbolicKey {
+        try open(key?.wrapped, with: try self.key(of: key?.epoch))
+    }
+
+    private func open(_ wrapped: WrappedKeyMaterial?, with outer: SymbolicKey) throws(KMSError) -> SymbolicKey {
+        guard let wrapped, wrapped.outer == outer else { throw KMSError(.corruption, "the wrap does not open") }
+        return wrapped.inner
+    }
+
+    private func key(of epoch: EpochNumber?) throws(KMSError) -> SymbolicKey {
+        guard let epoch, let key = store[epoch] else { throw KMSError(.sealed, "the epoch key is not here") }
+        return key
+    }
+}
