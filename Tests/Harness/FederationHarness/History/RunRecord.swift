@@ -97,6 +97,10 @@ package struct RunRecord: Sendable {
     package var unopened: [Int] = []
     /// What was found of a placement's material or plaintext outside it, for a person; also what `pull` got.
     package var leaks: [String] = []
+    /// Epochs that every holder had wiped at the end; nil without a load that turns them over.
+    package var turnovers: Int?
+    /// What such loads found wrong with their keys and receipts.
+    package var turnoverProblems: [String] = []
     package var storms: [Storm] = []
     /// Whatever kept the run from being what the scenario says: it does not pass then.
     package var mishaps: [String] = []

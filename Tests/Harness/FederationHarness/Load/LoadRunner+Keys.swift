@@ -84,12 +84,14 @@ extension LoadRunner {
     /// Operators and workloads of the trust domain may do what they like with the keys of the loads.
     private func policy(for placement: String) -> String {
         let trustDomain = context.environment.trustDomain
+        // Released nodes do not know the word.
+        let destroy = loads.contains { $0.kind == .destruction } ? ", destroy" : ""
         return """
             statements:
               - id: chaos
                 effect: allow
                 principals: ["spiffe://\(trustDomain)/operator/*", "spiffe://\(trustDomain)/workload/*"]
-                actions: [use, manage, read, describeKey]
+                actions: [use, manage, read, describeKey\(destroy)]
                 keys: {tenant: \(context.names.tenant(placement))}
             """
     }

@@ -25,6 +25,7 @@ package final class LoadRunner: Sendable {
     let ownClient: Int
     private let drivers: [any LoadDriver]
     private let state = Mutex(State())
+    var turnovers: [TurnoverLoad] { drivers.compactMap { $0 as? TurnoverLoad } }
 
     /// - Parameter seed: chooses what the loads do; how the calls interleave it does not.
     package init(
@@ -61,6 +62,7 @@ package final class LoadRunner: Sendable {
         case .policies: PoliciesLoad(load, context)
         case .listing: ListingLoad(load, context)
         case .revocation: RevocationLoad(load, context)
+        case .turnover, .destruction: TurnoverLoad(load, context)
         case .registers: RegistersLoad(load, context)
         case .overload, .finalRead, .callers: nil
         }

@@ -110,6 +110,13 @@ package struct ScenarioRun: Sendable {
     private func inspect(_ session: ScenarioSession) async {
         progress("read back")
         let (system, recorder) = (session.system, session.recorder)
+        for load in session.loads.turnovers {
+            let (turnovers, problems) = await load.inspect()
+            recorder.change { record in
+                record.turnovers = min(turnovers, record.turnovers ?? .max)
+                record.turnoverProblems += problems
+            }
+        }
         let reads = await session.loads.finalReads()
         let (reopened, unopened) = await session.loads.reopen()
         recorder.change { record in

@@ -55,6 +55,8 @@ package enum Measure: String, Sendable, CaseIterable, Codable {
     case refusalAfterFull
     /// Nodes that ended by themselves.
     case nodesEnded
+    /// Epochs that were retired and wiped.
+    case turnovers
     /// Longest time until all clusters of a storm had all their seeds.
     case stormTime
     case stormLongestCall
@@ -82,7 +84,8 @@ package enum Measure: String, Sendable, CaseIterable, Codable {
         case .writesBack, .cryptoGap, .affectedCryptoGap, .longestCrypto, .kubernetesGap, .minorityServes,
             .revocationLag, .nodeReady, .firstCrypto, .refusalAfterFull, .stormTime, .stormLongestCall:
             .seconds
-        case .writeErrors, .cryptoErrors, .affectedCryptoErrors, .kubernetesErrors, .writers, .nodesEnded, .stormErrors,
+        case .writeErrors, .cryptoErrors, .affectedCryptoErrors, .kubernetesErrors, .writers, .nodesEnded, .turnovers,
+            .stormErrors,
             .leaks, .lostWrites, .violations, .unknownHistories, .auditMismatches:
             .count
         case .secondsWithWrites, .secondsWithCrypto, .goodput, .ordinaryShare: .share
@@ -90,7 +93,7 @@ package enum Measure: String, Sendable, CaseIterable, Codable {
         }
     }
 
-    package var isMoreBetter: Bool { unit == .share || self == .nodesEnded }
+    package var isMoreBetter: Bool { unit == .share || self == .nodesEnded || self == .turnovers }
 
     /// What must hold in every run of Claviger whatever the file says.
     package static let always: [Expectation] = [

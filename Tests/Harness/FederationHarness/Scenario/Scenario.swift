@@ -83,6 +83,10 @@ package struct Load: Sendable, Equatable {
         case listing
         /// Disables a key that probes use, waits until no node serves it any more, and enables it again.
         case revocation
+        /// Asks for one turnover of the epoch after the other, every second one with the tenant keys.
+        case turnover
+        /// Makes, uses and destroys one key after the other.
+        case destruction
         /// Writes and reads registers of etcd.
         case registers
         /// What a fault's callers ask without pause; no load that a file can name.

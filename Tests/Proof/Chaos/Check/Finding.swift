@@ -18,6 +18,8 @@ package struct Finding: Sendable, Codable, Equatable {
         case servedWithoutQuorum
         /// A ciphertext that must open was refused, or opened to something else.
         case unopened
+        /// A turnover or receipt that is not complete, a key that it lost, or a destroyed one that still decrypts.
+        case turnover
         /// Two leaders of one group in one term.
         case twoLeaders
         /// An answer about a policy that its history does not explain.

@@ -28,12 +28,14 @@ package struct Judgement: Sendable, Equatable {
         let mostLeaders = checker.checkLeaders()
         checker.checkAudit()
         for leak in record.leaks { checker.report(.leak, leak) }
+        for problem in record.turnoverProblems { checker.report(.turnover, problem) }
         findings = checker.findings
 
         var figures = RunFigures(record, staleness: bounds, disabled: disabled).values
         figures[.minorityServes] = longestIsolated.map(RunTime.seconds)
         figures[.revocationLag] = revocationLags.sorted().percentile(99).map(RunTime.seconds)
         figures[.writers] = mostLeaders.map(Double.init)
+        figures[.turnovers] = record.turnovers.map(Double.init)
         let kinds = findings.map(\.kind)
         // Writes that could not be read may be lost, so the run does not show that none was.
         let lost = kinds.count { $0 == .lostWrite }

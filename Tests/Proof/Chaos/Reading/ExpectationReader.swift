@@ -55,6 +55,7 @@ struct ExpectationReader {
         case .firstCrypto: withoutLoad([.crypto, .probe, .kubernetes]) ?? withoutStart
         case .refusalAfterFull: withoutLoad([.writes, .lifecycle]) ?? withoutFault([.fillDisk])
         case .stormTime, .stormLongestCall, .stormErrors: withoutFault([.storm])
+        case .turnovers: withoutLoad([.turnover, .destruction])
         case .goodput: withoutFault([.overload])
         case .ordinaryShare: withoutLoad([.crypto]) ?? withoutFault([.overload])
         case .writers, .termsPerMinute, .nodeReady, .nodesEnded, .leaks, .lostWrites, .violations, .unknownHistories,

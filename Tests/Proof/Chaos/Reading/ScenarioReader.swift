@@ -154,7 +154,7 @@ struct ScenarioReader: Sendable {
         return load
     }
 
-    /// Keys that a kind takes beside the placement. A revocation sets its own pace.
+    /// Keys that a kind takes beside the placement. Those without a rate set their own pace.
     private static func settings(of kind: Load.Kind) -> [String] {
         switch kind {
         case .writes, .crypto, .kubernetes: ["rate", "regions"]
@@ -162,7 +162,7 @@ struct ScenarioReader: Sendable {
         case .probe: ["rate"]
         case .policies: ["rate", "keys", "regions"]
         case .listing: ["rate", "clients", "regions"]
-        case .revocation: ["regions"]
+        case .revocation, .turnover, .destruction: ["regions"]
         case .overload, .finalRead, .callers: []
         }
     }

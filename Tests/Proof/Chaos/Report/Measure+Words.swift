@@ -23,6 +23,7 @@ extension Measure {
         case .firstCrypto: "start to first crypto"
         case .refusalAfterFull: "full disk to refusal"
         case .nodesEnded: "nodes that ended"
+        case .turnovers: "epochs turned over"
         case .stormTime: "storm done after"
         case .stormLongestCall: "longest call of a storm"
         case .stormErrors: "failed calls of a storm"

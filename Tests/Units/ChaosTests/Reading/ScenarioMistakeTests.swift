@@ -50,7 +50,7 @@ struct ScenarioMistakeTests {
     static let regions = "known here: eu-west, eu-central, eu-north, us-east, us-central, us-west"
     static let noLoad =
         "there is no such load of claviger; known here: writes, lifecycle, crypto, kubernetes, probe, policies, "
-        + "listing, revocation"
+        + "listing, revocation, turnover, destruction"
     static let noRegion = "needs a fault that is about a region's clients: 'lose', 'split', or clients cut off"
     static let nothing =
         "schedule[1]: nothing happens; one of 'kill', 'end', 'start', 'pause', 'resume', 'roll', 'lose', 'losePower', "
