@@ -43,6 +43,14 @@ struct RateLimitTests {
             try await expect("epoch_period_seconds", 86_400...86_400)
             try await expect("epoch_age_seconds", 1...180)
             try await expect("versions_pending_destruction", 0...0)
+            let policy = """
+                statements:
+                  - id: end
+                    effect: allow
+                    principals: ["spiffe://claviger.local/operator/admin"]
+                    actions: [scheduleDestruction]
+                """
+            _ = try await client.putPolicy(placement: "eu", name: "end", document: policy)
             _ = try await client.changeState(.scheduleDestruction, of: TestFederation.key, evenIfUsed: true)
             try await expect("versions_pending_destruction", 1...1)
             _ = try await blocking { LocalProcess.stop([try federation.process("eu-north")]) }

@@ -112,6 +112,17 @@ import UnaryGRPC
         for _ in 0..<300 { try #require(await dataKey() == nil) }
     }
 
+    @Test func `a ciphertext counts for the tenant of its key, from the cache too`() async throws {
+        let (keys, lane) = (node.keys, try node.keys.makeLane())
+        for key in [Self.busy, Self.quiet, Self.busy, Self.quiet] {
+            let sealed = try await client.encrypt(request(key)).ciphertext
+            let flows = [0, 8, 20, sealed.count].map { count in
+                sealed.prefix(count).withUnsafeBytes { keys.flow(ofCiphertext: $0, on: lane) }
+            }
+            #expect(flows == [nil, nil, nil, keys.flow(ofKey: key)])
+        }
+    }
+
     @Test func `a stranger does not fill the window of the tenant it names`() async throws {
         _ = try await batch(1, by: stranger)
         node.disk.stall(true)

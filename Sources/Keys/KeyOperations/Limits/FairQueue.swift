@@ -53,18 +53,23 @@ extension FairQueue: Sendable where Flow: Sendable, Element: Sendable {}
 extension FairQueue.Backlog: Sendable where Element: Sendable {}
 
 /// A queue of two stacks. Unlike a slice it releases an element on removal, and elements may hold plaintext.
-struct FIFO<Element> {
+package struct FIFO<Element> {
     private var front: [Element] = []
     private var back: [Element] = []
 
-    var count: Int { front.count + back.count }
+    package init() {}
+
+    package var count: Int { front.count + back.count }
     var first: Element? { front.last ?? back.first }
 
-    mutating func append(_ element: Element) { back.append(element) }
-    mutating func prepend(_ element: Element) { front.append(element) }
+    /// Adds a last element.
+    package mutating func append(_ element: Element) { back.append(element) }
+    /// Adds a first element.
+    package mutating func prepend(_ element: Element) { front.append(element) }
 
+    /// Nil if the queue is empty.
     @discardableResult
-    mutating func removeFirst() -> Element? {
+    package mutating func removeFirst() -> Element? {
         if front.isEmpty {
             swap(&front, &back)
             front.reverse()

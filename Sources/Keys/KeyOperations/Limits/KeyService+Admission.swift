@@ -4,6 +4,14 @@ import KeyModel
 import KeyReplication
 import Synchronization
 
+/// Whose turn a call waits for.
+package enum Flow: Hashable, Sendable {
+    /// A hash of placement and tenant.
+    case tenant(Int)
+    /// A hash of a principal that is not known to be allowed in the tenant it names. Such a flow narrows no window.
+    case principal(Int)
+}
+
 extension KeyService {
     /// Counts one use against the placement's rate limits. Only for a caller that is authorized, so that nobody else
     /// can empty a bucket.
@@ -39,10 +47,18 @@ extension KeyService {
     }
 
     /// The flow of the tenant whose key a ciphertext names; nil if that key is not here.
-    package func flow(ofCiphertext ciphertext: UnsafeRawBufferPointer) -> Flow? {
+    package func flow(ofCiphertext ciphertext: UnsafeRawBufferPointer, on lane: CryptoLane) -> Flow? {
+        // A header begins with 8 bytes that end with the placement's length, then the placement and the key's id.
+        guard ciphertext.count > 8 else { return nil }
+        var hasher = Hasher()
+        hasher.combine(bytes: .init(rebasing: ciphertext.prefix(8 + Int(ciphertext[7]) + CiphertextHeader.keyIDSize)))
+        let key = hasher.finalize()
+        if let known = lane.flows[key] { return known }
         guard let header = try? CiphertextHeader(parsing: ciphertext), let id = KeyID(header.keyID),
             let placement = try? PlacementName(header.placement), let entry = placements[placement]?.view.key(id)
         else { return nil }
-        return flow(ofKey: "\(placement.rawValue)/\(entry.key.tenant.rawValue)")
+        if lane.flows.count >= CryptoLane.mostFlows { lane.flows = [:] }
+        lane.flows[key] = flow(ofKey: "\(placement.rawValue)/\(entry.key.tenant.rawValue)")
+        return lane.flows[key]
     }
 }

@@ -5,7 +5,11 @@ import Raft
 
 /// The cipher contexts of one event loop, so that it serves crypto without locks. Confined to that loop.
 package final class CryptoLane {
+    static let mostFlows = 65_536
+
     let cipher: MessageCipher
+    /// By a hash of placement and key id, so that a ciphertext is not parsed twice. A key never changes its tenant.
+    var flows: [Int: Flow] = [:]
 
     init(cipher: MessageCipher) { self.cipher = cipher }
 }

@@ -150,9 +150,8 @@ package final class CryptoHandler: UnaryService {
     private func submit<Item>(_ job: Job<Item>) {
         let bound = NIOLoopBound(job, eventLoop: job.call.eventLoop)
         let count = job.doubts.isEmpty ? job.items.count : job.doubts.count
-        scheduler.submit(job.call, tenant: job.items[0].flow(in: service), items: count) {
-            self.run(bound.value, $0, count: $1)
-        }
+        let tenant = state(of: job.call.loop).crypto.flatMap { job.items[0].flow(in: service, on: $0) }
+        scheduler.submit(job.call, tenant: tenant, items: count) { self.run(bound.value, $0, count: $1) }
     }
 
     private func run<Item>(_ job: Job<Item>, _ ticket: FairScheduler.Ticket, count: Int) {
@@ -206,7 +205,7 @@ private protocol CryptoItem: Sendable {
     associatedtype Reply: Message
     associatedtype BatchReply: Message
 
-    func flow(in service: KeyService) -> Flow?
+    func flow(in service: KeyService, on lane: CryptoLane) -> Flow?
     func run(by service: KeyService, in context: RequestContext, on lane: CryptoLane) -> AuditedResult<Reply>
     static func batchReply(_ results: [Result<Reply, KMSError>]) -> BatchReply
 }
@@ -214,7 +213,7 @@ private protocol CryptoItem: Sendable {
 extension Claviger_V1_EncryptRequest: CryptoItem {
     fileprivate typealias Reply = Claviger_V1_EncryptResponse
 
-    fileprivate func flow(in service: KeyService) -> Flow? { service.flow(ofKey: key) }
+    fileprivate func flow(in service: KeyService, on lane: CryptoLane) -> Flow? { service.flow(ofKey: key) }
 
     fileprivate func run(by service: KeyService, in call: RequestContext, on lane: CryptoLane) -> AuditedResult<Reply> {
         let asked = EncryptRequest(key: key, version: keyVersion, plaintext: Array(plaintext), context: context.pairs)
@@ -242,7 +241,9 @@ extension Claviger_V1_EncryptRequest: CryptoItem {
 extension Claviger_V1_DecryptRequest: CryptoItem {
     fileprivate typealias Reply = Claviger_V1_DecryptResponse
 
-    fileprivate func flow(in service: KeyService) -> Flow? { ciphertext.withUnsafeBytes(service.flow(ofCiphertext:)) }
+    fileprivate func flow(in service: KeyService, on lane: CryptoLane) -> Flow? {
+        ciphertext.withUnsafeBytes { service.flow(ofCiphertext: $0, on: lane) }
+    }
 
     fileprivate func run(by service: KeyService, in call: RequestContext, on lane: CryptoLane) -> AuditedResult<Reply> {
         let asked = DecryptRequest(

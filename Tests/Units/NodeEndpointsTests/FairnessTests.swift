@@ -1,4 +1,5 @@
 import KeyOperations
+import NodeEndpoints
 import Testing
 
 struct FairQueueTests {

@@ -1,10 +1,4 @@
-/// Whose turn a call waits for.
-package enum Flow: Hashable, Sendable {
-    /// A hash of placement and tenant.
-    case tenant(Int)
-    /// A hash of a principal that is not known to be allowed in the tenant it names. Such a flow narrows no window.
-    case principal(Int)
-}
+package import KeyOperations
 
 /// Fair queueing by windows: how many items each flow may have between admission and the end of their audit commit.
 ///
