@@ -12,7 +12,7 @@ final class SimulatedHolder {
     let view: KeyView
     var timer = DeadlineTimer()
     /// Small batches, so that faults come between the keys of a tenant.
-    var planner = RewrapPlanner(batchBytes: 400)
+    var planner = RewrapPlanner(batchBytes: 300)
     /// The epoch steps of the pass under way.
     var tried: [EpochStep] = []
     var isMaintainingKeys = false
@@ -54,7 +54,8 @@ extension SimulatedFederation {
         var due = holder.timer.due(in: holder.view, monotonic: clock.uptime(now), now: clock.date(now))
         guard holder.isLeader, let wrapper = wrapper(at: holder.node, holder.group) else { return }
         let batch = holder.planner.next(in: holder.view, by: wrapper)
-        if !batch.isEmpty { due.append(.rewrap(batch)) }
+        // A busy leader refuses some, and the planner goes on behind them.
+        if !batch.isEmpty, !strikes(.turnover, oneIn: 6) { due.append(.rewrap(batch)) }
         carryOut(due[...], at: holder)
     }
 
