@@ -3,9 +3,9 @@ import Simulation
 
 /// A key as clients see it, in steps that happen at one moment each.
 ///
-/// `KeyCallSpecification` defines each command. A client's rotation is more than one: a version is added, activated once
-/// every holder has it, and then the key is returned as it is at that moment. So an answered rotation is two steps, one
-/// that adds and one that reads. Activations are steps of their own, as nodes make them by themselves.
+/// `KeyCallSpecification` defines each command. A client's rotation is more than one: a version is added, activated
+/// once every holder has it, and then the key is returned as it is at that moment. So an answered rotation is two
+/// steps, one that adds and one that reads. Activations are steps of their own, as nodes make them by themselves.
 struct KeyStepSpecification: SequentialSpecification {
     enum Request: Hashable, Sendable {
         case ask(KeyRequest.Action)

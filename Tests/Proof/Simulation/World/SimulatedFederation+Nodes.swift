@@ -6,21 +6,6 @@ import Raft
 import Storage
 import Wire
 
-/// One process on a node, as its peers know it.
-final class SimulatedProcess {
-    let number: Int
-    let process: UInt64
-    let hello: PeerHello
-    let identity: PeerIdentity
-
-    init(_ node: SimulatedNode) {
-        number = node.number
-        process = node.process
-        hello = node.hello
-        identity = node.identity
-    }
-}
-
 extension SimulatedFederation {
     // MARK: Processes
 

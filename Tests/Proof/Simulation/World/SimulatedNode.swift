@@ -188,6 +188,21 @@ final class SimulatedNode {
     }
 }
 
+/// One process on a node, as its peers know it.
+final class SimulatedProcess {
+    let number: Int
+    let process: UInt64
+    let hello: PeerHello
+    let identity: PeerIdentity
+
+    init(_ node: SimulatedNode) {
+        number = node.number
+        process = node.process
+        hello = node.hello
+        identity = node.identity
+    }
+}
+
 /// A machine's monotonic clock, which counts on through pauses and restarts and may run too fast or too slow.
 struct SimulatedClock {
     /// Thousandths of the true rate.
