@@ -119,7 +119,7 @@ let package = Package(
             name: "Simulation",
             dependencies: [
                 "CCrashDisk", "Raft", "KeyModel", "Wire", "KeyCrypto", "Audit", "Storage", "Peering", "Cluster",
-                "KeyReplication",
+                "KeyReplication", "Bytes",
             ]),
 
         // 7: protocols

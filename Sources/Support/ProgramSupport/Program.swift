@@ -55,7 +55,7 @@ package struct Program: Sendable {
             }
             do {
                 _ = try root.parseAsRoot(rest)
-            } catch where root.exitCode(for: error) != .success {
+            } catch  where root.exitCode(for: error) != .success {
                 throw error
             } catch {}
             throw ValidationError("this command takes no --version with a value")

@@ -98,7 +98,9 @@ package final class EpochStore: Sendable, Redacted {
         let file = EpochStoreFile(cluster: cluster, replica: replica, generation: generation)
         let bytes = try file.encode(entries, seal: seal)
         for path in paths {
-            try bytes.withRawBytes { (bytes) throws(CryptoError) in try SecretFile.replaceAndOverwrite(path, with: bytes) }
+            try bytes.withRawBytes { (bytes) throws(CryptoError) in
+                try SecretFile.replaceAndOverwrite(path, with: bytes)
+            }
         }
     }
 
