@@ -139,6 +139,7 @@ extension Node {
         case .low: reasons.append("the disk of node \(settings.node.name) is nearly full: it takes no writes")
         case .full: reasons.append("the disk of node \(settings.node.name) is full: it takes no entries from others")
         }
+        reasons += controllers.epochs.sealedPlacements.map { "an epoch key of placement \($0) is missing" }
         if audit.isDegraded { reasons.append("the audit log is failing or slow") }
         if cluster.diskAcceptance.isUnknown(as: settings.node.name), !controllers.directory.isRegistered {
             reasons.append("the federation does not know this node: apply a topology that has it")

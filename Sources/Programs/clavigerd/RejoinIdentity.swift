@@ -74,7 +74,7 @@ struct RejoinIdentity {
     static func clearEpochKeys(_ settings: NodeSettings, isRejoining: Bool) throws {
         for name in EpochStore.fileNames {
             let path = "\(settings.secretsPath)/\(name)"
-            let aside = "\(path).former"
+            let aside = path + EpochStore.asideSuffix
             if isRejoining, TextFile.exists(aside) { try FileManager.default.removeItem(atPath: aside) }
             guard TextFile.exists(path) else { continue }
             if isRejoining {

@@ -56,6 +56,11 @@ struct LifecycleCommandTests {
             try await run("placement attest-wipe eu eu-north", says: "attested by")
             let closed = try await client.receipt(for: key, version: 1)
             #expect(closed.goneFromBackupsFrom - closed.goneFromStoresSince == 2 * 86_400_000)
+            for (days, counted) in [(1, 2), (9, 9)] as [(Int, Int64)] {
+                try await run("placement configure eu --backup-retention \(days)d", says: "\(days)d")
+                let date = try await client.receipt(for: key, version: 1).goneFromBackupsFrom
+                #expect(date - closed.goneFromStoresSince == counted * 86_400_000)
+            }
             try await run("placement turnover eu --tenant-keys --wait", says: "complete")
             try await federation.expectDecrypt(at: "eu-north", of: kept, giving: [2])
         }

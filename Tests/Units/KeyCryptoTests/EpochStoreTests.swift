@@ -57,6 +57,19 @@ struct EpochStoreTests {
         }
     }
 
+    @Test("Keys that were set aside come back where the log knows them, and leave no copy")
+    func setAside() throws {
+        for epoch in [5, 6] as [UInt32] { _ = try open().put(secret(Array(0..<32)), placement: "eu", epoch: epoch) }
+        for path in EpochStore.fileNames.map({ "\(directory.path)/\($0)" }) {
+            try #require(rename(path, path + EpochStore.asideSuffix) == 0)
+        }
+        try open().reclaim { $0.id.epoch == 5 }
+        #expect(try open().list().map(\.id.epoch) == [5])
+        #expect(try open().remove(placement: "eu", epoch: 5))
+        try open().reclaim { _ in true }
+        #expect(try open().list().map(\.id.epoch) == [6])
+    }
+
     @Test("The same key may be stored twice, another key for the epoch may not")
     func conflict() throws {
         let store = try open()

@@ -98,7 +98,12 @@ extension Operations {
                 #expect(usage.totals == [.init(version: .first, uses: 3, bytes: 6)])
 
                 for _ in 0..<2 { _ = try await node.rotateKey() }
+                _ = try await node.rotateKey()
+                try await change(schedule, 3, at: node)
                 await federation.isolate(other)
+                #expect(
+                    await refusal { try await change(.destroy(evenIfUsed: false), 3, at: node) }?.code
+                        == .invalidKeyState)
                 #expect(await refusal { try await change(schedule, 2, at: node) }?.code == .invalidKeyState)
                 #expect(try await node.keys.usage(of: name, in: node.context()).silent == [other.name])
             }
@@ -121,6 +126,27 @@ extension Operations {
                 try await eventually("version 2 protects") { key(at: node)?.primary.rawValue == 2 }
                 try await Task.sleep(for: .milliseconds(100))
                 #expect(key(at: node)?.versions.count == 2)
+            }
+        }
+
+        @Test("A forbid on one key holds against its tenant's default, and leaves a destruction to be cancelled")
+        func forbids() async throws {
+            try await run { _, node in
+                try await change(.scheduleDestruction(wait: KeyUsage.recent, evenIfUsed: false), at: node)
+                let forbid = PolicyStatement(
+                    id: "no", effect: .forbid, principals: [try PrincipalPattern(parsing: Federation.workload)],
+                    actions: [.group(.destroy), .action(.rotateKey)],
+                    keys: KeySelector(name: try NamePattern(parsing: "orders")))
+                _ = try await node.keys.putPolicy(
+                    Policy(name: "no", statements: [forbid]), placement: "eu", idempotencyKey: [], in: node.context())
+                #expect(
+                    await refusal { try await change(.destroy(evenIfUsed: true), at: node) }?.code == .permissionDenied)
+                try await change(.cancelDestruction, at: node)
+                let refused = await refusal {
+                    try await node.keys.setRotation(
+                        .init(uses: 1), of: "eu/acme", idempotencyKey: [], in: node.context())
+                }
+                #expect(refused?.code == .permissionDenied)
             }
         }
 

@@ -7,6 +7,11 @@ package final class EpochStore: Sendable, Redacted {
     /// The two copies inside the store's directory.
     package static let fileNames = ["epoch-keys.sealed", "epoch-keys.second.sealed"]
 
+    /// What their names end with once a start without the node's RocksDB has set them aside.
+    package static let asideSuffix = ".former"
+
+    /// The keys that were set aside, if they are this replica's.
+    private let aside: EpochStore?
     private let cluster: [UInt8]
     private let replica: UInt64
     private let paths: [String]
@@ -21,13 +26,17 @@ package final class EpochStore: Sendable, Redacted {
     /// Opens the store of `replica` in `directory`, which must exist; without any copy this store is new and empty.
     /// Throws `storeDamaged`, `storeForeign` or `sealedFileRejected` when no copy can be trusted, and touches nothing.
     package init(
-        directory: String, cluster: [UInt8], replica: UInt64, seal: any Seal
+        directory: String, cluster: [UInt8], replica: UInt64, seal: any Seal, suffix: String = ""
     ) throws(CryptoError) {
         guard (1...64).contains(cluster.count) else { throw .invalidInput("cluster id") }
         self.cluster = cluster
         self.replica = replica
         self.seal = seal
-        paths = Self.fileNames.map { directory + "/" + $0 }
+        paths = Self.fileNames.map { directory + "/" + $0 + suffix }
+        aside =
+            suffix.isEmpty
+            ? try? EpochStore(
+                directory: directory, cluster: cluster, replica: replica, seal: seal, suffix: Self.asideSuffix) : nil
         let found = try Self.load(paths, cluster: cluster, replica: replica, seal: seal)
         entries = Mutex(found.entries)
         writer = Mutex(found.generation)
@@ -71,6 +80,22 @@ package final class EpochStore: Sendable, Redacted {
             entries.removeValue(forKey: EpochID(placement: placement, epoch: epoch)) != nil
         }
     }
+
+    /// Takes back the keys that were set aside and that the log knows, so that their wipe leaves no copy.
+    package func reclaim(where isKnown: (EpochListing) -> Bool) throws(CryptoError) {
+        guard let aside else { return }
+        for id in aside.list().filter(isKnown).map(\.id) {
+            guard let stored = aside.entries.withLock({ $0[id] }) else { continue }
+            try change { (entries) throws(CryptoError) in
+                entries[id] = stored
+                return true
+            }
+            _ = try aside.remove(placement: id.placement, epoch: id.epoch)
+        }
+    }
+
+    /// Throws unless the store can be written now.
+    package func probe() throws(CryptoError) { try change { _ in true } }
 
     /// What the store holds, in order, without secrets.
     package func list() -> [EpochListing] {

@@ -48,6 +48,14 @@ package final class CompiledPolicies: Sendable {
         return AccessDecision(verdict: allowing.isEmpty ? .notAllowed : .allowed, statements: allowing)
     }
 
+    /// The statements that forbid the request for some keys of its tenant, whatever names and tags they select.
+    package func forbidsWithinTenant(_ request: AccessRequest) -> [String] {
+        rules[request.action.position].filter { rule in
+            rule.effect == .forbid && rule.principals.contains { $0.matches(request.principal) }
+                && KeySelector(placement: rule.keys.placement, tenant: rule.keys.tenant).matches(request.target)
+        }.map(\.name)
+    }
+
     /// How each statement bears on the request.
     package func explain(_ request: AccessRequest) -> [StatementExplanation] {
         PolicyEvaluator.explain(request, policies: policies)

@@ -88,8 +88,12 @@ package struct PolicyStatement: Hashable, Sendable {
 
     /// The actions that the statement speaks of; some may stand twice.
     var coveredActions: [Action] {
-        let named = actions.flatMap(\.actions)
-        return effect == .forbid ? named + named.flatMap(\.equivalents) : named
+        guard effect == .forbid else { return actions.flatMap(\.actions) }
+        // Whoever forbids destroying does not mean that a destruction cannot be stopped.
+        let named = actions.flatMap { selector in
+            selector.actions.filter { $0 != .cancelDestruction || selector != .group(.destroy) }
+        }
+        return named + named.flatMap(\.equivalents)
     }
 
     package var problem: String? {

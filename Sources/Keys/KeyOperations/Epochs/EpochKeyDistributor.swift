@@ -49,6 +49,13 @@ package final class EpochKeyDistributor: Sendable {
         }
     }
 
+    /// The placements with keys under an epoch key that this node lacks.
+    package var sealedPlacements: [PlacementName] {
+        service.placements.all.filter { runtime in
+            runtime.view.openEpochs.contains { $0.tenantKeys > 0 && key(of: $0.number, in: runtime.name) == nil }
+        }.map(\.name)
+    }
+
     private var own: UInt64 { service.cluster.replica.rawValue }
 
     /// The key of an epoch; nil while this node does not have it.
@@ -85,6 +92,16 @@ package final class EpochKeyDistributor: Sendable {
 
     /// Tries each step that is due once.
     private func maintain(_ runtime: PlacementRuntime) async {
+        do {
+            try runtime.whileHeld {
+                try service.materials.epochs.reclaim {
+                    $0.id.placement == runtime.name.rawValue
+                        && $0.checkValue == runtime.view.epoch(EpochNumber($0.id.epoch))?.keyCheckValue
+                }
+            }
+        } catch {
+            return observe(error, runtime.name)
+        }
         var tried: [EpochStep] = []
         // The list is read under the lock of `store`, so that it has a key which is being written.
         while !Task.isCancelled, tried.count < 128, let stored = try? runtime.whileHeld({ stored(at: runtime) }) {
@@ -97,8 +114,7 @@ package final class EpochKeyDistributor: Sendable {
                 try await take(step, at: runtime)
             } catch {
                 observe(error, runtime.name)
-                // A leader that cannot store its keys would announce one epoch after the other.
-                if case .begin = step { return (try? await Task.sleep(for: .seconds(2))) ?? () }
+                if case .begin = step { return }
             }
         }
     }
@@ -110,6 +126,8 @@ package final class EpochKeyDistributor: Sendable {
             try await service.auditedByItself(.manageEpochs, at: runtime) { $0.effect = "epoch key \(number) wiped" }
         case .fetch(let number): await fetch(number, at: runtime)
         case .begin(let number):
+            // A leader that cannot store its keys would announce one epoch after the other.
+            try service.materials.epochs.probe()
             let hierarchy = service.materials.hierarchy
             let secret = try hierarchy.generateKey()
             let value = try hierarchy.checkValue(of: secret, placement: runtime.name.rawValue, epoch: number.rawValue)

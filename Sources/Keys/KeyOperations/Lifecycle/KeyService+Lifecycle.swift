@@ -24,7 +24,8 @@ extension KeyService {
             switch change {
             case .scheduleDestruction(_, true), .destroy(true): notes = "; even if used" + notes
             case .scheduleDestruction, .destroy:
-                try await self.requireUsage(of: key, version, at: runtime, in: context)
+                try await self.requireUsage(
+                    of: key, version, isDestroying: change.action == .destroyKey, at: runtime, in: context)
             default: break
             }
             let written = try await self.write(
@@ -61,6 +62,13 @@ extension KeyService {
         try await audited(.setRotation, in: context) { record in
             record.effect = policy.map { "age \($0.age) ms, uses \($0.uses), bytes \($0.bytes)" } ?? "inherited"
             if let (runtime, tenant) = try self.tenant(text, .setRotation, in: context, record: &record) {
+                let target = AccessTarget(placement: runtime.name, tenant: tenant)
+                let forbids = runtime.view.policies.forbidsWithinTenant(
+                    AccessRequest(principal: context.principal, action: .setRotation, target: target))
+                guard forbids.isEmpty else {
+                    (record.decision, record.rules) = (.deny, forbids)
+                    throw KMSError(.permissionDenied, "this caller may not do this")
+                }
                 guard let policy else { throw KMSError(.invalidRequest, "a tenant has no default to inherit") }
                 let command = LifecycleCommand.setTenantRotation(tenant, policy)
                 let token = try await self.change(.lifecycle(command), at: runtime, idempotencyKey, context, &record)
@@ -150,13 +158,16 @@ extension KeyService {
             silent: silent)
     }
 
-    /// Brings all uses into the log, where apply judges them. A silent holder counts as a use of what is still usable.
+    /// Brings all uses into the log, where apply judges them. A silent holder counts as a use of what would change.
     private func requireUsage(
-        of key: Key, _ version: KeyVersionNumber?, at runtime: PlacementRuntime, in context: RequestContext
+        of key: Key, _ version: KeyVersionNumber?, isDestroying: Bool, at runtime: PlacementRuntime,
+        in context: RequestContext
     ) async throws(KMSError) {
         let survey = try await survey(key, at: runtime, in: context)
-        let isUsable = survey.key.versions.contains { $0.number == version ?? $0.number && !$0.state.isEnding }
-        guard isUsable, !survey.silent.isEmpty else { return }
+        let changes = survey.key.versions.contains {
+            $0.number == version ?? $0.number && $0.state.isEnding == isDestroying && $0.state != .destroyed
+        }
+        guard changes, !survey.silent.isEmpty else { return }
         throw KMSError(
             .invalidKeyState,
             "\(survey.silent.joined(separator: ", ")) did not say whether the key was used, or the clocks differ: "

@@ -2,6 +2,7 @@ import Audit
 import Cluster
 package import KeyModel
 import KeyReplication
+import Synchronization
 
 /// Does for keys what nobody has to ask for: reports their use, rotates them, destroys them at their deadlines, and
 /// moves them out from under old epochs.
@@ -9,6 +10,7 @@ package final class LifecycleController: Sendable {
     private let service: KeyService
     private let monotonicMilliseconds: @Sendable () -> Int64
     private let observe: @Sendable (any Error, PlacementName) -> Void
+    private let reported = Mutex<[PlacementName: Set<KeyID>]>([:])
 
     /// Keys whose rotation one pass looks at.
     private static let page = 1000
@@ -29,21 +31,37 @@ package final class LifecycleController: Sendable {
 
     /// Works for all placements of this node until cancelled.
     package func run(every pause: Duration = .milliseconds(500)) async {
+        // Rotation runs apart, since RSA keys take seconds each.
+        async let rotating: Void = rotateKeys(every: pause)
         await service.placements.maintainEach(every: pause) { [self] runtime in
             var (timer, planner) = (DeadlineTimer(), RewrapPlanner())
             var reporter = UsageReporter(service: service, runtime: runtime)
-            var cursor: KeyName?
             return { [self] in
                 let view = runtime.view
                 guard view.featureLevel >= FeatureLevel.keyLifecycle, view.damage == nil else { return }
                 let due = timer.due(in: view, monotonic: monotonicMilliseconds(), now: service.wallClock())
                 await attempt(at: runtime) {
-                    await rotateIfDue(try await reporter.reportDue().compactMap { view.key($0) }, at: runtime)
+                    let keys = try await reporter.reportDue()
+                    if view.hasRotationPolicies { reported.withLock { $0[runtime.name, default: []].formUnion(keys) } }
                 }
                 guard runtime.status.isLeader else { return }
                 await attempt(at: runtime) { for command in due { try await carryOut(command, at: runtime) } }
                 await attempt(at: runtime) { try await rewrap(by: &planner, at: runtime) }
-                guard view.hasRotationPolicies else { return }
+            }
+        }
+        await rotating
+    }
+
+    /// Every holder looks at the keys whose use it has reported, and the leader at all of them in turn.
+    private func rotateKeys(every pause: Duration) async {
+        await service.placements.maintainEach(every: pause) { [self] runtime in
+            var cursor: KeyName?
+            return { [self] in
+                let view = runtime.view
+                guard view.hasRotationPolicies, view.damage == nil else { return }
+                let used = reported.withLock { $0.removeValue(forKey: runtime.name) } ?? []
+                await rotateIfDue(used.compactMap { view.key($0) }, at: runtime)
+                guard runtime.status.isLeader else { return }
                 let keys = view.keys(after: cursor, limit: Self.page)
                 cursor = keys.count == Self.page ? keys.last?.key.name : nil
                 await rotateIfDue(keys, at: runtime)
@@ -119,7 +137,9 @@ package final class LifecycleController: Sendable {
                         to: key, expected: 0, at: runtime, idempotencyKey: [], in: context, record: &record)
                 }
             } catch {
-                if error.code != .generationConflict { return observe(error, runtime.name) }
+                observe(error, runtime.name)
+                // These would meet every further key too.
+                if [.noLeader, .outcomeUnknown, .auditUnavailable, .sealed].contains(error.code) { return }
             }
         }
     }

@@ -46,7 +46,9 @@ package final class KeyView: Sendable {
 
     /// Nil unless the version is destroyed or scheduled for that.
     package func receipt(for version: KeyVersion) -> DestructionReceipt? {
-        guard let destruction = version.destruction else { return nil }
+        guard var destruction = version.destruction else { return nil }
+        // Copies that exist when the retention grows may be kept for the longer time.
+        destruction.backupRetention = max(destruction.backupRetention, lifecycle.settings.backupRetention)
         return state.withLock {
             DestructionReceipt(
                 destruction, epoch: $0.epochs[destruction.lastEpoch], holders: $0.holders.rows,
