@@ -34,7 +34,7 @@ package final class LifecycleController: Sendable {
         // Rotation runs apart, since RSA keys take seconds each.
         async let rotating: Void = rotateKeys(every: pause)
         await service.placements.maintainEach(every: pause) { [self] runtime in
-            var (timer, planner) = (DeadlineTimer(), RewrapPlanner())
+            var (timer, planner) = (DeadlineTimer(), RewrapPlanner(batchBytes: 6 * 1024))
             var reporter = UsageReporter(service: service, runtime: runtime)
             return { [self] in
                 let view = runtime.view
@@ -94,7 +94,7 @@ package final class LifecycleController: Sendable {
         }
     }
 
-    /// Works for some seconds, and rests after each entry as long as it took: calls come first.
+    /// Works for some seconds, and rests after each entry three times as long as it took: calls come first.
     private func rewrap(by planner: inout RewrapPlanner, at runtime: PlacementRuntime) async throws {
         let (wrapper, end) = (KeyWrapper(service.materials, at: runtime), ContinuousClock.now + .seconds(3))
         while runtime.status.isLeader, .now < end {
@@ -104,7 +104,7 @@ package final class LifecycleController: Sendable {
             guard !batch.isEmpty else { return }
             try await service.maintain(runtime, by: .maintenance(.rewrap(batch)))
             if planner.isAtEnd, planner.failure != nil { return }
-            try await Task.sleep(for: min(.now - start, .milliseconds(20)))
+            try await Task.sleep(for: min((.now - start) * 3, .milliseconds(500)))
         }
     }
 

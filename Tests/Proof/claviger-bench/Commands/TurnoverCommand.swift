@@ -27,7 +27,7 @@ struct TurnoverCommand: AsyncParsableCommand {
     @Option(help: "Writes a second.")
     var writes = 50.0
 
-    @Option(help: "Seconds of load without a turnover.")
+    @Option(help: "Seconds of load before the turnover, which are not counted.")
     var seconds = 20.0
 
     func validate() throws {
@@ -109,14 +109,17 @@ struct TurnoverCommand: AsyncParsableCommand {
         let population = try await KeyPopulation(keys: keys, tenants: tenants, in: bench)
         let generator = bench.generator(for: try await bench.node(bench.leader()))
         var results = Results(keys: keys, tenants: tenants)
-        Progress.tell("load without a turnover")
+        Progress.tell("warming up")
         let plain = try loads(on: population, seconds: seconds)
-        let without = try await generator.run(plain).counts
+        _ = try await generator.run(plain)
         Progress.tell("load with a turnover")
         let with = try await generator.run(loads(on: population, seconds: Double(federation.limit))) {
             let duration = try await turnOver(bench)
             results.turnoverSeconds = (duration / .seconds(1)).rounded(to: 1)
         }.counts
+        // The longest of more calls is longer by itself, so both phases last equally long.
+        Progress.tell("load without a turnover")
+        let without = try await generator.run(loads(on: population, seconds: max(1, results.turnoverSeconds))).counts
         results.operations = plain.indices.map {
             Operation(name: plain[$0].0.name, without: Phase(without[$0]), with: Phase(with[$0]))
         }
