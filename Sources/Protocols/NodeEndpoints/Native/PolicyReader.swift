@@ -46,8 +46,12 @@ struct PolicyReader {
         do {
             return try ActionSelector(parsing: word)
         } catch {
-            let known = ActionGroup.allCases.map(\.rawValue) + Action.allCases.map(\.rawValue)
-            throw value.error("'\(Excerpt.of(word))' is no action; \(KnownWords.help(for: word, among: known))")
+            // The actions are too many for one sentence.
+            let groups = ActionGroup.allCases.map(\.rawValue)
+            let near = KnownWords.nearest(to: word, among: groups + Action.allCases.map(\.rawValue))
+            throw value.error(
+                "'\(Excerpt.of(word))' is no action; \(near.map { "did you mean '\($0)'? " } ?? "")known here: "
+                    + "\(groups.joined(separator: ", ")), and the single actions in docs/policies.md")
         }
     }
 
