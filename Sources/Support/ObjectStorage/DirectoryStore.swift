@@ -1,0 +1,176 @@
+import Files
+import Glibc
+import NIOPosix
+
+/// Objects as files below a directory, which only their owner may read.
+struct DirectoryStore: ObjectStore {
+    /// Without a slash at its end.
+    let root: String
+
+    func put(_ bytes: [UInt8], as name: String) async throws(ObjectStoreError) {
+        let (folder, file) = try place(of: name)
+        try await onThread {
+            try PrivateFile.makeDirectory(folder)
+            let temporary = "\(folder)/\(Self.temporaryPrefix(of: file))\(UInt64.random(in: .min ... .max))"
+            let descriptor = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+            let path = "\(folder)/\(file)"
+            try Self.check(descriptor >= 0, path, "written")
+            do {
+                try Self.closing(descriptor, path) { Self.writeAll(bytes[...], to: descriptor) }
+                try Self.check(rename(temporary, path) == 0, path, "written")
+            } catch {
+                unlink(temporary)
+                throw error
+            }
+            try Self.sync(folder)
+        }
+    }
+
+    func get(_ name: String, limit: Int) async throws(ObjectStoreError) -> [UInt8]? {
+        try ObjectName.check(name)
+        let path = "\(root)/\(name)"
+        return try await onThread {
+            guard let (descriptor, size) = try Self.openFile(path, O_RDONLY, "read") else { return nil }
+            defer { Glibc.close(descriptor) }
+            guard size <= limit else { throw ObjectStoreError(path, "has more than \(limit) bytes") }
+            var bytes = [UInt8](repeating: 0, count: size)
+            var done = 0
+            while done < size {
+                let count = bytes[done...].withUnsafeMutableBytes { read(descriptor, $0.baseAddress, $0.count) }
+                if count < 0, errno == EINTR { continue }
+                try Self.check(count >= 0, path, "read")
+                guard count > 0 else { throw ObjectStoreError(path, "became shorter while it was read") }
+                done += count
+            }
+            return bytes
+        }
+    }
+
+    func list(prefix: String) async throws(ObjectStoreError) -> [(name: String, size: Int)] {
+        try ObjectName.check(prefix: prefix)
+        return try await onThread { [root] in
+            var found: [(name: String, size: Int)] = []
+            var folders = [prefix]
+            while let folder = folders.popLast() {
+                for entry in try Self.entries(of: "\(root)/\(folder)") where ObjectName.isValid(entry) {
+                    let (name, path) = (folder + entry, "\(root)/\(folder)\(entry)")
+                    var status = stat()
+                    try Self.check(lstat(path, &status) == 0 || errno == ENOENT, path, "read")
+                    if status.st_mode & S_IFMT == S_IFDIR { folders.append(name + "/") }
+                    if status.st_mode & S_IFMT == S_IFREG { found.append((name, Int(status.st_size))) }
+                }
+            }
+            return found.sorted { $0.name < $1.name }
+        }
+    }
+
+    func remove(_ name: String) async throws(ObjectStoreError) {
+        let (folder, file) = try place(of: name)
+        try await onThread {
+            // A writer that was killed has left the same bytes under a temporary name.
+            let copies = try Self.entries(of: folder).filter { $0.hasPrefix(Self.temporaryPrefix(of: file)) }
+            for path in (copies + [file]).map({ "\(folder)/\($0)" }) {
+                guard let (descriptor, size) = try Self.openFile(path, O_WRONLY, "overwritten") else { continue }
+                let zeros = [UInt8](repeating: 0, count: min(size, 1 << 20))
+                try Self.closing(descriptor, path) {
+                    stride(from: 0, to: size, by: 1 << 20).allSatisfy {
+                        Self.writeAll(zeros.prefix(size - $0), to: descriptor)
+                    }
+                }
+                try Self.check(unlink(path) == 0 || errno == ENOENT, path, "removed")
+                try Self.sync(folder)
+            }
+        }
+    }
+
+    func close() async {}
+
+    private func place(of name: String) throws(ObjectStoreError) -> (folder: String, file: String) {
+        try ObjectName.check(name)
+        var parts = ObjectName.parts(of: name)
+        let file = parts.removeLast()
+        return (([root] + parts).joined(separator: "/") + (root.isEmpty ? "/" : ""), file)
+    }
+
+    private func onThread<Value: Sendable>(
+        _ body: @escaping @Sendable () throws -> Value
+    ) async throws(ObjectStoreError) -> Value {
+        do {
+            return try await NIOThreadPool.singleton.runIfActive(body)
+        } catch let error as LocatedError {
+            throw ObjectStoreError(error.place, error.problem)
+        } catch {
+            throw error as? ObjectStoreError ?? ObjectStoreError(root, "the work was interrupted")
+        }
+    }
+
+    // MARK: - System calls
+
+    private static func temporaryPrefix(of file: String) -> String { "\(ObjectName.temporaryPrefix)\(file)~" }
+
+    private static func check(_ isGood: Bool, _ path: String, _ verb: String) throws {
+        guard !isGood else { return }
+        let phrase = SystemError.phrase
+        throw ObjectStoreError(path, "cannot be \(verb): \(phrase)")
+    }
+
+    /// Follows no link and waits for no pipe: others may have put either there.
+    private static func openFile(_ path: String, _ mode: Int32, _ verb: String) throws -> (Int32, size: Int)? {
+        let descriptor = open(path, mode | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
+        if descriptor < 0, errno == ENOENT { return nil }
+        try check(descriptor >= 0, path, verb)
+        var status = stat()
+        guard fstat(descriptor, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
+            Glibc.close(descriptor)
+            throw ObjectStoreError(path, "is not a regular file")
+        }
+        return (descriptor, Int(status.st_size))
+    }
+
+    /// Writes, syncs and closes; some file systems say only at the close that there is no room.
+    private static func closing(_ descriptor: Int32, _ path: String, _ fill: () -> Bool) throws {
+        do {
+            try check(fill() && fsync(descriptor) == 0, path, "written")
+        } catch {
+            Glibc.close(descriptor)
+            throw error
+        }
+        try check(Glibc.close(descriptor) == 0 || errno == EINTR, path, "written")
+    }
+
+    private static func writeAll(_ bytes: ArraySlice<UInt8>, to descriptor: Int32) -> Bool {
+        var rest = bytes
+        while !rest.isEmpty {
+            let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
+            if count < 0, errno == EINTR { continue }
+            guard count > 0 else { return false }
+            rest = rest.dropFirst(count)
+        }
+        return true
+    }
+
+    private static func sync(_ folder: String) throws {
+        let descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        try check(descriptor >= 0, folder, "synced")
+        defer { Glibc.close(descriptor) }
+        try check(fsync(descriptor) == 0 || errno == EINVAL || errno == ENOTSUP, folder, "synced")
+    }
+
+    private static func entries(of folder: String) throws -> [String] {
+        guard let directory = opendir(folder) else {
+            try check(errno == ENOENT, folder, "listed")
+            return []
+        }
+        defer { closedir(directory) }
+        var names: [String] = []
+        while true {
+            errno = 0
+            guard let entry = readdir(directory) else { break }
+            // The record may be shorter than its type, so the name is read in place.
+            let name = UnsafeRawPointer(entry) + (MemoryLayout<dirent>.offset(of: \.d_name) ?? 0)
+            names.append(String(cString: name.assumingMemoryBound(to: CChar.self)))
+        }
+        try check(errno == 0, folder, "listed")
+        return names
+    }
+}

@@ -1,0 +1,115 @@
+import Files
+import FoundationEssentials
+import Glibc
+
+/// Where objects are: a directory of one machine, or a prefix in a bucket of one server. Its text names the place
+/// wherever it is read, so it can be signed for.
+package struct ObjectLocation: Hashable, Sendable, CustomStringConvertible {
+    private enum Root: Hashable {
+        case machine(String)
+        case bucket(S3Bucket)
+    }
+
+    private let root: Root
+    private let parts: [String]
+
+    /// Takes a path, `file://HOST/PATH` or `s3://BUCKET/PREFIX?endpoint=https://HOST:PORT&region=REGION`. On this
+    /// machine symbolic links are followed, so that one directory has one text.
+    package init(parsing text: String) throws(ObjectStoreError) {
+        guard !text.isEmpty else { throw Self.mistake("is empty") }
+        let scheme = text.prefix { $0.isASCII && ($0.isLetter || $0.isNumber) }
+        guard text.dropFirst(scheme.count).hasPrefix("://") else {
+            (root, parts) = (.machine(Self.machine), try Self.resolve(text))
+            return
+        }
+        let rest = text.dropFirst(scheme.count + 3)
+        let authority = rest.prefix { $0 != "/" && $0 != "?" }
+        let encoded = rest.dropFirst(authority.count).prefix { $0 != "?" }
+        let query = rest.dropFirst(authority.count + encoded.count + 1)
+        guard let path = PercentEncoding.decode(encoded) else {
+            throw Self.mistake("has a % that encodes no UTF-8 text; write %25 for the sign itself")
+        }
+        switch scheme.lowercased() {
+        case "file":
+            guard !rest.contains("?"), !path.isEmpty, let host = PercentEncoding.decode(authority)?.lowercased() else {
+                throw Self.mistake("is not file://HOST/PATH")
+            }
+            let isHere = ["", "localhost", Self.machine].contains(host)
+            root = .machine(isHere ? Self.machine : host)
+            parts = try isHere ? Self.resolve(path) : Self.split(path)
+        case "s3":
+            (root, parts) = (.bucket(try S3Bucket(name: String(authority), query: query)), try Self.split(path))
+        default:
+            throw Self.mistake("begins with \(scheme)://; it is a path, or begins with file:// or s3://")
+        }
+    }
+
+    /// Printable ASCII without spaces, which parses to the same location.
+    package var description: String {
+        let path = parts.map { PercentEncoding.encode($0) }.joined(separator: "/")
+        switch root {
+        case .machine(let host): return "file://\(PercentEncoding.encode(host))/\(path)"
+        case .bucket(let bucket):
+            return "s3://\(bucket.name)/\(path)?endpoint=\(bucket.endpoint)&region=\(bucket.region)"
+        }
+    }
+
+    package var isDirectory: Bool { if case .machine = root { true } else { false } }
+
+    /// Whether the other location is this one or lies below it.
+    package func contains(_ other: ObjectLocation) -> Bool {
+        guard other.parts.starts(with: parts, by: { $0.utf8.elementsEqual($1.utf8) }) else { return false }
+        // The region only goes into signatures.
+        guard case .bucket(let ours) = root, case .bucket(let theirs) = other.root else { return root == other.root }
+        return ours.name == theirs.name && ours.endpoint == theirs.endpoint
+    }
+
+    /// The store, which touches nothing before its first use.
+    ///
+    /// - Parameter environment: the only source of a bucket's credentials and trusted authorities.
+    package func open(
+        environment: [String: String] = ProcessInfo.processInfo.environment
+    ) throws(ObjectStoreError) -> any ObjectStore {
+        switch root {
+        case .machine(let host):
+            guard host == Self.machine else {
+                throw ObjectStoreError(description, "is a directory of \(host), and this machine is \(Self.machine)")
+            }
+            return DirectoryStore(root: parts.map { "/" + $0 }.joined())
+        case .bucket(let bucket):
+            return try S3Store(bucket: bucket, prefix: parts.map { $0 + "/" }.joined(), environment: environment)
+        }
+    }
+
+    /// The text is left out, as people put passwords into URLs.
+    static func mistake(_ problem: String) -> ObjectStoreError { ObjectStoreError("the location", problem) }
+
+    private static let machine: String = {
+        var name = [CChar](repeating: 0, count: 256)
+        gethostname(&name, name.count - 1)
+        return String(decoding: name.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self).lowercased()
+    }()
+
+    private static func split(_ path: String) throws(ObjectStoreError) -> [String] {
+        guard !path.unicodeScalars.contains(where: ObjectName.isControl) else {
+            throw mistake("has a control character")
+        }
+        let parts = ObjectName.parts(of: path).filter { !$0.isEmpty && $0 != "." }
+        guard !parts.contains("..") else { throw mistake("has '..' where it cannot be followed") }
+        return parts
+    }
+
+    /// The real path of as much as exists, and the rest as it is written.
+    private static func resolve(_ path: String) throws(ObjectStoreError) -> [String] {
+        guard !path.utf8.contains(0) else { throw mistake("has a control character") }
+        let parts = ObjectName.parts(of: path)
+        let start = parts.first == "" ? "/" : "./"
+        for count in (0...parts.count).reversed() {
+            guard let real = realpath(start + parts[..<count].joined(separator: "/"), nil) else { continue }
+            defer { free(real) }
+            guard let known = String(validatingCString: real) else { throw mistake("leads to a path not in UTF-8") }
+            return try split(known + "/" + parts[count...].joined(separator: "/"))
+        }
+        throw mistake("is relative to a directory that cannot be found: \(SystemError.phrase)")
+    }
+}

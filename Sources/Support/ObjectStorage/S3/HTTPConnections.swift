@@ -1,0 +1,148 @@
+import NIOCore
+import NIOHTTP1
+import NIOPosix
+import NIOSSL
+import Synchronization
+
+struct HTTPAnswer: Sendable {
+    let head: HTTPResponseHead
+    var body: [UInt8] = []
+}
+
+enum HTTPFailure: Error {
+    case tooLarge, tooSlow, closed
+}
+
+/// HTTP/1.1 to one server, over connections that are kept. It follows no redirect: the location names the place.
+final class HTTPConnections: Sendable {
+    private let endpoint: S3Endpoint
+    private let tls: NIOSSLContext?
+    private let idle = Mutex<[any Channel]>([])
+
+    /// - Parameter authorities: a PEM file to trust in place of the system's authorities.
+    init(endpoint: S3Endpoint, authorities: String?) throws {
+        self.endpoint = endpoint
+        guard endpoint.usesTLS else {
+            tls = nil
+            return
+        }
+        var configuration = TLSConfiguration.makeClientConfiguration()
+        configuration.minimumTLSVersion = .tlsv12
+        if let authorities { configuration.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(authorities)) }
+        tls = try NIOSSLContext(configuration: configuration)
+    }
+
+    deinit { for channel in idle.withLock({ $0 }) { channel.close(promise: nil) } }
+
+    /// - Parameter limit: the most bytes of an answer's body.
+    func exchange(_ head: HTTPRequestHead, body: [UInt8], limit: Int) async throws -> HTTPAnswer {
+        let kept = idle.withLock { channels in
+            channels.removeAll { !$0.isActive }
+            return channels.popLast()
+        }
+        let channel = if let kept { kept } else { try await connect() }
+        do {
+            let answer = try await withTaskCancellationHandler {
+                try await channel.eventLoop.flatSubmit {
+                    channel.eventLoop.makeCompletedFuture {
+                        try channel.pipeline.syncOperations.handler(type: HTTPExchangeHandler.self)
+                            .send(head, body: body, limit: limit, over: channel)
+                    }.flatMap { $0 }
+                }.get()
+            } onCancel: {
+                channel.close(promise: nil)
+            }
+            // A server may refuse before it has read the whole request, and take the rest for the next one.
+            let isReusable = answer.head.isKeepAlive && (answer.head.status.code < 300 || body.isEmpty)
+            if isReusable { idle.withLock { $0.append(channel) } } else { channel.close(promise: nil) }
+            return answer
+        } catch {
+            channel.close(promise: nil)
+            throw error
+        }
+    }
+
+    func close() {
+        for channel in idle.withLock({ Swift.exchange(&$0, with: []) }) { channel.close(promise: nil) }
+    }
+
+    private func connect() async throws -> any Channel {
+        try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connectTimeout(.seconds(10))
+            .channelInitializer { [tls, endpoint] channel in
+                channel.eventLoop.makeCompletedFuture {
+                    let pipeline = channel.pipeline.syncOperations
+                    if let tls {
+                        let name = endpoint.isAddress ? nil : endpoint.host
+                        try pipeline.addHandler(NIOSSLClientHandler(context: tls, serverHostname: name))
+                    }
+                    try pipeline.addHTTPClientHandlers()
+                    try pipeline.addHandler(HTTPExchangeHandler())
+                }
+            }
+            .connect(host: endpoint.host, port: endpoint.port).get()
+    }
+}
+
+/// Collects the answer to one request at a time, within a deadline that grows with the bytes that travel.
+private final class HTTPExchangeHandler: ChannelInboundHandler {
+    typealias InboundIn = HTTPClientResponsePart
+
+    private static let patience = TimeAmount.seconds(30)
+    /// 50 kB a second.
+    private static let nanosecondsPerByte: Int64 = 20_000
+
+    private var promise: EventLoopPromise<HTTPAnswer>?
+    private var answer: HTTPAnswer?
+    private var failure: (any Error)?
+    private var limit = 0
+    private var deadline = NIODeadline.now()
+    private var timer: Scheduled<Void>?
+
+    func send(
+        _ head: HTTPRequestHead, body: [UInt8], limit: Int, over channel: any Channel
+    ) throws -> EventLoopFuture<HTTPAnswer> {
+        if let failure { throw failure }
+        let promise = channel.eventLoop.makePromise(of: HTTPAnswer.self)
+        (self.promise, self.limit) = (promise, limit)
+        deadline = .now() + Self.patience + .nanoseconds(Int64(body.count) * Self.nanosecondsPerByte)
+        watch(on: channel.eventLoop)
+        channel.write(HTTPClientRequestPart.head(head), promise: nil)
+        channel.write(HTTPClientRequestPart.body(.byteBuffer(ByteBuffer(bytes: body))), promise: nil)
+        channel.writeAndFlush(HTTPClientRequestPart.end(nil)).assumeIsolated().whenFailure { self.fail($0) }
+        return promise.futureResult
+    }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        guard promise != nil else { return context.close(promise: nil) }
+        switch unwrapInboundIn(data) {
+        case .head(let head):
+            answer = HTTPAnswer(head: head)
+        case .body(let buffer):
+            guard (answer?.body.count ?? 0) + buffer.readableBytes <= limit else { return fail(HTTPFailure.tooLarge) }
+            buffer.withUnsafeReadableBytes { answer?.body.append(contentsOf: $0) }
+            deadline = deadline + .nanoseconds(Int64(buffer.readableBytes) * Self.nanosecondsPerByte)
+        case .end:
+            timer?.cancel()
+            if let answer = answer.take() { promise.take()?.succeed(answer) }
+        }
+    }
+
+    func channelInactive(context: ChannelHandlerContext) { fail(HTTPFailure.closed) }
+
+    func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        fail(error)
+        context.close(promise: nil)
+    }
+
+    private func watch(on loop: any EventLoop) {
+        timer = loop.assumeIsolated().scheduleTask(deadline: deadline) {
+            if NIODeadline.now() < self.deadline { self.watch(on: loop) } else { self.fail(HTTPFailure.tooSlow) }
+        }
+    }
+
+    private func fail(_ error: any Error) {
+        failure = failure ?? error
+        timer?.cancel()
+        promise.take()?.fail(error)
+    }
+}

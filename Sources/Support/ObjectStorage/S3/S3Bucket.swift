@@ -1,0 +1,76 @@
+import Glibc
+
+/// A bucket of one server, as a location names it.
+struct S3Bucket: Hashable {
+    let name: String
+    let endpoint: S3Endpoint
+    let region: String
+
+    init(name: String, query: Substring) throws(ObjectStoreError) {
+        guard (3...63).contains(name.count), Self.isWord(name) else {
+            throw ObjectLocation.mistake("names no bucket: 3 to 63 letters, digits, dots and hyphens follow s3://")
+        }
+        var values: [Substring: String] = [:]
+        for pair in query.split(separator: "&") {
+            let key = pair.prefix { $0 != "=" }
+            guard ["endpoint", "region"].contains(key), values[key] == nil,
+                let value = PercentEncoding.decode(pair.dropFirst(key.count + 1))
+            else { throw ObjectLocation.mistake("takes endpoint= and region= after its ?, once each, and no more") }
+            values[key] = value
+        }
+        guard let endpoint = values["endpoint"] else {
+            throw ObjectLocation.mistake("needs ?endpoint=https://HOST, since a bucket's name does not say where it is")
+        }
+        self.name = name
+        self.endpoint = try S3Endpoint(endpoint.lowercased())
+        region = values["region"] ?? "us-east-1"
+        guard Self.isWord(region) else { throw ObjectLocation.mistake("names no region such as eu-central-1") }
+    }
+
+    static func isWord(_ text: some StringProtocol) -> Bool {
+        !text.isEmpty && text.first != "."
+            && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || ".-_".contains($0)) }
+    }
+}
+
+/// A server that speaks S3's protocol.
+struct S3Endpoint: Hashable, CustomStringConvertible {
+    let usesTLS: Bool
+    /// Without the brackets of an IPv6 address.
+    let host: String
+    let port: Int
+
+    init(_ text: String) throws(ObjectStoreError) {
+        let mistake = ObjectLocation.mistake("has an endpoint that is not https://HOST or https://HOST:PORT")
+        usesTLS = text.hasPrefix("https://")
+        guard usesTLS || text.hasPrefix("http://") else { throw mistake }
+        var rest = text.dropFirst(usesTLS ? 8 : 7)
+        if rest.last == "/" { rest.removeLast() }
+        let isBracketed = rest.first == "["
+        host = String(isBracketed ? rest.dropFirst().prefix { $0 != "]" } : rest.prefix { $0 != ":" })
+        guard isBracketed ? rest.contains("]") && Self.parses(host, AF_INET6) : S3Bucket.isWord(host) else {
+            throw mistake
+        }
+        rest = rest.dropFirst(host.count + (isBracketed ? 2 : 0))
+        let number = rest.isEmpty ? (usesTLS ? 443 : 80) : rest.first == ":" ? UInt16(rest.dropFirst()) : nil
+        guard let number, number > 0 else { throw mistake }
+        port = Int(number)
+        guard usesTLS || host == "localhost" || host == "::1" || isAddress && host.hasPrefix("127.") else {
+            throw ObjectLocation.mistake("has an endpoint without TLS, which only a loopback address may be")
+        }
+    }
+
+    var isAddress: Bool { Self.parses(host, AF_INET) || Self.parses(host, AF_INET6) }
+
+    /// The value of the Host header.
+    var authority: String {
+        (host.contains(":") ? "[\(host)]" : host) + (port == (usesTLS ? 443 : 80) ? "" : ":\(port)")
+    }
+
+    var description: String { (usesTLS ? "https://" : "http://") + authority }
+
+    private static func parses(_ host: String, _ family: Int32) -> Bool {
+        var address = in6_addr()
+        return !host.utf8.contains(0) && inet_pton(family, host, &address) == 1
+    }
+}
