@@ -31,6 +31,8 @@ final class Node: Sendable {
     let keys: KeyService
     let controllers: NodeControllers
     let federation: FederationService
+    let auditing: NodeAudit
+    let compliance: NodeCompliance
     let loops: MultiThreadedEventLoopGroup
     let server: UnaryServer
     let endpoints: AssignedEndpoints
@@ -68,12 +70,15 @@ final class Node: Sendable {
                 drainFlag.set()
                 kill(getpid(), SIGTERM)
             }, isolation: isolation)
+        auditing = try NodeAudit(settings, on: resources, keys: keys, metrics: metrics, logger: logger)
+        compliance = try NodeCompliance(settings, on: resources, keys: keys, metrics: metrics, logger: logger)
         loops = MultiThreadedEventLoopGroup(numberOfThreads: max(1, System.coreCount / 2))
         let refusals = RefusalLog(logger: logger)
         let end = CertificateEnd(credentials)
         server = Self.server(
             settings, keys: keys, federation: federation, metrics: metrics, loops: loops,
-            drainFlag: drainFlag, certificateEnd: end, admission: admission, onRefusal: { refusals.tell($0) })
+            drainFlag: drainFlag, certificateEnd: end, admission: admission, onRefusal: { refusals.tell($0) },
+            further: { [auditing, compliance] in auditing.services($0) + compliance.services($0) })
         endpoints = AssignedEndpoints(
             of: settings.node, directory: controllers.directory, network: network, server: server, logger: logger)
         identityReloader = Self.reloader(settings, watch, on: resources, logger: logger) { [server] in
@@ -114,12 +119,13 @@ final class Node: Sendable {
         _ settings: NodeSettings, keys: KeyService, federation: FederationService,
         metrics: MetricsRegistry, loops: any EventLoopGroup, drainFlag: Latch, certificateEnd: CertificateEnd,
         admission: CertificateAdmission,
-        onRefusal: @escaping @Sendable (ConnectionFailure) -> Void
+        onRefusal: @escaping @Sendable (ConnectionFailure) -> Void, further: (OperationMetrics) -> [any UnaryService]
     ) -> UnaryServer {
         let operations = OperationMetrics(
             ["Encrypt", "Decrypt", "EncryptBatch", "DecryptBatch"] + KeyHandler.operations
                 + OperationsHandler.operations + LifecycleHandler.operations + AccessHandler.operations
-                + FederationHandler.operations + CertificateHandler.operations, in: metrics)
+                + FederationHandler.operations + CertificateHandler.operations + NodeAudit.operations
+                + NodeCompliance.operations, in: metrics)
         let scheduler = FairScheduler(service: keys, metrics: metrics)
         let crypto = CryptoHandler(service: keys, scheduler: scheduler, metrics: operations)
         return UnaryServer(
@@ -143,7 +149,7 @@ final class Node: Sendable {
                         host: { hostState(settings, keys.cluster) })),
                 AsyncUnaryAdapter(
                     CertificateHandler(federation: federation, admission: admission, metrics: operations)),
-            ], configuration: settings.descriptors.server, group: loops, onRefusal: onRefusal)
+            ] + further(operations), configuration: settings.descriptors.server, group: loops, onRefusal: onRefusal)
     }
 
     private static func isolation(of cluster: ClusterNode, logger: Logger) -> NodeIsolation {

@@ -13,6 +13,9 @@ package struct InMemoryKeyTable: KeyTable, Equatable, Sendable {
     private var names = SortedRows<KeyName, KeyID>()
     private var lifecycleRow = LifecycleRecord()
     private var usageRows = SortedRows<KeyID, KeyUsage>()
+    private var backupRow = BackupSettings()
+    private var escrowRows = SortedRows<RowBytes, EpochEscrow>()
+    private var anchorRows = SortedRows<UInt64, AuditAnchor>()
     private var policyRows = SortedRows<RowBytes, Policy>()
     private var approverSet = ApproverSet()
     private var requestRows = SortedRows<UInt64, ApprovalRequest>()
@@ -59,6 +62,13 @@ package struct InMemoryKeyTable: KeyTable, Equatable, Sendable {
     package mutating func setLifecycle(_ record: LifecycleRecord) { lifecycleRow = record }
     package func usage(of key: KeyID) -> KeyUsage? { usageRows[key] }
     package mutating func put(_ usage: KeyUsage) { usageRows[usage.key] = usage }
+
+    package func backupSettings() -> BackupSettings { backupRow }
+    package mutating func setBackupSettings(_ settings: BackupSettings) { backupRow = settings }
+    package func escrow(_ checkValue: [UInt8]) -> EpochEscrow? { escrowRows[RowBytes(checkValue)] }
+    package mutating func put(_ escrow: EpochEscrow) { escrowRows[RowBytes(escrow.checkValue)] = escrow }
+    package func auditAnchor(of replica: UInt64) -> AuditAnchor? { anchorRows[replica] }
+    package mutating func put(_ anchor: AuditAnchor) { anchorRows[anchor.replica] = anchor }
 
     package func policy(named name: String) -> Policy? { policyRows[RowBytes(name)] }
     package func policies() -> [Policy] { policyRows.rows }

@@ -59,6 +59,9 @@ final class AuditCommitter {
             if position > 0 { head = AuditHead(sequence: rows[position - 1].sequence, hash: rows[position - 1].hash) }
             batch.completion(.success(position > 0 ? head : store.head))
         }
+        for observer in health.observers.withLock({ $0 }) {
+            for batch in batches { observer(batch.records) }
+        }
         maintain()
     }
 

@@ -11,6 +11,7 @@ final class AuditHealth: Sendable {
     let isFailing = Atomic<Bool>(false)
     let sequence = Atomic<Int64>(0)
     let freeBytes = Atomic<UInt64>(0)
+    let observers = Mutex<[@Sendable ([AuditRecord]) -> Void]>([])
     let commits: Histogram
     let records: Counter
     let refused: Counter

@@ -65,6 +65,11 @@ package final class AuditLog: Sendable {
         return try result.get()
     }
 
+    /// Shows each batch to the observer once it is durable, on the commit thread: the observer must return quickly.
+    package func subscribe(_ observer: @escaping @Sendable ([AuditRecord]) -> Void) {
+        health.observers.withLock { $0.append(observer) }
+    }
+
     /// True while the log fails or is slow: the node should shed load and let others answer.
     package var isDegraded: Bool { health.isDegraded }
 

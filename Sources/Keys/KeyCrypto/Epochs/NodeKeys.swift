@@ -48,8 +48,11 @@ package final class NodeKeys: Sendable, Redacted {
         try SecretFile.replaceAndOverwrite(path, with: try seal.seal(content, label: Self.label))
     }
 
+    /// The key with which this node signs audit heads and reports. It follows from the seed, and so needs no file.
+    package func signingKey() throws(CryptoError) -> HybridSigningKey { try HybridSigningKey(seed: seed) }
+
     /// Opens an HPKE message to this node (RFC 9180, base mode), or throws `deliveryRejected`.
-    func open(
+    package func open(
         encapsulated: [UInt8], ciphertext: [UInt8], info: [UInt8], associatedData: [UInt8]
     ) throws(CryptoError) -> SecretBytes {
         do {

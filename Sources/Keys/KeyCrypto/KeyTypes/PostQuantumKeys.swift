@@ -33,7 +33,7 @@ package enum PostQuantumScheme: Hashable, Sendable, CaseIterable {
     }
 
     /// PKCS #8 up to the seed.
-    fileprivate var privatePrefix: [UInt8] {
+    var privatePrefix: [UInt8] {
         let choice = self == .xWing ? [] : Self.element(0x80, [], rest: sizes.seed)
         let key = Self.element(0x04, choice, rest: sizes.seed)
         return Self.element(0x30, Self.element(0x02, [0]) + algorithmIdentifier + key, rest: sizes.seed)

@@ -28,6 +28,7 @@ extension ApprovalGate {
         case .access(let change):
             try KeyStateMachine.check(change, self, in: &table)
             return try describe(change, in: &table)
+        case .backup(let change): return try describe(change, in: &table)
         case .initialize, .admitHolder, .removeHolder, .updatePlacement, .beginEpoch, .recordReceipt, .activateEpoch,
             .retireEpoch, .putTenantKey, .createKey, .rotateKey, .activateVersion, .disableKey, .enableKey,
             .raiseFeatureLevel, .assignReplicas, .close, .maintenance:
@@ -111,6 +112,30 @@ extension ApprovalGate {
             let node = table.lifecycle().formerHolders.first { $0.wipe.replica == replica }?.wipe.node
             guard let node else { throw KMSError(.keyNotFound, "no such former holder has yet to confirm its wipe") }
             return ["attest the wipe of node \(node), replica \(replica)", "in the name of \(quoted(principal))"]
+        }
+    }
+
+    /// Custodians can open every key, and a destination takes them to another place.
+    private func describe<Table: KeyTable>(
+        _ change: BackupCommand, in table: inout Table
+    ) throws(KMSError) -> [String]? {
+        try KeyStateMachine.check(change, in: &table)
+        switch change {
+        case .setCustodians(let next, let required):
+            let (verifier, present) = (try verifier, table.backupSettings().custodians)
+            let line = { (member: Custodian) in
+                "\(member.principal), fingerprint \(Hexadecimal.encode(verifier.digest(member.publicKey)))"
+            }
+            return ["let \(required) of \(next.count) custodians open backups"]
+                + present.filter { !next.contains($0) }.map { "- \(line($0))" }
+                + next.map { "\(present.contains($0) ? "=" : "+") \(line($0))" }
+        case .setDestination(let location, let jurisdictions) where !jurisdictions.isEmpty:
+            return ["write backups to \(Self.quoted(location))", "under: \(Self.list(jurisdictions))"]
+        case .confirmWipe(let checkValue, let custodian) where custodian != command.header.principal:
+            return ["attest that \(custodian) has no share of epoch key \(Hexadecimal.encode(checkValue))"]
+        case .beginRestore(let backup) where table.placement()?.restoring != backup:
+            return ["restore backup \(Self.quoted(backup)), with its policies and approvers"]
+        default: return nil
         }
     }
 

@@ -22,7 +22,7 @@ struct ApprovalGate {
         guard !approvers.isEmpty, let change = try describeChange(in: &table) else { return nil }
         let placement = try KeyStateMachine.placement(of: &table).placement.name
         var timeless = command
-        (timeless.header.proposedAt, timeless.header.idempotency) = (0, nil)
+        (timeless.header.proposedAt, timeless.header.idempotency, timeless.header.auditRecord) = (0, nil, [])
         let digest = try verifier.digest(
             verifier.digest(verifier.encode(timeless)) + change.joined(separator: "\n").utf8)
         let request: ApprovalRequest

@@ -13,6 +13,8 @@ package enum Action: String, Hashable, Sendable, CaseIterable {
     case deactivateKey, compromiseKey, setKeyFloor, setRotation, getKeyUsage
     case scheduleDestruction, cancelDestruction, destroyKey, manageEpochs, describeEpochs
     case createGrant, revokeGrant, listGrants, setLimit, listLimits, setApprovers, approve, listApprovals
+    case manageBackups, createBackup, describeBackups, restoreBackup, recoverPlacement
+    case readAudit, pruneAudit, createReport
 
     /// What a grant can name: the uses of a key.
     static let grantable = ActionGroup.use.actions.filter { $0 != .generateRandom } + [.describeKey]
@@ -30,7 +32,7 @@ package enum Action: String, Hashable, Sendable, CaseIterable {
         case .rotateKey: [.setRotation]
         case .disableKey: [.deactivateKey, .compromiseKey, .setKeyFloor, .scheduleDestruction, .destroyKey]
         case .describeKey: [.getKeyUsage]
-        case .putPolicy: [.createGrant, .revokeGrant, .setLimit, .setApprovers]
+        case .putPolicy: [.createGrant, .revokeGrant, .setLimit, .setApprovers, .manageBackups, .restoreBackup]
         case .getPolicy: [.listGrants, .listApprovals]
         default: []
         }
@@ -59,12 +61,13 @@ package enum ActionGroup: String, Hashable, Sendable, CaseIterable {
         case .admin:
             [
                 .putPolicy, .applyTopology, .manageNodes, .transferLeadership, .manageEpochs, .createGrant,
-                .revokeGrant, .setLimit, .setApprovers, .approve,
+                .revokeGrant, .setLimit, .setApprovers, .approve, .manageBackups, .createBackup, .restoreBackup,
+                .recoverPlacement, .readAudit, .pruneAudit, .createReport,
             ]
         case .read:
             [
                 .describeKey, .listKeys, .getPolicy, .explainPolicy, .readCluster, .getPublicKey, .getKeyUsage,
-                .describeEpochs, .listGrants, .listLimits, .listApprovals,
+                .describeEpochs, .listGrants, .listLimits, .listApprovals, .describeBackups,
             ]
         case .destroy: [.compromiseKey, .scheduleDestruction, .cancelDestruction, .destroyKey]
         }

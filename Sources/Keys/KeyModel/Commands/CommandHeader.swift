@@ -11,6 +11,8 @@ package struct CommandHeader: Hashable, Sendable {
     /// The generation that the key or policy must have for the command to be carried out; zero for any. From feature
     /// level `guardedCommands` on.
     package var expectedGeneration: UInt64
+    /// The audit record of the call, which decides nothing; empty for none. From feature level `keyLifecycle` on.
+    package var auditRecord: [UInt8] = []
 
     package init(
         proposedAt: Int64, principal: String, idempotency: Idempotency? = nil, expectedGeneration: UInt64 = 0

@@ -46,6 +46,7 @@ package struct KeyCommand: Hashable, Sendable {
         case lifecycle(LifecycleCommand)
         case maintenance(MaintenanceCommand)
         case access(AccessCommand)
+        case backup(BackupCommand)
     }
 
     /// A tenant's key, wrapped under an epoch.

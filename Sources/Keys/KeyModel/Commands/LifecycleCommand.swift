@@ -57,6 +57,7 @@ package enum MaintenanceCommand: Hashable, Sendable {
     /// A former holder has wiped all that it had.
     case confirmDeparture(replica: UInt64)
     case recordUsage([KeyUsage])
+    case anchorAudit(AuditAnchor)
 }
 
 /// One step of moving keys out from under an old epoch.

@@ -23,6 +23,8 @@ package struct DestructionReceipt: Hashable, Sendable {
     package let destruction: Destruction
     /// Every replica that has or had a way to open the version since it was destroyed.
     package let holders: [Wipe]
+    /// Everybody who was given a share that opens a backup with the version, each with their latest wipe.
+    package private(set) var custodians: [ShareWipe] = []
 
     /// `epoch` is the destruction's last one. Epochs are retired and wiped in order, so it speaks for all before it.
     package init(_ destruction: Destruction, epoch: Epoch?, holders: [Holder], formerHolders: [FormerHolder]) {
@@ -35,6 +37,17 @@ package struct DestructionReceipt: Hashable, Sendable {
         self.holders = present + former.map(\.wipe)
     }
 
+    /// Takes in the custodians of an epoch key that leads to the version.
+    package mutating func add(_ escrow: EpochEscrow) {
+        for share in escrow.shares {
+            guard let place = custodians.firstIndex(where: { $0.custodian == share.custodian }) else {
+                custodians.append(share)
+                continue
+            }
+            if share.confirmedAt ?? .max > custodians[place].confirmedAt ?? .max { custodians[place] = share }
+        }
+    }
+
     /// Since when no node has a key that leads to the version.
     package var goneFromStores: Int64? {
         let dates = holders.compactMap(\.confirmedAt)
@@ -42,6 +55,10 @@ package struct DestructionReceipt: Hashable, Sendable {
         return dates.reduce(destroyedAt, max)
     }
 
-    /// From when no copy of a node's disk has one.
-    package var goneFromBackups: Int64? { goneFromStores.map { $0 + destruction.backupRetention } }
+    /// From when no copy of a node's disk has one, and no share opens a backup that has.
+    package var goneFromBackups: Int64? {
+        let dates = custodians.compactMap(\.confirmedAt)
+        guard let goneFromStores, dates.count == custodians.count else { return nil }
+        return dates.reduce(goneFromStores + destruction.backupRetention, max)
+    }
 }

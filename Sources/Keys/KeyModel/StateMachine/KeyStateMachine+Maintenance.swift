@@ -2,7 +2,7 @@ import Sovereignty
 
 extension KeyStateMachine {
     static func apply<Table: KeyTable>(
-        _ command: MaintenanceCommand, now: Int64, in table: inout Table
+        _ command: MaintenanceCommand, _ gate: ApprovalGate, now: Int64, in table: inout Table
     ) throws(KMSError) -> CommandOutcome {
         try FeatureLevel.require(FeatureLevel.keyLifecycle, inForce: table.featureLevel())
         switch command {
@@ -21,6 +21,7 @@ extension KeyStateMachine {
         case .confirmDeparture(let replica): confirmDeparture(of: replica, now: now, in: &table)
         case .recordUsage(let reports):
             for report in reports { record(report, in: &table) }
+        case .anchorAudit(let anchor): try put(anchor, by: gate.verifier, in: &table)
         }
         return .accepted
     }
@@ -36,6 +37,25 @@ extension KeyStateMachine {
         let totals = report.totals.filter { key.position(of: $0.version) != nil }
         usage.add(KeyUsage(key: key.id, callers: callers, totals: totals))
         table.put(usage)
+    }
+
+    /// Signatures are for the verifier to judge. Here a head must follow the one before, so that none can be dropped.
+    private static func put<Table: KeyTable>(
+        _ anchor: AuditAnchor, by verifier: any ApprovalVerifier, in table: inout Table
+    ) throws(KMSError) {
+        guard table.holder(anchor.replica) != nil else { throw KMSError(.sovereigntyViolation, "only holders anchor") }
+        guard (1...1024).contains(anchor.statement.count),
+            [anchor.publicKeys, anchor.signature].allSatisfy({ (1...4096).contains($0.count) })
+        else { throw KMSError(.invalidRequest, "a part of the audit head is missing or too long") }
+        let last = table.auditAnchor(of: anchor.replica)
+        guard last != anchor else { return }
+        guard anchor.publicKeys == last?.publicKeys ?? anchor.publicKeys else {
+            throw KMSError(.alreadyExists, "the signing keys of a holder never change")
+        }
+        guard anchor.previous == last.map({ verifier.digest($0.previous + $0.statement) }) ?? [] else {
+            throw KMSError(.generationConflict, "the audit head does not follow the last one of this holder")
+        }
+        table.put(anchor)
     }
 
     // MARK: - Rewrapping

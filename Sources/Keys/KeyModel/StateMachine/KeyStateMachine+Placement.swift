@@ -101,7 +101,7 @@ extension KeyStateMachine {
         // Known regions stay as they are: their jurisdictions never change.
         let added = regions.filter { region in !present.regions.contains { NameRules.same($0.name, region.name) } }
         var record = PlacementRecord(placement: present.placement, regions: present.regions + added)
-        (record.assignment, record.isClosed) = (assignment, present.isClosed)
+        (record.assignment, record.isClosed, record.restoring) = (assignment, present.isClosed, present.restoring)
         try check(record)
         table.setPlacement(record)
         return .accepted
@@ -121,7 +121,9 @@ extension KeyStateMachine {
     {
         let present = try placement(of: &table)
         var record = record
-        (record.assignment, record.isClosed) = (present.assignment, present.isClosed)
+        (record.assignment, record.isClosed, record.restoring) = (
+            present.assignment, present.isClosed, present.restoring
+        )
         if present == record { return .accepted }
         try check(record)
         guard record.placement.name == present.placement.name else {

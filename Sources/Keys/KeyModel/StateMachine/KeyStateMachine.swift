@@ -56,6 +56,7 @@ package enum KeyStateMachine {
         of command: KeyCommand, _ gate: ApprovalGate, in table: inout Table, _ enforcement: PlacementEnforcement
     ) -> CommandOutcome {
         do {
+            try checkNotRestoring(command.body, in: &table)
             try checkGeneration(command, in: &table)
             let date = date(of: command.header, clock: gate.now, in: &table)
             let approval = try gate.admit(in: &table)
@@ -107,7 +108,8 @@ package enum KeyStateMachine {
         case .assignReplicas(let assignment, let regions): return try assign(assignment, regions: regions, in: &table)
         case .close: return try close(&table)
         case .lifecycle(let command): return try apply(command, now: now, in: &table)
-        case .maintenance(let command): return try apply(command, now: now, in: &table)
+        case .maintenance(let command): return try apply(command, gate, now: now, in: &table)
+        case .backup(let command): return try apply(command, by: gate.command.header.principal, now: now, in: &table)
         case .access(let command): return try apply(command, gate, in: &table)
         }
     }

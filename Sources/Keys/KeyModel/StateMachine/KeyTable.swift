@@ -43,6 +43,13 @@ package protocol KeyTable: AccessTable {
     mutating func usage(of key: KeyID) -> KeyUsage?
     mutating func put(_ usage: KeyUsage)
 
+    mutating func backupSettings() -> BackupSettings
+    mutating func setBackupSettings(_ settings: BackupSettings)
+    mutating func escrow(_ checkValue: [UInt8]) -> EpochEscrow?
+    mutating func put(_ escrow: EpochEscrow)
+    mutating func auditAnchor(of replica: UInt64) -> AuditAnchor?
+    mutating func put(_ anchor: AuditAnchor)
+
     mutating func policy(named name: String) -> Policy?
     /// By name.
     mutating func policies() -> [Policy]
@@ -72,6 +79,13 @@ package struct PlacementRecord: Hashable, Sendable {
     package var assignment: ReplicaAssignment?
     /// Whether the placement is being removed: it has no key and takes none.
     package var isClosed = false
+    /// The backup that is being restored; empty for none.
+    package var restoring = ""
+
+    /// Why the placement serves nothing at present, or nil.
+    package var restoreRefusal: KMSError? {
+        restoring.isEmpty ? nil : KMSError(.stale, "placement \(placement.name) is being restored")
+    }
 
     package init(placement: Placement, regions: [Region]) {
         self.placement = placement

@@ -20,6 +20,7 @@ extension CommandHeader {
             idempotency: proto.hasIdempotencyKey
                 ? Idempotency(key: [UInt8](proto.idempotencyKey), requestDigest: [UInt8](proto.requestDigest)) : nil,
             expectedGeneration: proto.expectedGeneration)
+        auditRecord = [UInt8](proto.auditRecord)
     }
 
     var proto: ProtoHeaderRow {
@@ -31,6 +32,7 @@ extension CommandHeader {
             row.requestDigest = .init(idempotency.requestDigest)
         }
         row.expectedGeneration = expectedGeneration
+        if !auditRecord.isEmpty { row.auditRecord = .init(auditRecord) }
         return row
     }
 }
@@ -81,6 +83,7 @@ extension KeyCommand.Body {
         case .assignReplicas(let row):
             self = .assignReplicas(ReplicaAssignment(row.assignment), regions: try row.regions.map(Region.init(_:)))
         case .close: self = .close
+        case .backup(let row): self = .backup(try BackupCommand(row))
         case .access(let row): self = .access(try AccessCommand(row))
         case .lifecycle(let row): self = .lifecycle(try LifecycleCommand(row))
         case .maintenance(let row): self = .maintenance(try MaintenanceCommand(row))
@@ -118,6 +121,7 @@ extension KeyCommand.Body {
         case .assignReplicas(let assignment, let regions):
             return .assignReplicas(.with { ($0.assignment, $0.regions) = (assignment.proto, regions.map(\.proto)) })
         case .close: return .close(true)
+        case .backup(let command): return .backup(command.proto)
         case .access(let command): return .access(command.proto)
         case .lifecycle(let command): return .lifecycle(command.proto)
         case .maintenance(let command): return .maintenance(command.proto)

@@ -50,6 +50,21 @@ extension KeyUsage: StoredRow {
     }
 }
 
+extension AuditAnchor: StoredRow {
+    package init(_ proto: ProtoAuditAnchorRow) {
+        self.init(
+            replica: proto.replica, publicKeys: [UInt8](proto.publicKeys), previous: [UInt8](proto.previous),
+            statement: [UInt8](proto.statement), signature: [UInt8](proto.signature))
+    }
+
+    package var proto: ProtoAuditAnchorRow {
+        .with {
+            ($0.replica, $0.publicKeys, $0.previous) = (replica, Data(publicKeys), Data(previous))
+            ($0.statement, $0.signature) = (Data(statement), Data(signature))
+        }
+    }
+}
+
 extension Wipe {
     init(_ proto: ProtoWipeRow) throws(CodecError) {
         self.init(replica: proto.replica, node: proto.node, region: proto.region)
@@ -101,6 +116,6 @@ extension KeySpecification {
 }
 
 /// A time that others are added to.
-private func time(_ value: Int64) throws(CodecError) -> Int64 {
+func time(_ value: Int64) throws(CodecError) -> Int64 {
     try required((0...Milliseconds.latest).contains(value) ? value : nil, "a time")
 }

@@ -66,6 +66,7 @@ extension MaintenanceCommand {
         case 5: self = .confirmWipe(EpochNumber(row.epoch), replica: row.replica)
         case 6: self = .confirmDeparture(replica: row.replica)
         case 7: self = .recordUsage(try row.usage.map(KeyUsage.init(_:)))
+        case 8: self = .anchorAudit(AuditAnchor(row.anchor))
         default: throw CodecError("a maintenance command is of a kind that is not known here")
         }
     }
@@ -79,6 +80,7 @@ extension MaintenanceCommand {
         case .confirmRewrap(let epoch, let replica): (row.kind, row.epoch, row.replica) = (4, epoch.rawValue, replica)
         case .confirmWipe(let epoch, let replica): (row.kind, row.epoch, row.replica) = (5, epoch.rawValue, replica)
         case .confirmDeparture(let replica): (row.kind, row.replica) = (6, replica)
+        case .anchorAudit(let anchor): (row.kind, row.anchor) = (8, anchor.proto)
         case .recordUsage(let reports): (row.kind, row.usage) = (7, reports.map(\.proto))
         }
         return row

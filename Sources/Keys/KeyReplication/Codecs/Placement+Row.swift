@@ -50,7 +50,7 @@ extension PlacementRecord: StoredRow {
     package init(_ proto: ProtoPlacementRecordRow) throws(CodecError) {
         self.init(placement: try Placement(proto.placement), regions: try proto.regions.map(Region.init(_:)))
         if proto.hasAssignment { assignment = ReplicaAssignment(proto.assignment) }
-        isClosed = proto.closed
+        (isClosed, restoring) = (proto.closed, proto.restoring)
     }
 
     package var proto: ProtoPlacementRecordRow {
@@ -58,7 +58,7 @@ extension PlacementRecord: StoredRow {
         row.placement = placement.proto
         row.regions = regions.map(\.proto)
         if let assignment { row.assignment = assignment.proto }
-        row.closed = isClosed
+        (row.closed, row.restoring) = (isClosed, restoring)
         return row
     }
 }

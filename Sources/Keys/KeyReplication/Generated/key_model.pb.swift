@@ -113,6 +113,9 @@ package nonisolated struct ProtoPlacementRecordRow: Sendable {
 
   package var closed: Bool = false
 
+  /// from feature level 4 on
+  package var restoring: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -771,6 +774,9 @@ package nonisolated struct ProtoHeaderRow: Sendable {
   /// from feature level 2 on
   package var expectedGeneration: UInt64 = 0
 
+  /// from feature level 4 on
+  package var auditRecord: Data = Data()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -975,6 +981,14 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     set {_uniqueStorage()._body = .maintenance(newValue)}
   }
 
+  package var backup: ProtoBackupCommandRow {
+    get {
+      if case .backup(let v)? = _storage._body {return v}
+      return ProtoBackupCommandRow()
+    }
+    set {_uniqueStorage()._body = .backup(newValue)}
+  }
+
   package var access: ProtoAccessCommandRow {
     get {
       if case .access(let v)? = _storage._body {return v}
@@ -1010,6 +1024,7 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     /// From feature level 4 on.
     case lifecycle(ProtoLifecycleCommandRow)
     case maintenance(ProtoMaintenanceCommandRow)
+    case backup(ProtoBackupCommandRow)
     case access(ProtoAccessCommandRow)
 
   }
@@ -1367,7 +1382,8 @@ package nonisolated struct ProtoMaintenanceCommandRow: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// 1 tick, 2 destroy what is due, 3 rewrap, 4 confirm rewrap, 5 confirm wipe, 6 confirm departure, 7 record usage
+  /// 1 tick, 2 destroy what is due, 3 rewrap, 4 confirm rewrap, 5 confirm wipe, 6 confirm departure, 7 record usage,
+  /// 8 anchor an audit head
   package var kind: UInt32 = 0
 
   package var elapsed: Int64 = 0
@@ -1381,6 +1397,171 @@ package nonisolated struct ProtoMaintenanceCommandRow: Sendable {
   package var replica: UInt64 = 0
 
   package var usage: [ProtoUsageRow] = []
+
+  package var anchor: ProtoAuditAnchorRow {
+    get {_anchor ?? ProtoAuditAnchorRow()}
+    set {_anchor = newValue}
+  }
+  /// Returns true if `anchor` has been explicitly set.
+  package var hasAnchor: Bool {self._anchor != nil}
+  /// Clears the value of `anchor`. Subsequent reads from it will return its default value.
+  package mutating func clearAnchor() {self._anchor = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _anchor: ProtoAuditAnchorRow? = nil
+}
+
+/// A row as backups and their restores have it.
+package nonisolated struct ProtoBackupItemRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var item: ProtoBackupItemRow.OneOf_Item? = nil
+
+  package var lifecycle: ProtoLifecycleRow {
+    get {
+      if case .lifecycle(let v)? = item {return v}
+      return ProtoLifecycleRow()
+    }
+    set {item = .lifecycle(newValue)}
+  }
+
+  package var formerHolder: ProtoWipeRow {
+    get {
+      if case .formerHolder(let v)? = item {return v}
+      return ProtoWipeRow()
+    }
+    set {item = .formerHolder(newValue)}
+  }
+
+  package var settings: ProtoBackupSettingsRow {
+    get {
+      if case .settings(let v)? = item {return v}
+      return ProtoBackupSettingsRow()
+    }
+    set {item = .settings(newValue)}
+  }
+
+  package var escrow: ProtoEscrowRow {
+    get {
+      if case .escrow(let v)? = item {return v}
+      return ProtoEscrowRow()
+    }
+    set {item = .escrow(newValue)}
+  }
+
+  package var tenant: ProtoTenantRow {
+    get {
+      if case .tenant(let v)? = item {return v}
+      return ProtoTenantRow()
+    }
+    set {item = .tenant(newValue)}
+  }
+
+  package var key: ProtoKeyRow {
+    get {
+      if case .key(let v)? = item {return v}
+      return ProtoKeyRow()
+    }
+    set {item = .key(newValue)}
+  }
+
+  package var usage: ProtoUsageRow {
+    get {
+      if case .usage(let v)? = item {return v}
+      return ProtoUsageRow()
+    }
+    set {item = .usage(newValue)}
+  }
+
+  package var grant: ProtoGrantRow {
+    get {
+      if case .grant(let v)? = item {return v}
+      return ProtoGrantRow()
+    }
+    set {item = .grant(newValue)}
+  }
+
+  package var limit: ProtoLimitRow {
+    get {
+      if case .limit(let v)? = item {return v}
+      return ProtoLimitRow()
+    }
+    set {item = .limit(newValue)}
+  }
+
+  package var policy: ProtoPolicyRow {
+    get {
+      if case .policy(let v)? = item {return v}
+      return ProtoPolicyRow()
+    }
+    set {item = .policy(newValue)}
+  }
+
+  package var approvers: ProtoApproverSetRow {
+    get {
+      if case .approvers(let v)? = item {return v}
+      return ProtoApproverSetRow()
+    }
+    set {item = .approvers(newValue)}
+  }
+
+  /// of a grant
+  package var keyID: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated enum OneOf_Item: Equatable, Sendable {
+    case lifecycle(ProtoLifecycleRow)
+    case formerHolder(ProtoWipeRow)
+    case settings(ProtoBackupSettingsRow)
+    case escrow(ProtoEscrowRow)
+    case tenant(ProtoTenantRow)
+    case key(ProtoKeyRow)
+    case usage(ProtoUsageRow)
+    case grant(ProtoGrantRow)
+    case limit(ProtoLimitRow)
+    case policy(ProtoPolicyRow)
+    case approvers(ProtoApproverSetRow)
+
+  }
+
+  package init() {}
+}
+
+/// Each kind sets the fields that it needs.
+package nonisolated struct ProtoBackupCommandRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// 1 set custodians, 2 set a destination, 3 issue shares, 4 complete a backup, 5 confirm a wipe, 6 begin a restore,
+  /// 7 restore items, 8 finish
+  package var kind: UInt32 = 0
+
+  /// of a location, a custodian or a backup
+  package var name: String = String()
+
+  /// jurisdictions or custodians
+  package var words: [String] = []
+
+  package var custodians: [ProtoCustodianRow] = []
+
+  package var threshold: UInt32 = 0
+
+  package var epochs: [UInt32] = []
+
+  package var locations: [String] = []
+
+  package var interval: Int64 = 0
+
+  package var checkValue: Data = Data()
+
+  package var items: [ProtoBackupItemRow] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2047,7 +2228,7 @@ nonisolated extension ProtoAssignmentRow: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PlacementRecordRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}regions\0\u{1}assignment\0\u{1}closed\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}regions\0\u{1}assignment\0\u{1}closed\0\u{1}restoring\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2059,6 +2240,7 @@ nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProto
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.regions) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._assignment) }()
       case 4: try { try decoder.decodeSingularBoolField(value: &self.closed) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.restoring) }()
       default: break
       }
     }
@@ -2081,6 +2263,9 @@ nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProto
     if self.closed != false {
       try visitor.visitSingularBoolField(value: self.closed, fieldNumber: 4)
     }
+    if !self.restoring.isEmpty {
+      try visitor.visitSingularStringField(value: self.restoring, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2089,6 +2274,7 @@ nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProto
     if lhs.regions != rhs.regions {return false}
     if lhs._assignment != rhs._assignment {return false}
     if lhs.closed != rhs.closed {return false}
+    if lhs.restoring != rhs.restoring {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3258,7 +3444,7 @@ nonisolated extension ProtoCounterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".HeaderRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}proposed_at\0\u{1}principal\0\u{3}idempotency_key\0\u{3}request_digest\0\u{3}expected_generation\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}proposed_at\0\u{1}principal\0\u{3}idempotency_key\0\u{3}request_digest\0\u{3}expected_generation\0\u{3}audit_record\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3271,6 +3457,7 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 3: try { try decoder.decodeSingularBytesField(value: &self._idempotencyKey) }()
       case 4: try { try decoder.decodeSingularBytesField(value: &self.requestDigest) }()
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self.expectedGeneration) }()
+      case 6: try { try decoder.decodeSingularBytesField(value: &self.auditRecord) }()
       default: break
       }
     }
@@ -3296,6 +3483,9 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.expectedGeneration != 0 {
       try visitor.visitSingularUInt64Field(value: self.expectedGeneration, fieldNumber: 5)
     }
+    if !self.auditRecord.isEmpty {
+      try visitor.visitSingularBytesField(value: self.auditRecord, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3305,6 +3495,7 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs._idempotencyKey != rhs._idempotencyKey {return false}
     if lhs.requestDigest != rhs.requestDigest {return false}
     if lhs.expectedGeneration != rhs.expectedGeneration {return false}
+    if lhs.auditRecord != rhs.auditRecord {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3312,7 +3503,7 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}initialize\0\u{3}admit_holder\0\u{3}remove_holder\0\u{3}update_placement\0\u{3}begin_epoch\0\u{3}record_receipt\0\u{3}activate_epoch\0\u{3}retire_epoch\0\u{3}put_tenant_key\0\u{3}create_key\0\u{3}rotate_key\0\u{3}activate_version\0\u{3}disable_key\0\u{3}enable_key\0\u{3}set_tags\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}raise_feature_level\0\u{3}assign_replicas\0\u{1}close\0\u{1}lifecycle\0\u{1}maintenance\0\u{2}\u{11}access\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}initialize\0\u{3}admit_holder\0\u{3}remove_holder\0\u{3}update_placement\0\u{3}begin_epoch\0\u{3}record_receipt\0\u{3}activate_epoch\0\u{3}retire_epoch\0\u{3}put_tenant_key\0\u{3}create_key\0\u{3}rotate_key\0\u{3}activate_version\0\u{3}disable_key\0\u{3}enable_key\0\u{3}set_tags\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}raise_feature_level\0\u{3}assign_replicas\0\u{1}close\0\u{1}lifecycle\0\u{1}maintenance\0\u{1}backup\0\u{2}\u{10}access\0")
 
   fileprivate class _StorageClass {
     var _header: ProtoHeaderRow? = nil
@@ -3604,6 +3795,19 @@ nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._
             _storage._body = .maintenance(v)
           }
         }()
+        case 24: try {
+          var v: ProtoBackupCommandRow?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .backup(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .backup(v)
+          }
+        }()
         case 40: try {
           var v: ProtoAccessCommandRow?
           var hadOneofValue = false
@@ -3720,6 +3924,10 @@ nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._
       case .maintenance?: try {
         guard case .maintenance(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 23)
+      }()
+      case .backup?: try {
+        guard case .backup(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 24)
       }()
       case .access?: try {
         guard case .access(let v)? = _storage._body else { preconditionFailure() }
@@ -4330,7 +4538,7 @@ nonisolated extension ProtoRewrapRow.Drop: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension ProtoMaintenanceCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".MaintenanceCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}elapsed\0\u{1}key\0\u{1}rewraps\0\u{1}epoch\0\u{1}replica\0\u{1}usage\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}elapsed\0\u{1}key\0\u{1}rewraps\0\u{1}epoch\0\u{1}replica\0\u{1}usage\0\u{1}anchor\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4345,12 +4553,17 @@ nonisolated extension ProtoMaintenanceCommandRow: SwiftProtobuf.Message, SwiftPr
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.epoch) }()
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.replica) }()
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.usage) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._anchor) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.kind != 0 {
       try visitor.visitSingularUInt32Field(value: self.kind, fieldNumber: 1)
     }
@@ -4372,6 +4585,9 @@ nonisolated extension ProtoMaintenanceCommandRow: SwiftProtobuf.Message, SwiftPr
     if !self.usage.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.usage, fieldNumber: 7)
     }
+    try { if let v = self._anchor {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4383,6 +4599,307 @@ nonisolated extension ProtoMaintenanceCommandRow: SwiftProtobuf.Message, SwiftPr
     if lhs.epoch != rhs.epoch {return false}
     if lhs.replica != rhs.replica {return false}
     if lhs.usage != rhs.usage {return false}
+    if lhs._anchor != rhs._anchor {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoBackupItemRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".BackupItemRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}lifecycle\0\u{3}former_holder\0\u{1}settings\0\u{1}escrow\0\u{1}tenant\0\u{1}key\0\u{1}usage\0\u{1}grant\0\u{1}limit\0\u{1}policy\0\u{1}approvers\0\u{3}key_id\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try {
+        var v: ProtoLifecycleRow?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .lifecycle(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .lifecycle(v)
+        }
+      }()
+      case 2: try {
+        var v: ProtoWipeRow?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .formerHolder(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .formerHolder(v)
+        }
+      }()
+      case 3: try {
+        var v: ProtoBackupSettingsRow?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .settings(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .settings(v)
+        }
+      }()
+      case 4: try {
+        var v: ProtoEscrowRow?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .escrow(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .escrow(v)
+        }
+      }()
+      case 5: try {
+        var v: ProtoTenantRow?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .tenant(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .tenant(v)
+        }
+      }()
+      case 6: try {
+        var v: ProtoKeyRow?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .key(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .key(v)
+        }
+      }()
+      case 7: try {
+        var v: ProtoUsageRow?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .usage(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .usage(v)
+        }
+      }()
+      case 8: try {
+        var v: ProtoGrantRow?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .grant(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .grant(v)
+        }
+      }()
+      case 9: try {
+        var v: ProtoLimitRow?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .limit(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .limit(v)
+        }
+      }()
+      case 10: try {
+        var v: ProtoPolicyRow?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .policy(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .policy(v)
+        }
+      }()
+      case 11: try {
+        var v: ProtoApproverSetRow?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .approvers(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .approvers(v)
+        }
+      }()
+      case 12: try { try decoder.decodeSingularBytesField(value: &self.keyID) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    switch self.item {
+    case .lifecycle?: try {
+      guard case .lifecycle(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    }()
+    case .formerHolder?: try {
+      guard case .formerHolder(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    }()
+    case .settings?: try {
+      guard case .settings(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case .escrow?: try {
+      guard case .escrow(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    }()
+    case .tenant?: try {
+      guard case .tenant(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    }()
+    case .key?: try {
+      guard case .key(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    }()
+    case .usage?: try {
+      guard case .usage(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    }()
+    case .grant?: try {
+      guard case .grant(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    }()
+    case .limit?: try {
+      guard case .limit(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    }()
+    case .policy?: try {
+      guard case .policy(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+    }()
+    case .approvers?: try {
+      guard case .approvers(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+    }()
+    case nil: break
+    }
+    if !self.keyID.isEmpty {
+      try visitor.visitSingularBytesField(value: self.keyID, fieldNumber: 12)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoBackupItemRow, rhs: ProtoBackupItemRow) -> Bool {
+    if lhs.item != rhs.item {return false}
+    if lhs.keyID != rhs.keyID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".BackupCommandRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0\u{1}words\0\u{1}custodians\0\u{1}threshold\0\u{1}epochs\0\u{1}locations\0\u{1}interval\0\u{3}check_value\0\u{1}items\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.kind) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.words) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.custodians) }()
+      case 5: try { try decoder.decodeSingularUInt32Field(value: &self.threshold) }()
+      case 6: try { try decoder.decodeRepeatedUInt32Field(value: &self.epochs) }()
+      case 7: try { try decoder.decodeRepeatedStringField(value: &self.locations) }()
+      case 8: try { try decoder.decodeSingularInt64Field(value: &self.interval) }()
+      case 9: try { try decoder.decodeSingularBytesField(value: &self.checkValue) }()
+      case 10: try { try decoder.decodeRepeatedMessageField(value: &self.items) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.kind != 0 {
+      try visitor.visitSingularUInt32Field(value: self.kind, fieldNumber: 1)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    if !self.words.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.words, fieldNumber: 3)
+    }
+    if !self.custodians.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.custodians, fieldNumber: 4)
+    }
+    if self.threshold != 0 {
+      try visitor.visitSingularUInt32Field(value: self.threshold, fieldNumber: 5)
+    }
+    if !self.epochs.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.epochs, fieldNumber: 6)
+    }
+    if !self.locations.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.locations, fieldNumber: 7)
+    }
+    if self.interval != 0 {
+      try visitor.visitSingularInt64Field(value: self.interval, fieldNumber: 8)
+    }
+    if !self.checkValue.isEmpty {
+      try visitor.visitSingularBytesField(value: self.checkValue, fieldNumber: 9)
+    }
+    if !self.items.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.items, fieldNumber: 10)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoBackupCommandRow, rhs: ProtoBackupCommandRow) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.words != rhs.words {return false}
+    if lhs.custodians != rhs.custodians {return false}
+    if lhs.threshold != rhs.threshold {return false}
+    if lhs.epochs != rhs.epochs {return false}
+    if lhs.locations != rhs.locations {return false}
+    if lhs.interval != rhs.interval {return false}
+    if lhs.checkValue != rhs.checkValue {return false}
+    if lhs.items != rhs.items {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

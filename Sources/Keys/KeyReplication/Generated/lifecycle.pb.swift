@@ -294,6 +294,127 @@ package nonisolated struct ProtoLifecycleCommandRow: Sendable {
   fileprivate var _backupRetention: Int64? = nil
 }
 
+package nonisolated struct ProtoAuditAnchorRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var replica: UInt64 = 0
+
+  package var publicKeys: Data = Data()
+
+  package var previous: Data = Data()
+
+  package var statement: Data = Data()
+
+  package var signature: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct ProtoCustodianRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var principal: String = String()
+
+  package var publicKey: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct ProtoBackupSettingsRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var custodians: [ProtoCustodianRow] = []
+
+  package var threshold: UInt32 = 0
+
+  package var destinations: [ProtoBackupSettingsRow.Destination] = []
+
+  package var interval: Int64 = 0
+
+  package var lastBackupAt: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated struct Destination: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var location: String = String()
+
+    package var jurisdictions: [String] = []
+
+    package var signedBy: String = String()
+
+    package var signedAt: Int64 = 0
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package init() {}
+}
+
+package nonisolated struct ProtoEscrowRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var checkValue: Data = Data()
+
+  package var epoch: UInt32 = 0
+
+  package var restored: Bool = false
+
+  package var lastBackupAt: Int64 = 0
+
+  package var wipeAfter: Int64 = 0
+
+  package var locations: [String] = []
+
+  package var shares: [ProtoEscrowRow.Share] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated struct Share: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var custodian: String = String()
+
+    package var confirmedAt: Int64 {
+      get {_confirmedAt ?? 0}
+      set {_confirmedAt = newValue}
+    }
+    /// Returns true if `confirmedAt` has been explicitly set.
+    package var hasConfirmedAt: Bool {self._confirmedAt != nil}
+    /// Clears the value of `confirmedAt`. Subsequent reads from it will return its default value.
+    package mutating func clearConfirmedAt() {self._confirmedAt = nil}
+
+    package var attestedBy: String = String()
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _confirmedAt: Int64? = nil
+  }
+
+  package init() {}
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "claviger.keys.v1"
@@ -819,6 +940,290 @@ nonisolated extension ProtoLifecycleCommandRow: SwiftProtobuf.Message, SwiftProt
     if lhs._backupRetention != rhs._backupRetention {return false}
     if lhs.tenantKeys != rhs.tenantKeys {return false}
     if lhs.replica != rhs.replica {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoAuditAnchorRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AuditAnchorRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}replica\0\u{3}public_keys\0\u{1}previous\0\u{1}statement\0\u{1}signature\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.replica) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.publicKeys) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.previous) }()
+      case 4: try { try decoder.decodeSingularBytesField(value: &self.statement) }()
+      case 5: try { try decoder.decodeSingularBytesField(value: &self.signature) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.replica != 0 {
+      try visitor.visitSingularUInt64Field(value: self.replica, fieldNumber: 1)
+    }
+    if !self.publicKeys.isEmpty {
+      try visitor.visitSingularBytesField(value: self.publicKeys, fieldNumber: 2)
+    }
+    if !self.previous.isEmpty {
+      try visitor.visitSingularBytesField(value: self.previous, fieldNumber: 3)
+    }
+    if !self.statement.isEmpty {
+      try visitor.visitSingularBytesField(value: self.statement, fieldNumber: 4)
+    }
+    if !self.signature.isEmpty {
+      try visitor.visitSingularBytesField(value: self.signature, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoAuditAnchorRow, rhs: ProtoAuditAnchorRow) -> Bool {
+    if lhs.replica != rhs.replica {return false}
+    if lhs.publicKeys != rhs.publicKeys {return false}
+    if lhs.previous != rhs.previous {return false}
+    if lhs.statement != rhs.statement {return false}
+    if lhs.signature != rhs.signature {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoCustodianRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".CustodianRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}principal\0\u{3}public_key\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.principal) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.publicKey) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.principal.isEmpty {
+      try visitor.visitSingularStringField(value: self.principal, fieldNumber: 1)
+    }
+    if !self.publicKey.isEmpty {
+      try visitor.visitSingularBytesField(value: self.publicKey, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoCustodianRow, rhs: ProtoCustodianRow) -> Bool {
+    if lhs.principal != rhs.principal {return false}
+    if lhs.publicKey != rhs.publicKey {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoBackupSettingsRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".BackupSettingsRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}custodians\0\u{1}threshold\0\u{1}destinations\0\u{1}interval\0\u{3}last_backup_at\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.custodians) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.threshold) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.destinations) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.interval) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.lastBackupAt) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.custodians.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.custodians, fieldNumber: 1)
+    }
+    if self.threshold != 0 {
+      try visitor.visitSingularUInt32Field(value: self.threshold, fieldNumber: 2)
+    }
+    if !self.destinations.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.destinations, fieldNumber: 3)
+    }
+    if self.interval != 0 {
+      try visitor.visitSingularInt64Field(value: self.interval, fieldNumber: 4)
+    }
+    if self.lastBackupAt != 0 {
+      try visitor.visitSingularInt64Field(value: self.lastBackupAt, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoBackupSettingsRow, rhs: ProtoBackupSettingsRow) -> Bool {
+    if lhs.custodians != rhs.custodians {return false}
+    if lhs.threshold != rhs.threshold {return false}
+    if lhs.destinations != rhs.destinations {return false}
+    if lhs.interval != rhs.interval {return false}
+    if lhs.lastBackupAt != rhs.lastBackupAt {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoBackupSettingsRow.Destination: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoBackupSettingsRow.protoMessageName + ".Destination"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}location\0\u{1}jurisdictions\0\u{3}signed_by\0\u{3}signed_at\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.location) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.jurisdictions) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.signedBy) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.signedAt) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.location.isEmpty {
+      try visitor.visitSingularStringField(value: self.location, fieldNumber: 1)
+    }
+    if !self.jurisdictions.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.jurisdictions, fieldNumber: 2)
+    }
+    if !self.signedBy.isEmpty {
+      try visitor.visitSingularStringField(value: self.signedBy, fieldNumber: 3)
+    }
+    if self.signedAt != 0 {
+      try visitor.visitSingularInt64Field(value: self.signedAt, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoBackupSettingsRow.Destination, rhs: ProtoBackupSettingsRow.Destination) -> Bool {
+    if lhs.location != rhs.location {return false}
+    if lhs.jurisdictions != rhs.jurisdictions {return false}
+    if lhs.signedBy != rhs.signedBy {return false}
+    if lhs.signedAt != rhs.signedAt {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoEscrowRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".EscrowRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}check_value\0\u{1}epoch\0\u{1}restored\0\u{3}last_backup_at\0\u{3}wipe_after\0\u{1}locations\0\u{1}shares\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.checkValue) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.epoch) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.restored) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.lastBackupAt) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.wipeAfter) }()
+      case 6: try { try decoder.decodeRepeatedStringField(value: &self.locations) }()
+      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.shares) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.checkValue.isEmpty {
+      try visitor.visitSingularBytesField(value: self.checkValue, fieldNumber: 1)
+    }
+    if self.epoch != 0 {
+      try visitor.visitSingularUInt32Field(value: self.epoch, fieldNumber: 2)
+    }
+    if self.restored != false {
+      try visitor.visitSingularBoolField(value: self.restored, fieldNumber: 3)
+    }
+    if self.lastBackupAt != 0 {
+      try visitor.visitSingularInt64Field(value: self.lastBackupAt, fieldNumber: 4)
+    }
+    if self.wipeAfter != 0 {
+      try visitor.visitSingularInt64Field(value: self.wipeAfter, fieldNumber: 5)
+    }
+    if !self.locations.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.locations, fieldNumber: 6)
+    }
+    if !self.shares.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.shares, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoEscrowRow, rhs: ProtoEscrowRow) -> Bool {
+    if lhs.checkValue != rhs.checkValue {return false}
+    if lhs.epoch != rhs.epoch {return false}
+    if lhs.restored != rhs.restored {return false}
+    if lhs.lastBackupAt != rhs.lastBackupAt {return false}
+    if lhs.wipeAfter != rhs.wipeAfter {return false}
+    if lhs.locations != rhs.locations {return false}
+    if lhs.shares != rhs.shares {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoEscrowRow.Share: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoEscrowRow.protoMessageName + ".Share"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}custodian\0\u{3}confirmed_at\0\u{3}attested_by\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.custodian) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self._confirmedAt) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.attestedBy) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.custodian.isEmpty {
+      try visitor.visitSingularStringField(value: self.custodian, fieldNumber: 1)
+    }
+    try { if let v = self._confirmedAt {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 2)
+    } }()
+    if !self.attestedBy.isEmpty {
+      try visitor.visitSingularStringField(value: self.attestedBy, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoEscrowRow.Share, rhs: ProtoEscrowRow.Share) -> Bool {
+    if lhs.custodian != rhs.custodian {return false}
+    if lhs._confirmedAt != rhs._confirmedAt {return false}
+    if lhs.attestedBy != rhs.attestedBy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -4,8 +4,8 @@ import Bytes
 /// keys into its own files, which outlive the rows.
 enum RowKey {
     enum Kind: UInt8 {
-        case clock = 0x01, featureLevel, placement, epochStatus, lifecycle
-        case holder = 0x10, epoch, tenants, key, keyNames, policies, idempotency, usage
+        case clock = 0x01, featureLevel, placement, epochStatus, lifecycle, backupSettings
+        case holder = 0x10, epoch, tenants, key, keyNames, policies, idempotency, usage, escrow, auditAnchor
         case approvers = 0x20, approvalRequest, grants, limits, limitCount
         case cluster = 0x40, node, regions, placements, group
     }

@@ -111,6 +111,18 @@ struct StoredKeyTable: KeyTable {
         rows.put(usage, at: RowKey.id(.usage, usage.key.bytes))
     }
 
+    mutating func auditAnchor(of replica: UInt64) -> AuditAnchor? { rows.row(RowKey.number(.auditAnchor, replica)) }
+    mutating func put(_ anchor: AuditAnchor) { rows.put(anchor, at: RowKey.number(.auditAnchor, anchor.replica)) }
+
+    // MARK: Backups
+
+    mutating func backupSettings() -> BackupSettings { rows.row(RowKey.single(.backupSettings)) ?? BackupSettings() }
+    mutating func setBackupSettings(_ settings: BackupSettings) {
+        rows.put(settings, at: RowKey.single(.backupSettings))
+    }
+    mutating func escrow(_ checkValue: [UInt8]) -> EpochEscrow? { rows.row(RowKey.id(.escrow, checkValue)) }
+    mutating func put(_ escrow: EpochEscrow) { rows.put(escrow, at: RowKey.id(.escrow, escrow.checkValue)) }
+
     // MARK: Policies
 
     mutating func policy(named name: String) -> Policy? { rows.policy(named: name) }

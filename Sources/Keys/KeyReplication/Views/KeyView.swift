@@ -49,12 +49,24 @@ package final class KeyView: Sendable {
         guard var destruction = version.destruction else { return nil }
         // Copies that exist when the retention grows may be kept for the longer time.
         destruction.backupRetention = max(destruction.backupRetention, lifecycle.settings.backupRetention)
-        return state.withLock {
-            DestructionReceipt(
-                destruction, epoch: $0.epochs[destruction.lastEpoch], holders: $0.holders.rows,
-                formerHolders: $0.lifecycle.formerHolders)
+        return state.withLock { state in
+            var receipt = DestructionReceipt(
+                destruction, epoch: state.epochs[destruction.lastEpoch], holders: state.holders.rows,
+                formerHolders: state.lifecycle.formerHolders)
+            for escrow in state.escrows.rows where escrow.mayOpen(version) { receipt.add(escrow) }
+            return receipt
         }
     }
+
+    /// The latest signed audit head of each present and former holder, by replica.
+    package var auditAnchors: [AuditAnchor] { state.withLock { $0.auditAnchors.rows } }
+
+    // MARK: - Backups
+
+    package var backupSettings: BackupSettings { state.withLock { $0.backupSettings } }
+    package var escrows: [EpochEscrow] { state.withLock { $0.escrows.rows } }
+    /// All rows as they are now, in constant time.
+    package func image() -> KeyImage { state.withLock { KeyImage($0) } }
 
     // MARK: - Access
 

@@ -23,6 +23,9 @@ struct KeyViewState: Sendable {
     private(set) var usage: [KeyID: KeyUsage] = [:]
     private(set) var hasRotationPolicies = false
     private(set) var lifecycle = LifecycleRecord()
+    private(set) var backupSettings = BackupSettings()
+    private(set) var escrows = SortedRows<RowBytes, EpochEscrow>()
+    private(set) var auditAnchors = SortedRows<RowBytes, AuditAnchor>()
     private(set) var holders = SortedRows<UInt64, Holder>()
     private(set) var epochStatus = EpochStatus()
     private(set) var policies = CompiledPolicies([])
@@ -111,6 +114,9 @@ struct KeyViewState: Sendable {
             guard let value else { break }
             let row = try KeyUsage(bytes: value)
             usage[row.key] = row
+        case .backupSettings: backupSettings = try BackupSettings(bytes: value ?? [])
+        case .escrow: escrows[RowBytes(key)] = try value.map(EpochEscrow.init(bytes:))
+        case .auditAnchor: auditAnchors[RowBytes(key)] = try value.map(AuditAnchor.init(bytes:))
         case .holder: try takeHolder(key, value)
         case .epochStatus:
             epochStatus = try value.map { bytes throws(CodecError) in try EpochStatus(bytes: bytes) } ?? EpochStatus()

@@ -1,0 +1,33 @@
+/// A change of what concerns backups. From feature level `keyLifecycle` on.
+package enum BackupCommand: Hashable, Sendable {
+    case setCustodians([Custodian], required: UInt32)
+    /// In the name of the command's principal. Without jurisdictions the destination is removed.
+    case setDestination(String, jurisdictions: [String])
+    /// Stands in the log before a share leaves a node, so that no receipt misses one.
+    case issueShares([EpochNumber], custodians: [String], locations: [String])
+    /// A backup is whole at its destination. `interval` is that of a schedule, or zero.
+    case completeBackup(interval: Int64)
+    case confirmWipe(checkValue: [UInt8], custodian: String)
+    /// Closes a placement without keys to all but the items of this backup.
+    case beginRestore(backup: String)
+    /// Items that are there already are left out, so that a restore can be repeated.
+    case restore([BackupItem])
+    case finishRestore
+}
+
+/// A row as a backup has it. What would be too large for one log entry is cut into several items.
+package enum BackupItem: Hashable, Sendable {
+    case lifecycle(LifecycleSettings, elapsed: Int64)
+    case formerHolder(FormerHolder)
+    case settings(BackupSettings)
+    case escrow(EpochEscrow)
+    /// With a run of its keys.
+    case tenant(Tenant)
+    /// With a run of its versions.
+    case key(Key)
+    case usage(KeyUsage)
+    case grant(KeyID, Grant)
+    case limit(RateLimit)
+    case policy(Policy)
+    case approvers(ApproverSet)
+}

@@ -1,0 +1,126 @@
+import Sovereignty
+
+extension KeyStateMachine {
+    static func apply<Table: KeyTable>(
+        _ command: BackupCommand, by principal: String, now: Int64, in table: inout Table
+    ) throws(KMSError) -> CommandOutcome {
+        try check(command, in: &table)
+        var settings = table.backupSettings()
+        switch command {
+        case .setCustodians(let custodians, let required):
+            (settings.custodians, settings.required) = (custodians, required)
+        case .setDestination(let location, let jurisdictions):
+            settings.destinations.removeAll { $0.location == location }
+            if !jurisdictions.isEmpty {
+                settings.destinations.append(
+                    BackupDestination(
+                        location: location, jurisdictions: jurisdictions, signedBy: principal, signedAt: now))
+            }
+        case .issueShares(let epochs, _, let locations):
+            for epoch in epochs.compactMap({ table.epoch($0) }) {
+                issueShares(of: epoch, to: settings.custodians, at: locations, now: now, in: &table)
+            }
+        case .completeBackup(let interval):
+            settings.lastBackupAt = now
+            if interval > 0 { settings.interval = interval }
+        case .confirmWipe(let checkValue, let custodian):
+            guard var escrow = table.escrow(checkValue) else { break }
+            for place in escrow.shares.indices
+            where escrow.shares[place].custodian == custodian && escrow.shares[place].confirmedAt == nil {
+                escrow.shares[place].confirmedAt = now
+                escrow.shares[place].attestedBy = principal == custodian ? "" : principal
+            }
+            table.put(escrow)
+        case .beginRestore(let backup): return try beginRestore(of: backup, in: &table)
+        case .restore(let items): return try restore(items, in: &table)
+        case .finishRestore: return try finishRestore(&table)
+        }
+        if settings != table.backupSettings() { table.setBackupSettings(settings) }
+        return .accepted
+    }
+
+    /// Refuses a malformed command. The gate asks too, so that nobody is asked to approve one.
+    static func check<Table: KeyTable>(_ command: BackupCommand, in table: inout Table) throws(KMSError) {
+        let placement = try placement(of: &table).placement
+        try FeatureLevel.require(FeatureLevel.keyLifecycle, inForce: table.featureLevel())
+        let settings = table.backupSettings()
+        switch command {
+        case .setCustodians(let custodians, let required): try check(custodians, required: required)
+        case .setDestination(let location, let jurisdictions):
+            try check(locations: [location])
+            let isKnown = settings.destinations.contains { $0.location == location }
+            guard !jurisdictions.isEmpty else {
+                guard isKnown else { throw KMSError(.keyNotFound, "there is no destination \(location)") }
+                return
+            }
+            if let problem = Jurisdictions.problem(jurisdictions) { throw KMSError(.invalidRequest, problem) }
+            guard placement.permits(jurisdictions: jurisdictions) else {
+                throw KMSError(
+                    .sovereigntyViolation,
+                    "placement \(placement.name) allows \(placement.allowedJurisdictions.joined(separator: ", ")) only")
+            }
+            guard isKnown || settings.destinations.count < BackupSettings.mostDestinations else {
+                throw KMSError(
+                    .quotaExceeded, "a placement has at most \(BackupSettings.mostDestinations) destinations")
+            }
+        case .issueShares(let epochs, let custodians, let locations):
+            try check(locations: locations)
+            guard !custodians.isEmpty, custodians == settings.custodians.map(\.principal),
+                epochs.allSatisfy({ table.epoch($0)?.state == .active })
+            else { throw KMSError(.generationConflict, "custodians or epochs have changed meanwhile: try again") }
+        case .completeBackup(let interval):
+            guard (0...366 * Milliseconds.day).contains(interval) else {
+                throw KMSError(.invalidRequest, "backups are at most a year apart")
+            }
+        case .confirmWipe(let checkValue, let custodian):
+            guard table.escrow(checkValue)?.shares.contains(where: { $0.custodian == custodian }) == true else {
+                throw KMSError(.keyNotFound, "this custodian was given no such share")
+            }
+        case .beginRestore(let backup): try checkRestorable(backup, in: &table)
+        case .restore, .finishRestore: break
+        }
+    }
+
+    private static func check(_ custodians: [Custodian], required: UInt32) throws(KMSError) {
+        guard custodians.count <= BackupSettings.mostCustodians, required >= 2, required <= custodians.count else {
+            throw KMSError(
+                .invalidRequest,
+                "a placement has 2 to \(BackupSettings.mostCustodians) custodians, and requires from two to all of them"
+            )
+        }
+        for (position, custodian) in custodians.enumerated() {
+            try PrincipalPattern.checkExact(custodian.principal)
+            guard custodian.publicKey.count == 1216 else {
+                throw KMSError(.invalidRequest, "the key of \(custodian.principal) is no public key of X-Wing")
+            }
+            for other in custodians[..<position]
+            where other.principal == custodian.principal || other.publicKey == custodian.publicKey {
+                throw KMSError(.invalidRequest, "\(custodian.principal) has the name or the key of another custodian")
+            }
+        }
+    }
+
+    private static func check(locations: [String]) throws(KMSError) {
+        guard locations.count <= 2,
+            locations.allSatisfy({ NameRules.isPrintable($0, 1...BackupDestination.longestLocation) })
+        else {
+            throw KMSError(
+                .invalidRequest, "a location has 1 to \(BackupDestination.longestLocation) bytes of printable ASCII")
+        }
+    }
+
+    private static func issueShares<Table: KeyTable>(
+        of epoch: Epoch, to custodians: [Custodian], at locations: [String], now: Int64, in table: inout Table
+    ) {
+        var escrow = table.escrow(epoch.keyCheckValue) ?? .init(checkValue: epoch.keyCheckValue, epoch: epoch.number)
+        escrow.lastBackupAt = max(escrow.lastBackupAt, now)
+        escrow.wipeAfter = max(
+            escrow.wipeAfter, min(now + table.lifecycle().settings.backupRetention, Milliseconds.latest))
+        escrow.locations = (escrow.locations.filter { !locations.contains($0) } + locations)
+            .suffix(EpochEscrow.mostLocations)
+        // A wipe that was confirmed says nothing of a share that is written again.
+        escrow.shares.removeAll { share in custodians.contains { $0.principal == share.custodian } }
+        escrow.shares += custodians.map { ShareWipe(custodian: $0.principal) }
+        table.put(escrow)
+    }
+}

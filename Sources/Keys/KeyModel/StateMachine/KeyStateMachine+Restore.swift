@@ -1,0 +1,153 @@
+import Raft
+import Sovereignty
+
+extension KeyStateMachine {
+    /// While a restore is under way its rows are incomplete: a turnover would drop tenant keys whose versions have not
+    /// come yet, and a new key could take a name of the backup.
+    static func checkNotRestoring<Table: KeyTable>(_ body: KeyCommand.Body, in table: inout Table) throws(KMSError) {
+        switch body {
+        case .initialize, .admitHolder, .removeHolder, .updatePlacement, .assignReplicas, .raiseFeatureLevel,
+            .beginEpoch, .recordReceipt, .activateEpoch, .retireEpoch, .access(.vote),
+            .backup(.beginRestore), .backup(.restore), .backup(.finishRestore), .maintenance(.confirmRewrap),
+            .maintenance(.confirmWipe), .maintenance(.confirmDeparture), .maintenance(.anchorAudit):
+            return
+        default:
+            if let refusal = table.placement()?.restoreRefusal { throw refusal }
+        }
+    }
+
+    static func checkRestorable<Table: KeyTable>(_ backup: String, in table: inout Table) throws(KMSError) {
+        let record = try placement(of: &table)
+        guard NameRules.isPrintable(backup, 1...64) else { throw KMSError(.invalidRequest, "a backup needs a name") }
+        guard record.restoring != backup else { return }
+        guard record.restoring.isEmpty else {
+            throw KMSError(.invalidKeyState, "backup \(record.restoring) is partly restored here: repeat that restore")
+        }
+        guard !record.isClosed, !table.hasKeys(), table.epochsInUse().allSatisfy({ $0.tenantKeys == 0 }) else {
+            throw KMSError(.invalidKeyState, "placement \(record.placement.name) is not empty")
+        }
+    }
+
+    static func beginRestore<Table: KeyTable>(of backup: String, in table: inout Table) throws(KMSError)
+        -> CommandOutcome
+    {
+        var record = try placement(of: &table)
+        guard record.restoring.isEmpty else { return .accepted }
+        record.restoring = backup
+        table.setPlacement(record)
+        for policy in table.policies() { table.removePolicy(named: policy.name) }
+        return .accepted
+    }
+
+    /// Has every tenant key replaced: the custodians' shares lead to them, and must not lead to later versions.
+    static func finishRestore<Table: KeyTable>(_ table: inout Table) throws(KMSError) -> CommandOutcome {
+        var record = try placement(of: &table)
+        guard !record.restoring.isEmpty else { return .accepted }
+        record.restoring = ""
+        table.setPlacement(record)
+        var lifecycle = table.lifecycle()
+        lifecycle.outgoingEpoch = table.epochStatus().last
+        lifecycle.outgoingTenantKeys = lifecycle.outgoingEpoch
+        table.setLifecycle(lifecycle)
+        return .accepted
+    }
+
+    /// A refusal keeps the items before it, as if they had come in an entry of their own.
+    static func restore<Table: KeyTable>(_ items: [BackupItem], in table: inout Table) throws(KMSError)
+        -> CommandOutcome
+    {
+        let record = try placement(of: &table)
+        guard !record.restoring.isEmpty, let epoch = table.epochStatus().current else {
+            throw KMSError(.invalidKeyState, "no restore is under way")
+        }
+        for item in items { try restore(item, of: record.placement, under: epoch, in: &table) }
+        return .accepted
+    }
+
+    private static func restore<Table: KeyTable>(
+        _ item: BackupItem, of placement: Placement, under epoch: EpochNumber, in table: inout Table
+    ) throws(KMSError) {
+        switch item {
+        case .lifecycle(let settings, let elapsed):
+            var record = table.lifecycle()
+            (record.settings, record.elapsed) = (settings, max(record.elapsed, elapsed))
+            table.setLifecycle(record)
+        case .formerHolder(let former): restore(former, in: &table)
+        case .settings(var settings):
+            settings.destinations.removeAll { !placement.permits(jurisdictions: $0.jurisdictions) }
+            table.setBackupSettings(settings)
+        case .escrow(var escrow):
+            escrow.isRestored = true
+            table.put(escrow)
+        case .tenant(let part): try restore(part, under: epoch, in: &table)
+        case .key(let part):
+            guard part.placement == placement.name else {
+                throw KMSError(.sovereigntyViolation, "this group belongs to placement \(placement.name)")
+            }
+            try restore(part, under: epoch, in: &table)
+        case .usage(let usage): if table.key(usage.key) != nil { table.put(usage) }
+        case .grant(let key, let grant):
+            let present = table.grants(on: key)
+            if !present.contains(grant), present.count < Grant.most { table.setGrants(present + [grant], on: key) }
+        case .limit(let limit):
+            try limit.check(in: placement.name)
+            table.setLimit(limit, limit.scope, subject: limit.subject)
+        case .policy(let policy):
+            _ = try nextPolicy(policy, now: 0, in: &table)
+            table.put(policy)
+        case .approvers(let approvers): table.setApprovers(approvers)
+        }
+    }
+
+    private static func restore<Table: KeyTable>(_ former: FormerHolder, in table: inout Table) {
+        var wipe = former.wipe
+        // A federation made anew gives the same ids to other disks, whose wipes say nothing of the lost ones.
+        if table.holder(wipe.replica) != nil {
+            let replica = ReplicaID(node: ReplicaID(wipe.replica).node, incarnation: UInt16.max)
+            wipe = Wipe(replica: replica.rawValue, node: wipe.node, region: wipe.region)
+            (wipe.confirmedAt, wipe.attestedBy) = (former.wipe.confirmedAt, former.wipe.attestedBy)
+        }
+        var record = table.lifecycle()
+        guard !record.formerHolders.contains(where: { $0.wipe == wipe }) else { return }
+        record.formerHolders.append(FormerHolder(wipe, oldestEpoch: EpochNumber(0)))
+        table.setLifecycle(record)
+    }
+
+    private static func restore<Table: KeyTable>(
+        _ part: Tenant, under number: EpochNumber, in table: inout Table
+    ) throws(KMSError) {
+        var tenant = table.tenant(part.name) ?? Tenant(name: part.name, keys: [])
+        let added = part.keys.filter { key in tenant.current.map { $0.number < key.number } ?? true }
+        guard var epoch = table.epoch(number), added.allSatisfy({ $0.epoch == number }) else {
+            throw KMSError(.stale, "the epoch has turned over: repeat the restore")
+        }
+        guard zip(added, added.dropFirst()).allSatisfy({ $0.number < $1.number }) else {
+            throw KMSError(.corruption, "the keys of a tenant are not in order")
+        }
+        (tenant.keys, tenant.rotation) = (tenant.keys + added, part.rotation)
+        epoch.tenantKeys &+= UInt64(added.count)
+        table.put(tenant)
+        if !added.isEmpty { table.put(epoch) }
+    }
+
+    private static func restore<Table: KeyTable>(
+        _ part: Key, under epoch: EpochNumber, in table: inout Table
+    ) throws(KMSError) {
+        let present = table.key(part.id)
+        guard present?.id == table.key(named: part.name)?.id else {
+            throw KMSError(.corruption, "two keys of the backup have one name or id")
+        }
+        var key = present ?? part
+        key.versions = present?.versions ?? []
+        let tenant = table.tenant(part.tenant)
+        for var version in part.versions where version.number.rawValue > key.versions.count {
+            guard version.number.rawValue == key.versions.count + 1, key.versions.count < Key.mostVersions,
+                version.wrapped == nil || version.tenantKey.flatMap({ tenant?.key($0) }) != nil
+            else { throw KMSError(.corruption, "a version of key \(part.id) is out of order, or has no tenant key") }
+            // The tenant key that once led to the version may be under this epoch now.
+            if version.state == .destroyed { version.destruction?.lastEpoch = epoch }
+            key.versions.append(version)
+        }
+        if key != present, !key.versions.isEmpty { table.put(key) }
+    }
+}
