@@ -32,6 +32,7 @@ struct Clavigerd: AsyncParsableCommand {
         .development
     @Option(help: "trace, debug, info, notice, warning, error or critical.") var logLevel = "notice"
     @OptionGroup var renewal: SignerOptions
+    @OptionGroup var audit: AuditOptions
 
     static func main() async {
         if CommandLine.arguments.dropFirst() == [ModuleHost.argument] { ModuleHost.serve() }
@@ -60,7 +61,7 @@ struct Clavigerd: AsyncParsableCommand {
         do {
             settings = try NodeSettings(
                 topologyPath: topology, node: node, data: data, identityPath: identity,
-                passphrasePath: sealPassphraseFile, sealsPath: seals, renewal: renewal,
+                passphrasePath: sealPassphraseFile, sealsPath: seals, renewal: renewal, audit: audit,
                 isProduction: profile == .production, descriptorLimit: DescriptorLimit.raise())
         } catch {
             complain("\(error)")

@@ -1,18 +1,75 @@
+import ArgumentParser
+import KeyCrypto
+import KeyModel
 import KeyOperations
 import Logging
 import NodeEndpoints
+import Synchronization
 import Telemetry
+import Topology
 import UnaryGRPC
 
+/// How a node keeps its audit log.
+struct AuditOptions: ParsableArguments {
+    @Option(help: "The least time between two signed heads of the audit log.") var auditHeadSeconds = 10
+    @Option(help: "The age at which an audit file is closed.") var auditFileHours = 24
+    @Option(help: "The age at which audit files are pruned; never if absent.") var auditRetentionDays: Int?
+
+    func validate() throws {
+        for (name, value, most) in [
+            ("head-seconds", auditHeadSeconds, 3600), ("file-hours", auditFileHours, 8760),
+            ("retention-days", auditRetentionDays ?? 1, 36500),
+        ] where !(1...most).contains(value) {
+            throw ValidationError("--audit-\(name): \(value) is not from 1 to \(most)")
+        }
+    }
+
+    var schedule: AuditService.Schedule {
+        AuditService.Schedule(
+            headInterval: .seconds(auditHeadSeconds), fileAge: Int64(auditFileHours) * 3_600_000,
+            retention: auditRetentionDays.map { Int64($0) * 86_400_000 })
+    }
+}
+
+extension MetricName {
+    /// How long the oldest audit record has waited for a signed head.
+    static let auditUnanchored = "claviger_audit_unanchored_seconds"
+}
+
+/// Serves a node's audit log to callers, and keeps it anchored and pruned.
 final class NodeAudit: Sendable {
-    static let operations: [String] = []
+    static let operations = AuditHandler.operations
+
+    private let service: AuditService
+    private let node: String
+    private let schedule: AuditService.Schedule
+    private let logger: Logger
+    private let told = Mutex(EventThrottle<KMSError.Code>())
 
     init(
         _ settings: NodeSettings, on resources: NodeResources, keys: KeyService, metrics: MetricsRegistry,
         logger: Logger
-    ) throws {}
+    ) throws {
+        service = AuditService(service: keys, directory: settings.auditPath, key: try resources.nodeKeys.signingKey())
+        node = settings.node.name
+        schedule = settings.audit.schedule
+        self.logger = logger
+        metrics.observe(MetricName.auditUnanchored, help: "How long an audit record has waited for a signed head.") {
+            [service] in [MetricSample(Double(service.unanchoredMilliseconds) / 1000)]
+        }
+    }
 
-    func services(_ metrics: OperationMetrics) -> [any UnaryService] { [] }
+    func services(_ metrics: OperationMetrics) -> [any UnaryService] {
+        [AsyncUnaryAdapter(AuditHandler(service: service, node: node, metrics: metrics))]
+    }
 
-    func run() async {}
+    func run() async {
+        await service.run(schedule) { [self] error in
+            // What no election mends is an error, logged once a minute.
+            let lasts = [.corruption, .internalError, .invalidKeyState].contains(error.code) && !Task.isCancelled
+            logger.log(
+                level: lasts && told.withLock { $0.admits(error.code) } ? .error : .debug,
+                "the audit log is not anchored or pruned", metadata: [LogKey.errorReason: "\(error)"])
+        }
+    }
 }

@@ -13,12 +13,13 @@ struct NodeSettings: Sendable {
     var identity: IdentityDirectory
     var seals: SealSettings
     var renewal: SignerOptions
+    var audit: AuditOptions
     var isProduction: Bool
     var descriptors: DescriptorPlan
 
     init(
         topologyPath: String, node name: String, data: String, identityPath: String, passphrasePath: String?,
-        sealsPath: String?, renewal: SignerOptions, isProduction: Bool, descriptorLimit: Int
+        sealsPath: String?, renewal: SignerOptions, audit: AuditOptions, isProduction: Bool, descriptorLimit: Int
     ) throws {
         topology = try FederationTopology.load(from: topologyPath)
         guard let node = topology.node(named: name) else {
@@ -34,6 +35,7 @@ struct NodeSettings: Sendable {
         seals = SealSettings(
             data: data, passphrasePath: passphrasePath, sealsPath: sealsPath, isProduction: isProduction)
         self.renewal = renewal
+        self.audit = audit
         self.isProduction = isProduction
         descriptors = DescriptorPlan(limit: descriptorLimit, nodes: topology.nodes.count)
         identity = IdentityDirectory(identityPath)

@@ -92,7 +92,7 @@ final class AuditCommitter {
     /// Moves the WAL into the file and begins the next file when it is time, after the replies have left.
     private func maintain() {
         do {
-            try store.maintain()
+            try store.maintain(closing: health.fileToClose.load(ordering: .relaxed))
         } catch {
             fail(AuditFailure(error))
         }

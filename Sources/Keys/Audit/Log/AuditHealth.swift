@@ -12,6 +12,8 @@ final class AuditHealth: Sendable {
     let sequence = Atomic<Int64>(0)
     let freeBytes = Atomic<UInt64>(0)
     let observers = Mutex<[@Sendable ([AuditRecord]) -> Void]>([])
+    /// The first record of the file that is to be closed.
+    let fileToClose = Atomic<Int64>(0)
     let commits: Histogram
     let records: Counter
     let refused: Counter

@@ -70,6 +70,10 @@ package final class AuditLog: Sendable {
         health.observers.withLock { $0.append(observer) }
     }
 
+    /// Has the open file closed after the next commit, if it still begins with this record. So an idle log makes no
+    /// files.
+    package func closeFile(beginningWith first: Int64) { health.fileToClose.store(first, ordering: .relaxed) }
+
     /// True while the log fails or is slow: the node should shed load and let others answer.
     package var isDegraded: Bool { health.isDegraded }
 

@@ -60,8 +60,13 @@ final class AuditStore {
         walBytes += 2 * 4096
     }
 
-    /// Moves the WAL into the file when it is long, and goes on in a new file when this one is.
-    func maintain() throws {
+    /// Moves the WAL into the file when it is long, and goes on in a new file when this one is, or begins with the
+    /// record `closing`.
+    func maintain(closing: Int64) throws {
+        if closing == file.header.first, head.sequence >= closing {
+            walBytes = 0
+            return try rotate()
+        }
         guard walBytes >= Self.checkpointBytes || UInt64(walBytes) >= configuration.fileLimit else { return }
         try file.checkpoint()
         walBytes = 0

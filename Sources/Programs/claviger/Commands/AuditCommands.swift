@@ -1,3 +1,191 @@
+import Addressing
 import ArgumentParser
+import AuditFormats
+import ClientAPI
+import Files
+import Glibc
+import ProgramSupport
 
-struct AuditCommand: ParsableCommand {}
+/// `claviger audit`.
+struct AuditCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "audit", abstract: "Reads, exports, verifies and prunes the audit logs of nodes.",
+        subcommands: [Tail.self, Search.self, Export.self, Keys.self, Heads.self, Verify.self, Prune.self])
+
+    /// What `tail` and `search` share.
+    struct Selection: ParsableArguments {
+        @OptionGroup var scope: AuditScope
+        @OptionGroup var conditions: AuditConditions
+
+        @Option(name: .customLong("format"), help: "One record a line; text if absent, json with --output json.")
+        var named: AuditFormat?
+
+        var format: AuditFormat { named ?? (scope.federation.global.output == .json ? .json : .text) }
+
+        func validate() throws { try scope.require() }
+    }
+
+    struct Tail: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "tail", abstract: "Shows the latest records, in the order of their times.")
+
+        @OptionGroup var selection: Selection
+        @Option(name: [.customShort("n"), .long], help: "How many.") var lines = 20
+        @Flag(name: .shortAndLong, help: "Goes on with new records.") var follow = false
+
+        func validate() throws {
+            guard (1...100_000).contains(lines) else { throw ValidationError("--lines is from 1 to 100000") }
+        }
+
+        func run() async throws {
+            try await selection.scope.federation.use { client in
+                let (sources, request) = (try await selection.scope.sources(by: client), selection.conditions.request)
+                let console = ConsoleDestination(format: selection.format)
+                var follower = AuditFollower(client: client, request: request, destination: console)
+                var (latest, failures, backwards) = ([ExportedRecord](), SourceFailures(), request)
+                (backwards.newestFirst, backwards.limit) = (true, UInt32(lines))
+                for source in sources {
+                    var found: [ExportedRecord] = []
+                    try await failures.attempt(source) {
+                        follower.cursor[source] = try await source.read(backwards, by: client) {
+                            found += $0
+                            return found.count < lines
+                        }
+                    }
+                    latest += found.reversed()
+                }
+                try console.deliver(latest.sorted { $0.record.time < $1.record.time }.suffix(lines))
+                guard follow else { return try failures.finish() }
+                follower.beginsAtEnd = true
+                try await follower.follow(selection.scope, from: sources)
+            }
+        }
+    }
+
+    struct Search: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "search", abstract: "Shows all records that meet the conditions, node after node.")
+
+        @OptionGroup var selection: Selection
+
+        func run() async throws {
+            try await selection.scope.federation.use { client in
+                var follower = AuditFollower(
+                    client: client, request: selection.conditions.request,
+                    destination: ConsoleDestination(format: selection.format))
+                try await follower.catchUp(with: try await selection.scope.sources(by: client))
+            }
+        }
+    }
+
+    struct Export: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "export", abstract: "Writes all records to standard output, a file or a syslog collector.")
+
+        @OptionGroup var scope: AuditScope
+        @Option(help: "One that the destination is under, repeated for all of them.") var jurisdiction: [String] = []
+        @Option(help: "One record a line. Only json can be verified.") var format = AuditFormat.json
+        @Option(help: "The file to write, or with --cursor to continue.") var file: String?
+        @Option(help: ArgumentHelp("The collector to send to.", valueName: "host:port")) var syslog: String?
+        @Option(help: ArgumentHelp("The authorities of the collector.", valueName: "file")) var syslogCa: String?
+        @Option(help: ArgumentHelp("Has cert.pem and key.pem for the collector.", valueName: "dir"))
+        var syslogIdentity: String?
+        @Flag(help: "Sends to the collector without TLS.") var syslogPlain = false
+        @Option(help: ArgumentHelp("Keeps how far records were delivered.", valueName: "file")) var cursor: String?
+        @Flag(help: "Goes on with new records; needs --cursor.") var follow = false
+        @Option(help: ArgumentHelp("Gets the lag, as Prometheus text.", valueName: "file")) var metrics: String?
+
+        func validate() throws {
+            try scope.require()
+            let rules = [
+                (!jurisdiction.isEmpty, "--jurisdiction is needed: records stay where their placement allows"),
+                (!follow || cursor != nil, "--follow needs --cursor"),
+                (file == nil || syslog == nil, "--file and --syslog exclude each other"),
+                (syslog == nil || syslogPlain == (syslogCa == nil), "--syslog needs --syslog-ca or --syslog-plain"),
+                (syslog != nil || syslogCa == nil && !syslogPlain, "--syslog-ca and --syslog-plain need --syslog"),
+                (syslogIdentity == nil || syslogCa != nil, "--syslog-identity needs --syslog-ca"),
+                (syslog == nil || format != .text, "a collector gets json or ocsf"),
+            ]
+            if let broken = rules.first(where: { !$0.0 }) { throw ValidationError(broken.1) }
+        }
+
+        func run() async throws {
+            if let cursor { try Self.lock(cursor) }
+            var place = try cursor.map(AuditCursor.init(reading:)) ?? AuditCursor()
+            try await scope.federation.use { client in
+                let sources = try await scope.sources(by: client)
+                let destination = try destination(resuming: place.file)
+                // A crash in the first delivery must find the file accounted for.
+                place.file = destination.end
+                if let cursor { try place.write(to: cursor) }
+                var request = AuditSource.Request()
+                request.jurisdictions = jurisdiction
+                var follower = AuditFollower(client: client, request: request, destination: destination)
+                (follower.cursor, follower.cursorPath, follower.metricsPath) = (place, cursor, metrics)
+                try await follow ? follower.follow(scope, from: sources) : follower.catchUp(with: sources)
+            }
+        }
+
+        private func destination(resuming end: AuditCursor.FileEnd?) throws -> any AuditDestination {
+            if let file { return try FileDestination(file, format: format, resuming: end) }
+            guard let syslog else { return ConsoleDestination(format: format) }
+            let collector = try ClientEndpoint(typed: syslog, in: "--syslog")
+            return try SyslogDestination(
+                HostPort(host: collector.host, port: collector.port), format: format, authorities: syslogCa,
+                identity: syslogIdentity)
+        }
+
+        /// Until the process ends: two exporters with one cursor would each skip what the other delivered.
+        private static func lock(_ cursor: String) throws {
+            let file = open(cursor + ".lock", O_CREAT | O_RDWR | O_CLOEXEC, 0o600)
+            guard file >= 0 else { throw LocatedError(cursor, "cannot be locked: \(SystemError.phrase)") }
+            guard flock(file, LOCK_EX | LOCK_NB) == 0 else { throw LocatedError(cursor, "another exporter uses it") }
+        }
+    }
+
+    struct Prune: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "prune", abstract: "Removes old audit files, with the records of every placement in them.")
+
+        @OptionGroup var scope: AuditScope
+        @Option(help: ArgumentHelp("How old a file's last record must be, as 400d.", valueName: "time"))
+        var olderThan: PeriodArgument
+
+        private struct Row: Encodable {
+            let node: String
+            var files = 0
+            var records: Int64 = 0
+            @Nullable var through: Int64?
+        }
+
+        func validate() throws { try scope.require() }
+
+        func run() async throws {
+            let cutoff = MomentArgument(ago: olderThan).milliseconds
+            var (rows, failures) = ([Row](), SourceFailures())
+            try await scope.federation.use { client in
+                for source in try await scope.sources(by: client) where source.node != rows.last?.node {
+                    var row = Row(node: source.node, through: nil)
+                    try await failures.attempt(source) {
+                        while case let removed = try await client.pruneAudit(before: cutoff, node: source.node),
+                            removed.last > row.through ?? 0
+                        {
+                            row.files += 1
+                            row.records &+= removed.last &- removed.first &+ 1
+                            row.through = removed.last
+                        }
+                    }
+                    rows.append(row)
+                }
+            }
+            try scope.federation.output.list(
+                rows,
+                [
+                    Column("node") { $0.node }, Column("files") { "\($0.files)" },
+                    Column("records") { "\($0.records)" },
+                    Column("through") { $0.through.map { "\($0)" } ?? "-" },
+                ])
+            try failures.finish()
+        }
+    }
+}

@@ -1,0 +1,73 @@
+import FoundationEssentials
+import GRDB
+
+/// The files of a log beside its writer: their rows as they are stored, and the removal of closed ones. Every call
+/// blocks on the disk.
+package struct AuditArchive: Sendable {
+    /// What a file says of itself.
+    package struct File: Hashable, Sendable {
+        package let log: [UInt8]
+        /// The chain before its first record.
+        package let start: AuditHead
+        /// The number of its last record; nil while it is open.
+        package let last: Int64?
+    }
+
+    private let directory: AuditDirectory
+
+    package init(directory: String) { self.directory = AuditDirectory(path: directory) }
+
+    /// The file with the first record that is left.
+    package func oldest() throws(AuditError) -> File {
+        let files = try directory.files()
+        guard let file = files.first, let header = try AuditReader.read(file.path, AuditFile.readHeader) else {
+            throw .damaged(path: directory.path, reason: "its first file has no header")
+        }
+        return File(
+            log: header.log, start: AuditHead(sequence: file.first - 1, hash: header.previous),
+            last: files.dropFirst().first.map { $0.first - 1 })
+    }
+
+    /// The number that the first record of the open file has, or will have.
+    package func firstOfOpenFile() throws(AuditError) -> Int64 { try directory.files().last?.first ?? 1 }
+
+    /// At most `limit` rows with numbers above `after` up to `through`, from the one end or the other.
+    package func rows(
+        after: Int64, through: Int64, limit: Int, newestFirst: Bool = false
+    ) throws(AuditError) -> [StoredRecord] {
+        guard after < through else { return [] }
+        let files = try directory.files()
+        let lasts = files.dropFirst().map { $0.first - 1 } + [.max]
+        let wanted = zip(files, lasts).filter { $0.first <= through && $1 > after }.map(\.0.path)
+        let order = newestFirst ? "DESC" : "ASC"
+        let sql = "SELECT seq, record, hash FROM record WHERE seq > ? AND seq <= ? ORDER BY seq \(order) LIMIT ?"
+        var rows: [StoredRecord] = []
+        for path in newestFirst ? wanted.reversed() : wanted where rows.count < limit {
+            try AuditReader.read(path) { db in
+                guard try AuditFile.readHeader(db) != nil else { return }
+                let cursor = try Row.fetchCursor(db, sql: sql, arguments: [after, through, limit - rows.count])
+                while let found = try cursor.next() {
+                    guard let row = AuditRow(found) else {
+                        throw AuditError.damaged(path: path, reason: "a row is not a record; verify the log")
+                    }
+                    rows.append(StoredRecord(sequence: row.sequence, bytes: row.record, hash: row.hash))
+                }
+            }
+        }
+        return rows
+    }
+
+    /// The row with this number, if it is here.
+    package func row(_ sequence: Int64) throws(AuditError) -> StoredRecord? {
+        sequence > 0 ? try rows(after: sequence - 1, through: sequence, limit: 1).first : nil
+    }
+
+    /// Removes the oldest file for good, if it is this one and closed.
+    package func remove(_ file: File) throws(AuditError) {
+        let path = directory.path(first: file.start.sequence + 1)
+        guard file.last != nil, try oldest() == file else { throw .cannotOpen(path: path, reason: "it may not go") }
+        directory.remove(path)
+        guard try oldest() != file else { throw .cannotOpen(path: path, reason: "it cannot be removed") }
+        try directory.sync()
+    }
+}

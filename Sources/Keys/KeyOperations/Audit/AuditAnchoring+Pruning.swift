@@ -1,0 +1,58 @@
+import Audit
+import KeyModel
+
+extension AuditAnchoring {
+    /// Removes the oldest file if it is closed and ends before `cutoff`, in milliseconds since 1970. Every placement
+    /// first gets a signed head that names the new beginning. Returns the numbers of the records that went.
+    mutating func prune(before cutoff: Int64, for context: RequestContext) async throws(KMSError) -> ClosedRange<Int64>?
+    {
+        let file = try await archive.perform { try $0.oldest() }
+        guard let last = file.last, last > file.start.sequence,
+            let time = try await archive.perform({ try $0.row(last)?.record?.time }), time / 1_000_000 < cutoff
+        else { return nil }
+        let held = runtimes
+        guard !held.isEmpty, held.count == service.placements.all.count else {
+            throw KMSError(.invalidKeyState, "node \(service.node) prunes only behind a head in each of its placements")
+        }
+        try await catchUp()
+        for runtime in held { try await anchor(runtime, closed: last) }
+        let starts = try await positions(at: last, in: file)
+        let removed = file.start.sequence + 1...last
+        let effect = "records \(removed.lowerBound) to \(last) pruned"
+        for name in starts.keys.sorted() {
+            try await service.writeOwnRecord("audit.prune", in: name, effect: effect, for: context)
+        }
+        try await catchUp()
+        for runtime in held { try await anchor(runtime, start: starts[runtime.name.rawValue]) }
+        try await archive.perform { try $0.remove(file) }
+        return removed
+    }
+
+    /// Where each placement stands at the end of the file, unless its head begins there already.
+    private func positions(at last: Int64, in file: AuditArchive.File) async throws(KMSError) -> [String: AuditPosition]
+    {
+        var scan = AuditScan()
+        for (name, series) in series where series.next.start.sequence < last {
+            let start = series.next.start
+            let known = start.sequence >= file.start.sequence ? start : try await firstHead(of: name, in: file)
+            scan.placements[name] = AuditScan.Progress(position: known)
+        }
+        try await scan.advance(through: last, in: archive)
+        if let fault = scan.placements.values.compactMap(\.fault).first {
+            throw KMSError(.corruption, "a damaged audit file is not pruned: \(fault)")
+        }
+        return scan.placements.mapValues(\.position)
+    }
+
+    /// A position inside the file, for when those before it were moved away.
+    private func firstHead(of name: String, in file: AuditArchive.File) async throws(KMSError) -> AuditPosition {
+        let (start, last) = (file.start.sequence, file.last ?? 0)
+        for after in stride(from: start, to: last, by: 2000) {
+            let heads = try await archive.perform {
+                try $0.rows(after: after, through: last, limit: 2000).compactMap(HeadStatement.init(keptIn:))
+            }
+            if let head = heads.first(where: { $0.placement == name && $0.end.sequence >= start }) { return head.end }
+        }
+        throw KMSError(.invalidKeyState, "the audit files before record \(start + 1) were moved away: put them back")
+    }
+}

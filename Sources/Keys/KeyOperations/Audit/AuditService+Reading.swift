@@ -1,0 +1,152 @@
+package import Audit
+package import KeyModel
+import KeyReplication
+import Synchronization
+
+/// Which records of a node's log a caller asks for.
+package struct AuditQuery: Hashable, Sendable {
+    /// Empty for the records that belong to no placement.
+    package var placement = ""
+    package var after: Int64 = 0
+    /// Zero for the end of the log.
+    package var through: Int64 = 0
+    package var newestFirst = false
+    /// Zero for as many as a page takes.
+    package var limit = 0
+    package var filter = AuditFilter()
+    /// Those of the destination, by the caller's word.
+    package var jurisdictions: [String] = []
+
+    package init() {}
+}
+
+/// One answer to a query.
+package struct AuditPage: Sendable {
+    package var records: [StoredRecord] = []
+    /// The next page's `after`, or from newest to oldest its `through`.
+    package var next: Int64
+    package var hasMore = false
+    package let log: [UInt8]
+    /// The ends of the whole log.
+    package let first: Int64
+    package let last: Int64
+}
+
+extension AuditService {
+    /// Gives out records of one placement, by the policies as this node has them: an outage is when they are needed.
+    ///
+    /// Every read is recorded, but for one that goes on where the caller's last one ended and finds nothing except
+    /// records of reads and heads. Otherwise whoever follows the log would keep it growing.
+    package func read(_ query: AuditQuery, in context: RequestContext) async throws(KMSError) -> AuditPage {
+        var record = service.record(.readAudit, in: context)
+        let result: Result<AuditPage, KMSError>
+        do throws(KMSError) {
+            try authorize(query, in: context, record: &record)
+            let last = service.audit.statistics.sequence
+            let page = try await archive.perform { try $0.page(for: query, last: last) }
+            let isIdle = page.records.allSatisfy { [record.action, HeadStatement.action].contains($0.subject?.action) }
+            if isIdle, continuations.withLock({ $0.contains(query, of: context.principal) }) {
+                continuations.withLock { $0.note(page, for: query, of: context.principal) }
+                return page
+            }
+            record.effect = Self.effect(of: page, for: query)
+            record.bytesOut = UInt64(page.records.reduce(0) { $0 + $1.bytes.count })
+            result = .success(page)
+        } catch {
+            result = .failure(error)
+        }
+        service.close(&record, result.failure, in: context)
+        do throws(AuditError) {
+            _ = try await service.audit.append([record])
+        } catch {
+            throw KeyService.kmsError(error)
+        }
+        let page = try result.get()
+        continuations.withLock { $0.note(page, for: query, of: context.principal) }
+        return page
+    }
+
+    private func authorize(_ query: AuditQuery, in context: RequestContext, record: inout AuditRecord) throws(KMSError)
+    {
+        guard query.after >= 0, query.through >= 0 else {
+            throw KMSError(.invalidRequest, "the numbers of records are not negative")
+        }
+        guard !query.placement.isEmpty else {
+            return try authorizeInFederation(.readAudit, in: context, record: &record)
+        }
+        let name = try PlacementName(query.placement)
+        record.placement = name.rawValue
+        let runtime = try service.runtime(of: name)
+        guard let placement = runtime.view.placement?.placement, runtime.view.damage == nil else {
+            throw KMSError(.stale, "node \(service.node) does not know the policies of placement \(name) now")
+        }
+        try service.authorize(.readAudit, AccessTarget(placement: name), at: runtime, in: context, record: &record)
+        guard query.jurisdictions.allSatisfy(placement.allowedJurisdictions.contains) else {
+            (record.decision, record.effect) = (.deny, "to \(query.jurisdictions.joined(separator: ","))")
+            let allowed = placement.allowedJurisdictions.joined(separator: ", ")
+            throw KMSError(.sovereigntyViolation, "records of placement \(name) stay under \(allowed)")
+        }
+    }
+
+    private static func effect(of page: AuditPage, for query: AuditQuery) -> String {
+        let numbers = page.records.map(\.sequence)
+        let range = numbers.isEmpty ? "" : " from \(numbers.min() ?? 0) to \(numbers.max() ?? 0)"
+        let destination = query.jurisdictions.isEmpty ? "" : " for \(query.jurisdictions.joined(separator: ","))"
+        return "\(numbers.count) records\(range)\(destination)"
+    }
+}
+
+extension AuditArchive {
+    /// Bounds of a page: the rows that are looked at, and the bytes after which it ends.
+    private static let most = (rows: 2000, bytes: 512 * 1024)
+
+    fileprivate func page(for query: AuditQuery, last: Int64) throws(AuditError) -> AuditPage {
+        let oldest = try oldest()
+        let (after, through) = (
+            max(query.after, oldest.start.sequence), query.through == 0 ? last : min(query.through, last)
+        )
+        var page = AuditPage(
+            next: query.newestFirst ? after : max(after, through), log: oldest.log, first: oldest.start.sequence + 1,
+            last: last)
+        let found = try rows(after: after, through: through, limit: Self.most.rows, newestFirst: query.newestFirst)
+        var bytes = 0
+        for (index, row) in found.enumerated() {
+            // A damaged row goes out only where it is certain whose it is; a verifier misses it.
+            if row.subject?.placement == query.placement, let record = row.record, query.filter.matches(record) {
+                page.records.append(row)
+                bytes += row.bytes.count
+            }
+            let isFull = query.limit > 0 && page.records.count == query.limit
+            guard isFull || bytes >= Self.most.bytes || index + 1 == Self.most.rows else { continue }
+            page.next = query.newestFirst ? row.sequence - 1 : row.sequence
+            page.hasMore = query.newestFirst ? page.next > after : page.next < through
+            break
+        }
+        return page
+    }
+}
+
+/// Where the latest reads ended. A few for each query, since one caller may follow a log more than once.
+struct ReadContinuations {
+    private var ends: [Int: [Int64]] = [:]
+
+    func contains(_ query: AuditQuery, of principal: String) -> Bool {
+        ends[key(query, principal)]?.contains(query.newestFirst ? query.through : query.after) ?? false
+    }
+
+    mutating func note(_ page: AuditPage, for query: AuditQuery, of principal: String) {
+        if ends.count >= 4096 { ends = [:] }
+        let key = key(query, principal)
+        // Zero is where reads begin.
+        ends[key] = (ends[key, default: []].filter { $0 != page.next } + [page.next]).filter { $0 != 0 }.suffix(16)
+    }
+
+    /// A hash with this process's own seed, so that long conditions are not kept.
+    private func key(_ query: AuditQuery, _ principal: String) -> Int {
+        var (query, hasher) = (query, Hasher())
+        (query.after, query.through, query.limit) = (0, 0, 0)
+        hasher.combine(query)
+        hasher.combine(principal)
+        return hasher.finalize()
+    }
+}

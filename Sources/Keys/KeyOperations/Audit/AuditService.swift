@@ -1,0 +1,148 @@
+import Audit
+import Cluster
+package import KeyCrypto
+package import KeyModel
+import KeyReplication
+import Synchronization
+
+/// The use cases of a node's audit log: it is read, anchored in its placements, and pruned.
+package final class AuditService: Sendable {
+    /// How the log is kept.
+    package struct Schedule: Sendable {
+        /// The least time between two heads of a placement.
+        package var headInterval: Duration
+        /// A file whose first record is older is closed after its next one. In milliseconds, as what follows.
+        package var fileAge: Int64
+        /// Files that end longer ago are pruned; none if nil.
+        package var retention: Int64?
+
+        package init(headInterval: Duration, fileAge: Int64, retention: Int64?) {
+            (self.headInterval, self.fileAge, self.retention) = (headInterval, fileAge, retention)
+        }
+    }
+
+    let service: KeyService
+    let archive: AuditArchive
+    let continuations = Mutex(ReadContinuations())
+    /// Nil while somebody works with it.
+    private let anchoring: Mutex<AuditAnchoring?>
+    private let waitingSince = Mutex<Int64?>(nil)
+
+    package init(service: KeyService, directory: String, key: HybridSigningKey) {
+        self.service = service
+        archive = AuditArchive(directory: directory)
+        anchoring = Mutex(AuditAnchoring(service: service, archive: archive, key: key))
+    }
+
+    /// How long the oldest record has waited that no head covers, as of the last try to anchor it.
+    package var unanchoredMilliseconds: Int64 {
+        waitingSince.withLock { $0 }.map { max(0, service.wallClock() &- $0) } ?? 0
+    }
+
+    /// Anchors, closes and prunes until cancelled. What fails is observed, and tried again.
+    package func run(_ schedule: Schedule, observe: @Sendable (KMSError) -> Void) async {
+        while (try? await Task.sleep(for: schedule.headInterval)) != nil {
+            do throws(KMSError) {
+                let open = try await closeFile(begunBefore: service.wallClock() - schedule.fileAge)
+                try await withAnchoring { anchoring throws(KMSError) in
+                    try await anchoring.catchUp()
+                    for runtime in anchoring.runtimes {
+                        // With a head in the open file, the closed ones may be moved away.
+                        do throws(KMSError) { try await anchoring.anchor(runtime, closed: open - 1) } catch {
+                            observe(error)
+                        }
+                    }
+                    guard let retention = schedule.retention else { return }
+                    _ = try await anchoring.prune(before: service.wallClock() - retention, for: service.ownContext)
+                }
+            } catch {
+                observe(error)
+            }
+        }
+    }
+
+    /// The latest head of each replica that holds or held the placement. They tell nothing but counts, so they go to
+    /// whoever may see the cluster. `fresh` anchors this node's records first.
+    package func heads(
+        of placement: String, fresh: Bool, in context: RequestContext
+    ) async throws(KMSError) -> [(anchor: AuditAnchor, isHolder: Bool)] {
+        let request = AccessRequest(principal: context.principal, action: .readCluster, target: .cluster)
+        guard service.decide(request, by: service.directory.policies).isAllowed else {
+            throw KMSError(.permissionDenied, "this caller may not do this")
+        }
+        let runtime = try service.runtime(of: try PlacementName(placement))
+        if fresh {
+            try await service.audited(.readAudit, in: context) { record in
+                record.effect = "a fresh head"
+                _ = try await self.service.administered(placement, .readAudit, in: context, record: &record)
+            }
+            try await withAnchoring { anchoring throws(KMSError) in
+                try await anchoring.catchUp()
+                try await anchoring.anchor(runtime)
+            }
+        }
+        return runtime.view.auditAnchors.map { ($0, runtime.view.holder($0.replica) != nil) }
+    }
+
+    /// Removes the oldest file if it ends before `cutoff`, in milliseconds since 1970. A file has the records of all
+    /// placements and of none, so each of them must allow it.
+    package func prune(before cutoff: Int64, in context: RequestContext) async throws(KMSError) -> ClosedRange<Int64>? {
+        try await service.audited(.pruneAudit, in: context) { [service] record in
+            try self.authorizeInFederation(.pruneAudit, in: context, record: &record)
+            for runtime in service.placements.all {
+                // The record stays the node's own unless a placement refuses.
+                var asked = record
+                asked.decision = .deny
+                do throws(KMSError) {
+                    _ = try await service.administered(runtime.name.rawValue, .pruneAudit, in: context, record: &asked)
+                } catch {
+                    record = asked
+                    throw error
+                }
+            }
+            let removed = try await self.withAnchoring { anchoring throws(KMSError) in
+                try await anchoring.prune(before: cutoff, for: context)
+            }
+            if removed == nil { _ = try await self.closeFile(begunBefore: cutoff) }
+            record.effect = removed.map { "records \($0.lowerBound) to \($0.upperBound) pruned" } ?? "nothing pruned"
+            return removed
+        }
+    }
+
+    func authorizeInFederation(_ action: Action, in context: RequestContext, record: inout AuditRecord) throws(KMSError)
+    {
+        guard service.directory.state.cluster != nil else {
+            throw KMSError(.stale, "node \(service.node) has not joined the federation yet")
+        }
+        try service.authorize(action, .cluster, by: service.directory.policies, in: context, record: &record)
+    }
+
+    /// Returns the number of the open file's first record.
+    private func closeFile(begunBefore cutoff: Int64) async throws(KMSError) -> Int64 {
+        let (first, time) = try await archive.perform { archive in
+            let first = try archive.firstOfOpenFile()
+            return (first, try archive.row(first)?.record?.time)
+        }
+        if let time, time / 1_000_000 < cutoff { service.audit.closeFile(beginningWith: first) }
+        return first
+    }
+
+    /// One at a time: two statements with the same predecessor would be a fork.
+    private func withAnchoring<Value>(
+        _ body: (inout AuditAnchoring) async throws(KMSError) -> Value
+    ) async throws(KMSError) -> Value {
+        while true {
+            if var taken = anchoring.withLock({ $0.take() }) {
+                defer {
+                    let left = taken
+                    waitingSince.withLock { $0 = left.waitingSince }
+                    anchoring.withLock { $0 = left }
+                }
+                return try await body(&taken)
+            }
+            guard (try? await Task.sleep(for: .milliseconds(20))) != nil else {
+                throw KMSError(.deadlineExceeded, "the audit log is still being anchored or pruned")
+            }
+        }
+    }
+}

@@ -1,0 +1,203 @@
+import ArgumentParser
+import AuditFormats
+import ClientAPI
+import FoundationEssentials
+import ProgramSupport
+
+/// What `audit keys` prints.
+private struct SavedKeys: Codable {
+    var keys: [HeadKey] = []
+}
+
+/// What `audit heads` prints.
+private struct SavedHeads: Codable {
+    var heads: [SignedHead] = []
+}
+
+/// The heads and keys that holders know. Every holder is asked, so that none can pass off an old head as its latest.
+private struct Evidence {
+    var keys: [HeadKey] = []
+    var heads: [SignedHead] = []
+
+    /// - Parameter fresh: first has each node of the sources anchor what it has written.
+    init(of sources: [AuditSource], fresh: Bool, by client: FailoverClient) async throws {
+        let sources = sources.filter { !$0.placement.isEmpty }
+        let placements = try await client.describeFederation().placements
+        let holders = placements.filter { sources.map(\.placement).contains($0.name) }.flatMap { placement in
+            placement.holders.map { AuditSource(node: $0, placement: placement.name) }
+        }
+        var (answered, failed) = (Set<String>(), Set<AuditSource>())
+        for source in sources + (client.asksOthers ? holders.filter { !sources.contains($0) } : []) {
+            if fresh, sources.contains(source) {
+                do {
+                    try add(try await client.auditHeads(of: source.placement, node: source.node, fresh: true))
+                    answered.insert(source.placement)
+                    continue
+                } catch let error as ClientError {
+                    Console.complain("claviger: \(source): no fresh head: \(error)")
+                    failed.insert(source)
+                }
+            }
+            do {
+                try add(try await client.auditHeads(of: source.placement, node: source.node))
+                answered.insert(source.placement)
+            } catch let error as ClientError {
+                if !failed.contains(source) { Console.complain("claviger: \(source): \(error)") }
+            }
+        }
+        guard !heads.isEmpty, sources.allSatisfy({ answered.contains($0.placement) }) else {
+            throw CommandFailure("no holder has given a head")
+        }
+    }
+
+    private mutating func add(_ found: [Claviger_V1_AuditHeadsResponse.Head]) throws {
+        for head in found {
+            let text = String(decoding: head.statement, as: UTF8.self)
+            guard let statement = HeadStatement(text: text), statement.replica == head.replica else {
+                throw CommandFailure("the head of replica \(head.replica) is not of format 1, or names another")
+            }
+            let key = HeadKey(node: statement.node, replica: head.replica, publicKeys: Array(head.publicKeys))
+            let signed = SignedHead(statement: text, signature: Array(head.signature), isHolder: head.isHolder)
+            if !keys.contains(key) { keys.append(key) }
+            if !heads.contains(signed) { heads.append(signed) }
+        }
+    }
+}
+
+extension AuditCommand {
+    struct Keys: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "keys", abstract: "Prints the public keys that heads are signed with, as JSON to keep.")
+
+        @OptionGroup var scope: AuditScope
+
+        func validate() throws { try scope.require() }
+
+        func run() async throws {
+            let found = try await scope.federation.use {
+                try await Evidence(of: try await scope.sources(by: $0), fresh: false, by: $0)
+            }
+            try Console.say(try Output.json(SavedKeys(keys: found.keys)))
+        }
+    }
+
+    struct Heads: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "heads", abstract: "Prints the signed heads in the log of a placement, as JSON to keep.")
+
+        @OptionGroup var scope: AuditScope
+        @Flag(help: "Has the nodes sign what they have written first; needs readAudit.") var fresh = false
+
+        func validate() throws { try scope.require() }
+
+        func run() async throws {
+            let found = try await scope.federation.use {
+                try await Evidence(of: try await scope.sources(by: $0), fresh: fresh, by: $0)
+            }
+            try Console.say(try Output.json(SavedHeads(heads: found.heads)))
+        }
+    }
+
+    struct Verify: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "verify",
+            abstract: "Proves records by signed heads: those of nodes, or offline those of files.")
+
+        @OptionGroup var scope: AuditScope
+        @Option(help: "An export in JSON lines; no node is asked.") var file: String?
+        @Option(name: .customLong("directory"), help: "The audit files of a node; no node is asked.") var files: String?
+        @Option(help: ArgumentHelp("What `audit keys` printed, repeated for more.", valueName: "file"))
+        var keys: [String] = []
+        @Option(help: ArgumentHelp("What `audit heads` printed, repeated for more.", valueName: "file"))
+        var heads: [String] = []
+
+        func validate() throws {
+            guard file != nil || files != nil else { return try scope.require() }
+            guard file == nil || files == nil else {
+                throw ValidationError("--file and --directory exclude each other")
+            }
+            guard !keys.isEmpty, !heads.isEmpty else { throw ValidationError("files need --keys and --heads") }
+        }
+
+        func run() async throws {
+            let keys = try keys.flatMap {
+                (try EvidenceFile.read($0, as: "the output of `audit keys`") as SavedKeys).keys
+            }
+            let heads = try heads.flatMap {
+                (try EvidenceFile.read($0, as: "the output of `audit heads`") as SavedHeads).heads
+            }
+            var verdicts: [HeadVerdict]
+            if let file {
+                var verifier = try HeadVerifier(heads: heads, keys: keys, node: scope.node)
+                try verifier.read(export: file)
+                verdicts = verifier.verdicts()
+            } else if let files {
+                let directory = try LogDirectory(files)
+                guard scope.node ?? directory.node == directory.node else {
+                    throw CommandFailure("\(files) has the log of node \(PrintableText.escaped(directory.node))")
+                }
+                var verifier = try HeadVerifier(heads: heads, keys: keys, node: directory.node, isWholeLog: true)
+                try verifier.read(directory)
+                verdicts = verifier.verdicts()
+            } else {
+                verdicts = try await scope.federation.use { try await ask($0, heads: heads, keys: keys) }
+            }
+            if let placement = scope.placement { verdicts.removeAll { $0.placement != placement } }
+            guard !verdicts.isEmpty else {
+                throw CommandFailure("there is neither a head nor a record of the placement")
+            }
+            try scope.federation.output.list(verdicts, Self.columns)
+            guard verdicts.allSatisfy({ $0.fault == nil }) else { throw CommandFailure("the audit log is not proven") }
+        }
+
+        /// Keys that were saved count in the place of those that nodes show; saved heads count beside theirs.
+        private func ask(_ client: FailoverClient, heads: [SignedHead], keys: [HeadKey]) async throws -> [HeadVerdict] {
+            let sources = try await scope.sources(by: client).filter { !$0.placement.isEmpty }
+            let found = try await Evidence(of: sources, fresh: true, by: client)
+            var verdicts: [HeadVerdict] = []
+            for source in sources {
+                let own = (heads + found.heads).filter {
+                    HeadStatement(text: $0.statement).map { $0.placement == source.placement } ?? true
+                }
+                do {
+                    var verifier = try HeadVerifier(
+                        heads: own, keys: keys.isEmpty ? found.keys : keys, node: source.node)
+                    try await read(source, by: client, into: &verifier)
+                    verdicts += verifier.verdicts()
+                } catch  where error is ClientError || error is EvidenceError {
+                    verdicts.append(HeadVerdict(node: source.node, placement: source.placement, fault: "\(error)"))
+                }
+            }
+            return verdicts
+        }
+
+        private func read(_ source: AuditSource, by client: FailoverClient, into verifier: inout HeadVerifier)
+            async throws
+        {
+            var (first, kept) = (AuditSource.Request(), AuditSource.Request())
+            (first.limit, kept.conditions.action) = (1, HeadStatement.action)
+            for request in [first, kept] {
+                try await source.read(request, by: client) { records in
+                    for record in records { verifier.survey(record.stored, of: source.node) }
+                    return request.limit == 0 || records.isEmpty
+                }
+            }
+            verifier.endSurvey()
+            try await source.read(AuditSource.Request(), by: client) { records in
+                for record in records { verifier.check(record.stored, of: source.node) }
+                return true
+            }
+        }
+
+        private static let columns: [Column<HeadVerdict>] = [
+            Column("node") { PrintableText.escaped($0.node) },
+            Column("placement") { PrintableText.escaped($0.placement).unlessEmpty ?? "-" },
+            Column("pruned through") { "\($0.prunedThrough)" }, Column("proven through") { "\($0.provenThrough)" },
+            Column("proven") { "\($0.proven)" }, Column("unproven") { "\($0.unproven)" },
+            Column("result") { verdict in
+                let words = (verdict.fault.map { ["FAILED: \($0)"] } ?? []) + verdict.notes
+                return words.isEmpty ? "intact" : words.joined(separator: "; ")
+            },
+        ]
+    }
+}
