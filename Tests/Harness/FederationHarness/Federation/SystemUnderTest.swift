@@ -38,6 +38,8 @@ package protocol SystemUnderTest: LoadEnvironment {
     func transfer(placement: String, to node: String) async throws
     /// Returns when the change is complete. Throws unless the nodes themselves show it then.
     func change(_ change: FederationChange) async throws
+    /// Those that were completed so far.
+    var restores: [RunRecord.Restore] { get }
 
     /// A fault of the network; the number undoes it.
     func disturb(_ fault: NetworkFault) throws -> Int
@@ -80,6 +82,7 @@ extension SystemUnderTest {
     package func rejoin(_ node: String) async throws { throw cannot("readmit a node") }
     package func transfer(placement: String, to node: String) async throws { throw cannot("choose a leader") }
     package func change(_ change: FederationChange) async throws { throw cannot("be changed") }
+    package var restores: [RunRecord.Restore] { [] }
 
     package func disturb(_ fault: NetworkFault) throws -> Int { throw cannot("disturb its network") }
     package func mend(_ number: Int) {}

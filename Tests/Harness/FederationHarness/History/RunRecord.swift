@@ -51,9 +51,14 @@ package struct RunRecord: Sendable {
         package var keyName: String
         /// `ok` or an error's code.
         package var outcome: String
+        /// The node that served the call, if that is another one: each holder writes a row for every change.
+        package var servedBy: String?
+        /// The index of the log entry that carried the record, if one did.
+        package var entry: UInt64?
 
         package init(
-            node: String, requestID: String, principal: String, action: String, keyName: String, outcome: String
+            node: String, requestID: String, principal: String, action: String, keyName: String, outcome: String,
+            servedBy: String? = nil, entry: UInt64? = nil
         ) {
             self.node = node
             self.requestID = requestID
@@ -61,6 +66,8 @@ package struct RunRecord: Sendable {
             self.action = action
             self.keyName = keyName
             self.outcome = outcome
+            self.servedBy = servedBy
+            self.entry = entry
         }
     }
 
@@ -73,6 +80,26 @@ package struct RunRecord: Sendable {
         package init(key: String, exists: Bool?) {
             self.key = key
             self.exists = exists
+        }
+    }
+
+    /// A placement was filled from a backup after all its holders were gone. Times are nanoseconds since the beginning
+    /// of the load.
+    package struct Restore: Sendable, Equatable {
+        package var placement: String
+        package var backupBegan: Int64
+        /// The last entry of the former log that the backup says it has.
+        package var index: UInt64
+        /// No former holder runs at this time, and no new one yet.
+        package var began: Int64
+        package var ended: Int64
+
+        package init(placement: String, backupBegan: Int64, index: UInt64, began: Int64, ended: Int64) {
+            self.placement = placement
+            self.backupBegan = backupBegan
+            self.index = index
+            self.began = began
+            self.ended = ended
         }
     }
 
@@ -102,6 +129,7 @@ package struct RunRecord: Sendable {
     /// What such loads found wrong with their keys and receipts.
     package var turnoverProblems: [String] = []
     package var storms: [Storm] = []
+    package var restores: [Restore] = []
     /// Whatever kept the run from being what the scenario says: it does not pass then.
     package var mishaps: [String] = []
     /// How far times can be trusted.

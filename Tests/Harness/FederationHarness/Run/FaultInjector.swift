@@ -33,6 +33,7 @@ package final class FaultInjector: Sendable {
         /// The recorder's numbers of the times in which faults of the network affect regions, by the system's.
         var concerns: [Int: Int] = [:]
         var down: Set<String> = []
+        var wiped: Set<String> = []
         /// The recorder's numbers of faults that end for a node when it is started again, and when it is resumed.
         var outages: Set<Int> = []
         var pauses: Set<Int> = []
@@ -159,7 +160,9 @@ package final class FaultInjector: Sendable {
                 try await start([node])
             }
         case .disk, .clockStep, .clockRate, .slowProcessor, .killModules, .loseHSM: return try spoil(nodes, with: fault)
-        case .wipe: try await line.perform(on: nodes) { try await system.wipe(nodes) }
+        case .wipe:
+            try await line.perform(on: nodes) { try await system.wipe(nodes) }
+            state.withLock { $0.wiped.formUnion(nodes) }
         case .rejoin: for node in nodes { try await system.rejoin(node) }
         case .transfer(let placement, _):
             guard let node = nodes.first else { throw TestFailure(placement, "there is no node to hand over to") }
@@ -180,12 +183,22 @@ package final class FaultInjector: Sendable {
             let given = try await system.pull(
                 placement: placement, from: nodes, ciphertexts: loads.ciphertexts(of: placement))
             recorder.change { $0.leaks += given }
-        case .change(let change):
-            try await system.change(change)
-            let holders = placements.map(system.nodes(of:))
-            state.withLock { $0.holders = holders }
+        case .change(let change): try await carryOut(change)
         }
         return {}
+    }
+
+    private func carryOut(_ change: FederationChange) async throws {
+        try await system.change(change)
+        let holders = placements.map(system.nodes(of:))
+        state.withLock { $0.holders = holders }
+        switch change {
+        case .restore, .recover:
+            recorder.change { $0.restores = system.restores }
+            // They run already; from now on they count as up.
+            try await start(state.withLock { $0.down.intersection($0.wiped).sorted() })
+        default: break
+        }
     }
 
     /// What goes wrong with the machine of a node that runs on.

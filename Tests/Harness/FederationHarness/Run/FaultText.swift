@@ -44,6 +44,9 @@ enum FaultText {
         case .install(let version): "install the \(version) programs"
         case .completeUpgrade: "complete the upgrade"
         case .rollOverAuthority: "roll the authority over"
+        case .backUp(let placement): "back \(placement) up"
+        case .restore(let placement): "restore \(placement)"
+        case .recover(let placement): "recover \(placement)"
         }
     }
 

@@ -74,7 +74,7 @@ package enum Fault: Sendable, Equatable {
     case change(FederationChange)
 }
 
-/// What an operator does to a federation that works.
+/// What an operator does to a federation.
 package enum FederationChange: Sendable, Equatable {
     /// The part of a node's address that changes.
     package enum AddressPart: String, Sendable, CaseIterable { case host, ports }
@@ -93,6 +93,11 @@ package enum FederationChange: Sendable, Equatable {
     case completeUpgrade
     /// Every certificate is replaced by one of a new authority, and the former authority is trusted no more.
     case rollOverAuthority
+    case backUp(placement: String)
+    /// Brings the wiped nodes back, among them all holders, and fills the placement from its newest backup.
+    case restore(placement: String)
+    /// Goes on from the minority of holders that is not wiped, and brings the wiped nodes back.
+    case recover(placement: String)
 }
 
 /// The two seals that each node has in a scenario about HSMs.

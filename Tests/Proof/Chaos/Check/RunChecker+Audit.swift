@@ -3,7 +3,8 @@ import FederationHarness
 /// Compares nodes' replies with the rows of their audit records: they must be one to one.
 ///
 /// An attempt without an answer may have a row or none. Several calls of a Kubernetes plugin may share one request to a
-/// node, so of its rows only the call must exist.
+/// node, so of its rows only the call must exist. Other holders have a copy of the row of a change, which must name the
+/// node that was asked.
 extension RunChecker {
     /// Codes that a node returns after it wrote the row. Others may come from the client or from before the service.
     private static let recorded: Set<String> = [
@@ -11,7 +12,8 @@ extension RunChecker {
         "invalidKeyState", "generationConflict", "quotaExceeded", "noLeader", "sealed", "stale",
     ]
 
-    mutating func checkAudit() {
+    /// - Parameter record: with all calls, also those that a restore undid.
+    mutating func checkAudit(of record: RunRecord) {
         guard record.scenario.subject == .claviger else { return }
         let known = record.auditRows.filter { row in
             !record.unreadableAudits.contains(row.node) && Self.call(of: row.requestID) != nil
@@ -40,14 +42,16 @@ extension RunChecker {
             if call.isCrypto { return }
             return report(.auditForeign, "\(rows[0].words) belongs to no call of a plugin", call.number)
         }
-        if rows.count > 1 {
+        // A change may take several entries, as a rotation does; each has one row in each log.
+        let places = rows.map { row in row.entry.map { "\($0) at \(row.node)" } }
+        if Set(places).count < rows.count {
             let words = rows.map(\.words).joined(separator: "; ")
             report(.auditDoubled, "\(call.words) has more than one row for an attempt: \(words)", call.number)
         }
         // Without an outcome it is unknown whom the client asked.
         guard call.outcome != nil else { return }
         let sent = call.attempts.first { $0.id == attempt }
-        for row in rows where sent?.node != "" && sent?.node != row.node {
+        for row in rows where sent?.node != "" && sent?.node != row.servedBy ?? row.node {
             let problem = sent.map { "was sent to \($0.node)" } ?? "was never sent"
             report(.auditForeign, "\(row.words), but that attempt of \(call.words) \(problem)", call.number)
         }

@@ -56,11 +56,16 @@ struct RunChecker {
         struct Term: Hashable {
             let group: String
             let number: UInt64
+            /// A placement that is restored counts its terms anew.
+            let restores: Int
         }
         let leaders = Dictionary(grouping: record.events.filter { $0.kind == .leader && $0.term > 0 }) { event in
-            Term(group: event.group, number: event.term)
+            Term(
+                group: event.group, number: event.term,
+                restores: record.restores.count { $0.placement == event.group && $0.began < event.at })
         }
-        for (term, events) in leaders.sorted(by: { ($0.key.group, $0.key.number) < ($1.key.group, $1.key.number) })
+        let place = { (term: Term) in (term.group, term.restores, term.number) }
+        for (term, events) in leaders.sorted(by: { place($0.key) < place($1.key) })
         where Set(events.flatMap(\.nodes)).count > 1 {
             let words = events.map { "\($0.nodes.joined(separator: ", ")) at \(RunTime.text($0.at))" }
                 .joined(separator: "; ")

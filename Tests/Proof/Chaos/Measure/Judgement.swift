@@ -16,7 +16,7 @@ package struct Judgement: Sendable, Equatable {
     package init(of record: RunRecord, staleness: [String: Duration] = [:], budget: Int = 1_500_000) {
         let bounds = StalenessBounds(staleness, schedule: record.scenario.schedule)
         let disabled = DisabledTimes.all(record)
-        var checker = RunChecker(record, staleness: bounds, disabled: disabled)
+        var checker = RunChecker(record.withoutDeclaredLoss, staleness: bounds, disabled: disabled)
         checker.checkWrites()
         checker.checkKeys(budget: budget)
         checker.checkRegisters(budget: budget)
@@ -26,7 +26,7 @@ package struct Judgement: Sendable, Equatable {
         checker.checkCiphertexts()
         checker.checkPolicies()
         let mostLeaders = checker.checkLeaders()
-        checker.checkAudit()
+        checker.checkAudit(of: record)
         for leak in record.leaks { checker.report(.leak, leak) }
         for problem in record.turnoverProblems { checker.report(.turnover, problem) }
         findings = checker.findings

@@ -5,7 +5,7 @@ enum FaultVerb: String, CaseIterable, Sendable {
     case slowDisk, failSync, fillDisk, freeDisk
     case stepClock, runClock, slowProcessor, killModules, loseHSM
     case wipe, rejoin, handOver, disableKey, storm, overload, pull
-    case resize, move, replace, readdress, install, complete, rollOver
+    case resize, move, replace, readdress, install, complete, rollOver, backUp, restore, recover
 
     /// How a verb may be used.
     struct Rule {
@@ -53,7 +53,8 @@ enum FaultVerb: String, CaseIterable, Sendable {
         case .resize, .move: Rule(keys: ["to"], isAboutNodes: false)
         case .replace: Rule(keys: ["with"], isAboutNodes: false)
         case .readdress: Rule(keys: ["new"], isAboutNodes: false)
-        case .install, .rollOver: Rule(isAboutNodes: false)
+        case .install, .rollOver, .backUp: Rule(isAboutNodes: false)
+        case .restore, .recover: Rule(after: [.wipe], isAboutNodes: false)
         case .complete: Rule(after: [.install], isAboutNodes: false)
         }
     }

@@ -82,7 +82,7 @@ extension ScenarioReader {
         case .overload:
             .overload(placement: try placement(object), callers: try fields.required("callers").integer(in: 1...1000))
         case .pull: .pull(placement: try placement(object), from: try outsider(fields.required("from"), object))
-        case .resize, .move, .replace, .readdress, .install, .complete, .rollOver:
+        case .resize, .move, .replace, .readdress, .install, .complete, .rollOver, .backUp, .restore, .recover:
             .change(try change(verb, object, fields))
         }
     }
@@ -98,6 +98,9 @@ extension ScenarioReader {
         case .readdress:
             let part = try fields.required("new").word(FederationChange.AddressPart.self)
             return .readdress(node: try object.text(), part)
+        case .backUp: return .backUp(placement: try placement(object))
+        case .restore: return .restore(placement: try placement(object))
+        case .recover: return .recover(placement: try placement(object))
         case .install: return .install(try object.word(FederationChange.Version.self))
         case .complete:
             guard try object.text() == "upgrade" else { throw object.error("only the 'upgrade' can be completed") }

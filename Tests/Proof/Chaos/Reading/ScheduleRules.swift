@@ -31,7 +31,23 @@ struct ScheduleRules {
         if item.step.fault.targets.contains(.same), earlier.last?.verb.rule.isAboutNodes != true {
             return "'same' is whom the item before was about, and that was nobody"
         }
+        if case .change(.restore(let placement)) = item.step.fault {
+            return problem(restoring: placement, after: earlier.map(\.step.fault))
+        }
         return missingLoad(for: item.step.fault)
+    }
+
+    /// What a restore may lose is known only of keys that are made once, and of versions, in the log that was backed up.
+    private func problem(restoring placement: String, after earlier: [Fault]) -> String? {
+        let (backUp, restore) = (
+            Fault.change(.backUp(placement: placement)), Fault.change(.restore(placement: placement))
+        )
+        guard earlier.last(where: { $0 == backUp || $0 == restore }) == backUp else {
+            return "each 'restore' comes after a 'backUp' of '\(placement)'"
+        }
+        let judged: [Load.Kind] = [.writes, .crypto]
+        if loads.allSatisfy({ $0.placement != placement || judged.contains($0.kind) }) { return nil }
+        return "a placement that is restored takes only loads of \(Load.Kind.words(judged))"
     }
 
     private func missingLoad(for fault: Fault) -> String? {

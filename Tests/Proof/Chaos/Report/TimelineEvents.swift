@@ -23,6 +23,8 @@ struct TimelineEvents {
                 ended = open.indices.filter { index in
                     open[index].fault.stopsNodes && !open[index].nodes.isEmpty && open[index].nodes.isSubset(of: nodes)
                 }
+            case (.fault, .change(.restore)), (.fault, .change(.recover)):
+                ended = open.indices.filter { open[$0].fault.stopsNodes }
             case (.fault, .mend): ended = open.indices.filter { open[$0].fault.changesLinks }
             case (.undone, _):
                 let same = open.indices.filter { open[$0].fault == fault }

@@ -38,9 +38,11 @@ extension FederationUnderTest {
             rows += entries.map { entry in
                 let record = entry.record
                 let name = [record.placement, record.tenant, record.keyName].filter { !$0.isEmpty }
+                let index = record.change.flatMap { $0.term == 0 ? nil : $0.index }
                 return RunRecord.AuditRow(
                     node: node, requestID: record.requestID, principal: record.principal, action: record.action,
-                    keyName: name.joined(separator: "/"), outcome: record.outcome.rawValue)
+                    keyName: name.joined(separator: "/"), outcome: record.outcome.rawValue,
+                    servedBy: record.node != node && index != nil ? record.node : nil, entry: index)
             }
         }
     }

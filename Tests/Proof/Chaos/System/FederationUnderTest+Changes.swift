@@ -36,6 +36,9 @@ extension FederationUnderTest {
                 status.groups.allSatisfy { $0.featureLevel == FeatureLevel.highest }
             }
         case .rollOverAuthority: try await rollOverAuthority()
+        case .backUp(let placement): try await backUp(placement)
+        case .restore(let placement): try await restore(placement)
+        case .recover(let placement): try await recover(placement)
         }
     }
 
@@ -126,7 +129,7 @@ extension FederationUnderTest {
     }
 
     /// Throws unless addresses, replicas and voters are what the topology says. Notes who holds what.
-    private func checkTopology() async throws {
+    func checkTopology() async throws {
         let described = try await commander.describeFederation(timeout: .seconds(2)).nodes
         let addresses = Set(described.map { "\($0.name) \($0.api.host):\($0.api.port)" })
         guard addresses == Set(topology.nodes.map { "\($0.name) \($0.apiEndpoint)" }) else {

@@ -32,6 +32,10 @@ extension FederationUnderTest {
         for placement in topology.placements.map(\.name) { try await serve(placement, client) }
         _ = try await statusClient.leader(of: NodeStatusClient.directory)
         try await startPlugins()
+        for placement in topology.placements.map(\.name) where scenario.changes.contains(.backUp(placement: placement))
+        {
+            try await backups(of: placement).prepare()
+        }
         for placement in topology.placements.map(\.name) { try await settle(placement) }
         let version = await statusClient.status(of: nodes.first ?? "", timeout: .seconds(2))?.version ?? ""
         if !version.isEmpty { state.withLock { $0.version = "clavigerd \(version)" } }

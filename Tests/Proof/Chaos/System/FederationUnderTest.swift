@@ -27,6 +27,9 @@ package final class FederationUnderTest: FederationSystem {
         var formerHolders: [FormerHolder] = []
         /// The folder of the authority, once it was rolled over.
         var authority: String?
+        /// The newest of each placement, and when it was begun.
+        var backups: [String: (began: Int64, BackupOperator.Backup)] = [:]
+        var restores: [RunRecord.Restore] = []
     }
 
     /// What a node is started with.

@@ -37,6 +37,19 @@ import Testing
         #expect(Set(history.kinds) == kinds)
     }
 
+    @Test(
+        arguments: [("n3", "n1", []), ("n2", "n1", [.auditDoubled]), ("n3", "n2", [.auditForeign])]
+            as [(String, String, [Finding.Kind])])
+    func anotherHolderHasOneCopyThatNamesWhoServed(node: String, servedBy: String, kinds: [Finding.Kind]) {
+        var history = made()
+        history.row(0, "n2", "ok")
+        history.row(0, node, "ok")
+        for place in history.record.auditRows.indices { history.record.auditRows[place].entry = 7 }
+        history.record.auditRows[1].servedBy = "n1"
+        history.record.auditRows[2].servedBy = servedBy
+        #expect(history.kinds == kinds)
+    }
+
     @Test func aRowOfAnAttemptThatWasNeverSentIsNoticed() {
         var history = made()
         history.row(0, "n1", "ok", attempt: 2)

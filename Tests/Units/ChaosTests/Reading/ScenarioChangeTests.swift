@@ -25,6 +25,15 @@ struct ScenarioChangeTests {
         #expect(end.node(named: "new")?.number == 6 && end.directoryVoters.contains("new"))
     }
 
+    @Test func aRestoreNeedsItsBackupAndLoadsThatCanBeJudged() {
+        let loss = ["at: 2s, kill: all", "at: 3s, wipe: all", "at: 4s, restore: eu"]
+        #expect(ScenarioText.complaint(about: ScenarioText.with(schedule: loss)).contains("after a 'backUp'"))
+        let text = ScenarioText.with(schedule: ["at: 1s, backUp: eu"] + loss)
+        #expect(ScenarioText.complaint(about: text) == "nothing")
+        let other = text.split(separator: "crypto").joined(separator: "lifecycle")
+        #expect(ScenarioText.complaint(about: other).contains("only loads of"))
+    }
+
     @Test(arguments: [
         ("resize: eu, to: 5", "cannot be placed"), ("move: eu, to: [mars]", "mars"),
         ("replace: eu-west, with: eu-north", "not a new node"), ("readdress: nobody, new: ports", "no node 'nobody'"),

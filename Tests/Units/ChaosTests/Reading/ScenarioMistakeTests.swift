@@ -57,7 +57,7 @@ struct ScenarioMistakeTests {
         + "'cut', 'cutOneWay', 'split', 'flap', 'link', 'mend', 'slowDisk', 'failSync', 'fillDisk', 'freeDisk', "
         + "'stepClock', 'runClock', 'slowProcessor', 'killModules', 'loseHSM', 'wipe', 'rejoin', 'handOver', "
         + "'disableKey', 'storm', 'overload', 'pull', 'resize', 'move', 'replace', 'readdress', 'install', "
-        + "'complete', 'rollOver' is needed"
+        + "'complete', 'rollOver', 'backUp', 'restore', 'recover' is needed"
     static let share = "'0.95' is not a share; write it as 95%, at most 100%"
     static let fixed = Set(Measure.always.map(\.measure))
     static let measures = Measure.allCases.filter { !fixed.contains($0) }.map(\.rawValue).joined(separator: ", ")
