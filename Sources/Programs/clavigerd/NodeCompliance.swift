@@ -1,18 +1,110 @@
+import Compliance
+import Glibc
+import KeyCrypto
+import KeyModel
 import KeyOperations
 import Logging
 import NodeEndpoints
+import Raft
 import Telemetry
 import UnaryGRPC
 
-final class NodeCompliance: Sendable {
-    static let operations: [String] = []
+extension MetricName {
+    /// Subjects of each continuous check that depart from what was declared.
+    static let departures = "claviger_compliance_departures"
+    /// Behaviour that was new for a principal, by signal.
+    static let anomalySignals = "claviger_anomaly_signals_total"
+    /// Principals whose score flags them now.
+    static let flaggedPrincipals = "claviger_anomaly_flagged_principals"
+    /// Audit records that came too fast to be scored.
+    static let unscoredRecords = "claviger_anomaly_skipped_records_total"
+}
+
+/// A node's reports, continuous checks and anomaly scoring, with their metrics and log lines.
+struct NodeCompliance: Sendable {
+    static let operations = ReportHandler.operations
+    private static let learningVariable = "CLAVIGER_ANOMALY_LEARNING"
+
+    private let reports: ReportService
+    private let monitor: ComplianceMonitor
+    private let anomalies: AnomalyDetector
+    /// Between two passes of the checks. A window of the scorer has several, since they bring it the usage rows.
+    private let pause: Duration
 
     init(
         _ settings: NodeSettings, on resources: NodeResources, keys: KeyService, metrics: MetricsRegistry,
         logger: Logger
-    ) throws {}
+    ) throws {
+        let timing = try Self.timing()
+        pause = .milliseconds(timing.window / 4)
+        reports = ReportService(service: keys, signingKey: try resources.nodeKeys.signingKey())
+        let counters = AnomalyScorer.Signal.allCases.map { signal in
+            let help = "Behaviour that was new for a principal."
+            return (signal, metrics.counter(MetricName.anomalySignals, help: help, labels: ["signal": signal.rawValue]))
+        }
+        anomalies = AnomalyDetector(service: keys, timing: timing) { event in
+            for (signal, counter) in counters where event.verdict.raised.contains(signal) { counter.add() }
+            Self.log(event, to: logger)
+        }
+        monitor = ComplianceMonitor(service: keys, anomalies: anomalies) { Self.log($0, to: logger) }
+        register(in: metrics, for: keys.placements)
+    }
 
-    func services(_ metrics: OperationMetrics) -> [any UnaryService] { [] }
+    func services(_ metrics: OperationMetrics) -> [any UnaryService] {
+        [AsyncUnaryAdapter(ReportHandler(reports: reports, metrics: metrics))]
+    }
 
-    func run() async {}
+    func run() async {
+        await withDiscardingTaskGroup { group in
+            group.addTask { await reports.expireReports() }
+            group.addTask { await monitor.run(every: pause) }
+            group.addTask { await anomalies.run() }
+        }
+    }
+
+    private static func timing() throws -> AnomalyScorer.Timing {
+        guard let text = getenv(learningVariable).map({ String(cString: $0) }), !text.isEmpty else { return .init() }
+        guard let period = TimeText.period(parsing: text), (5000...90 * Milliseconds.day).contains(period) else {
+            throw NodeFailure("\(learningVariable) is a period from 5s to 90d, as 12h")
+        }
+        return AnomalyScorer.Timing(learning: period)
+    }
+
+    private func register(in metrics: MetricsRegistry, for placements: PlacementTable) {
+        metrics.observe(MetricName.departures, help: "Subjects that depart from what was declared, by check.") {
+            placements.all.flatMap { runtime in
+                let counts = monitor.departures(of: runtime.name)
+                return Check.continuous.map {
+                    MetricSample(Double(counts[$0] ?? 0), ["group": "\(runtime.group.rawValue)", "check": $0.rawValue])
+                }
+            }
+        }
+        metrics.observe(MetricName.flaggedPrincipals, help: "Principals that are flagged at this node.") {
+            placements.all.map {
+                MetricSample(Double(anomalies.flaggedCount(in: $0.name)), ["group": "\($0.group.rawValue)"])
+            }
+        }
+        metrics.observe(MetricName.unscoredRecords, help: "Audit records that were not scored.", isCounter: true) {
+            [MetricSample(Double(anomalies.skippedRecords))]
+        }
+    }
+
+    private static func log(_ change: ComplianceMonitor.Change, to logger: Logger) {
+        var metadata: Logger.Metadata = [LogKey.placement: "\(change.placement)", "check": "\(change.check.rawValue)"]
+        guard change.count > 0 else { return logger.notice("as declared again", metadata: metadata) }
+        metadata[LogKey.count] = "\(change.count)"
+        metadata[LogKey.errorReason] = "\(change.check.meaning): \(change.examples.joined(separator: ", "))"
+        logger.warning("departure from what was declared", metadata: metadata)
+    }
+
+    private static func log(_ event: AnomalyDetector.Event, to logger: Logger) {
+        let isFlagged = event.verdict.flaggedUntil != nil
+        logger.log(
+            level: isFlagged ? .warning : .notice, isFlagged ? "principal flagged" : "new behaviour of a principal",
+            metadata: [
+                LogKey.placement: "\(event.placement)", "principal": "\(event.principal)",
+                "signals": "\(event.verdict.signals.map(\.rawValue).joined(separator: ","))",
+                "score": "\(event.verdict.score)",
+            ])
+    }
 }

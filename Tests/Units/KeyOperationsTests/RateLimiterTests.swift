@@ -22,7 +22,7 @@ struct RateLimiterTests {
         try (0..<100).count { _ in try call(by: principal, key: key) == nil }
     }
 
-    @Test(arguments: RateLimit.Scope.allCases)
+    @Test(arguments: [RateLimit.Scope.principal, .tenant, .key])
     mutating func `a burst passes, then the rate, and the wait is exact`(scope: RateLimit.Scope) throws {
         #expect(try passing() == 100)
         limit(scope, rate: 3, burst: 5)
@@ -38,6 +38,17 @@ struct RateLimiterTests {
         #expect(try passing() == 3)
         now = .max
         #expect(try passing() == 5)
+    }
+
+    @Test mutating func `a flag throttles only its principal, only under a limit, and only until it ends`() throws {
+        limiter.flag("ann", until: now + 10, now: now)
+        #expect(try passing() == 100)
+        limit(.flagged, rate: 1, burst: 3)
+        limit(.principal, rate: 1, burst: 50)
+        #expect(try [passing(), passing(by: "bob")] == [3, 50])
+        #expect(limiter.refusals == [.flagged: 97, .principal: 50])
+        now += 10
+        #expect(try passing() == 47)
     }
 
     @Test mutating func `a refused call takes no token from any bucket`() throws {

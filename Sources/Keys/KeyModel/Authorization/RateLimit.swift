@@ -1,7 +1,11 @@
 /// How many calls one principal, tenant or key may have at each node.
 package struct RateLimit: Hashable, Sendable {
     /// What calls are counted by.
-    package enum Scope: String, Hashable, Sendable, CaseIterable { case principal, tenant, key }
+    package enum Scope: String, Hashable, Sendable, CaseIterable {
+        case principal, tenant, key
+        /// A principal while its behaviour is flagged as an anomaly, besides its usual limit.
+        case flagged
+    }
 
     /// Most limits of one placement.
     package static let most = 4096
@@ -33,7 +37,7 @@ package struct RateLimit: Hashable, Sendable {
     package static func check(_ subject: String, of scope: Scope, in placement: PlacementName) throws(KMSError) {
         guard !subject.isEmpty else { return }
         switch scope {
-        case .principal: try PrincipalPattern.checkExact(subject)
+        case .principal, .flagged: try PrincipalPattern.checkExact(subject)
         case .tenant: _ = try TenantName(subject)
         case .key:
             guard try KeyName(parsing: subject).placement == placement else {
@@ -64,12 +68,14 @@ package final class RateLimits: Sendable {
 
     package let all: [RateLimit]
     private let principals: Index<String>
+    private let flagged: Index<String>
     private let tenants: Index<TenantName>
     private let keys: Index<KeyName>
 
     package init(_ limits: [RateLimit]) {
         all = limits
         principals = Index(limits, of: .principal) { $0 }
+        flagged = Index(limits, of: .flagged) { $0 }
         tenants = Index(limits, of: .tenant) { try? TenantName($0) }
         keys = Index(limits, of: .key) { try? KeyName(parsing: $0) }
     }
@@ -78,6 +84,8 @@ package final class RateLimits: Sendable {
 
     /// The principal's own limit, or else the default.
     package func limit(principal: String) -> RateLimit? { principals[principal] }
+    /// The principal's own limit while it is flagged, or else the default.
+    package func limit(flagged principal: String) -> RateLimit? { flagged[principal] }
     /// The tenant's own limit, or else the default.
     package func limit(tenant: TenantName) -> RateLimit? { tenants[tenant] }
     /// The key's own limit, or else the default.

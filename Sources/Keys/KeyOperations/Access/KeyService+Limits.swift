@@ -40,7 +40,11 @@ extension KeyService {
     }
 
     private static func name(_ scope: RateLimit.Scope, _ subject: String) -> String {
-        subject.isEmpty ? "default limit of a \(scope.rawValue)" : "limit of \(scope.rawValue) \(subject)"
+        subject.isEmpty ? "default limit of a \(scope.noun)" : "limit of \(scope.noun) \(subject)"
     }
 
+}
+
+extension RateLimit.Scope {
+    var noun: String { self == .flagged ? "flagged principal" : rawValue }
 }

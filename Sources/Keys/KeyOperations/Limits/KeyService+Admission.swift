@@ -25,7 +25,7 @@ extension KeyService {
             $0.admit(principal, tenant: tenant, key: key, under: limits, now: now)
         }
         guard let refusal else { return }
-        let limit = "the \(refusal.limit.scope.rawValue)'s limit of \(refusal.limit.rate) calls a second"
+        let limit = "the \(refusal.limit.scope.noun)'s limit of \(refusal.limit.rate) calls a second"
         record.effect = "refused by \(limit)"
         throw KMSError(
             .quotaExceeded, "\(limit) is reached; try again in \(refusal.waitMilliseconds) ms", cause: refusal)

@@ -55,11 +55,20 @@ package struct Throttled: Error, Hashable, Sendable {
 /// The buckets of one placement at one node.
 package struct RateLimiter: Sendable {
     private var principals = TokenBuckets<String>()
+    private var flagged = TokenBuckets<String>()
+    /// When the flag of each flagged principal ends.
+    private var flags: [String: UInt64] = [:]
     private var tenants = TokenBuckets<TenantName>()
     private var keys = TokenBuckets<KeyName>()
     package private(set) var refusals: [RateLimit.Scope: UInt64] = [:]
 
     package init() {}
+
+    /// Puts a principal under the limit of scope `flagged`, if there is one, until a time.
+    package mutating func flag(_ principal: String, until end: UInt64, now: UInt64) {
+        if flags[principal] == nil { flags = flags.filter { $0.value > now } }
+        flags[principal] = end
+    }
 
     /// Takes a token from each bucket that applies, or from none: a principal beyond its own limit must not empty its
     /// tenant's bucket. The refusal names the limit with the longest wait.
@@ -67,6 +76,7 @@ package struct RateLimiter: Sendable {
         _ principal: String, tenant: TenantName?, key: KeyName?, under limits: RateLimits, now: UInt64
     ) -> Throttled? {
         let ofPrincipal = limits.limit(principal: principal)
+        let ofFlagged = !flags.isEmpty && now < flags[principal] ?? 0 ? limits.limit(flagged: principal) : nil
         let ofTenant = tenant.flatMap(limits.limit(tenant:))
         let ofKey = key.flatMap(limits.limit(key:))
         var refusal: Throttled?
@@ -74,6 +84,7 @@ package struct RateLimiter: Sendable {
             if wait > refusal?.waitNanoseconds ?? 0 { refusal = Throttled(limit: limit, waitNanoseconds: wait) }
         }
         if let ofPrincipal { note(ofPrincipal, principals.wait(for: principal, under: ofPrincipal, now: now)) }
+        if let ofFlagged { note(ofFlagged, flagged.wait(for: principal, under: ofFlagged, now: now)) }
         if let tenant, let ofTenant { note(ofTenant, tenants.wait(for: tenant, under: ofTenant, now: now)) }
         if let key, let ofKey { note(ofKey, keys.wait(for: key, under: ofKey, now: now)) }
         if let refusal {
@@ -81,6 +92,7 @@ package struct RateLimiter: Sendable {
             return refusal
         }
         if let ofPrincipal { principals.take(for: principal, under: ofPrincipal, now: now) }
+        if let ofFlagged { flagged.take(for: principal, under: ofFlagged, now: now) }
         if let tenant, let ofTenant { tenants.take(for: tenant, under: ofTenant, now: now) }
         if let key, let ofKey { keys.take(for: key, under: ofKey, now: now) }
         return nil

@@ -110,13 +110,13 @@ struct LimitCommand: ParsableCommand {
         commandName: "limit", abstract: "Limits the calls of principals, tenants and keys.",
         subcommands: [Set.self, List.self, Remove.self])
 
-    enum Scope: String, CaseIterable, ExpressibleByArgument { case principal, tenant, key }
+    enum Scope: String, CaseIterable, ExpressibleByArgument { case principal, tenant, key, flagged }
 
     struct Target: ParsableArguments {
         @OptionGroup var federation: FederationOptions
         @OptionGroup var placement: PlacementArgument
 
-        @Argument(help: "What calls are counted by.")
+        @Argument(help: "What calls are counted by; flagged is a principal while it behaves unusually.")
         var scope: Scope
 
         @Argument(help: ArgumentHelp("A SPIFFE ID, a tenant, or placement/tenant/key.", valueName: "name"))

@@ -1,3 +1,149 @@
 import ArgumentParser
+import Bytes
+import ClientAPI
+import Compliance
+import Files
+import Glibc
+import KeyModel
+import ProgramSupport
 
-struct ReportCommand: ParsableCommand {}
+extension ReportFormat: ExpressibleByArgument {}
+
+/// `claviger report`
+struct ReportCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "report", abstract: "Makes signed reports on a placement, and verifies them.",
+        subcommands: [Residency.self, Keys.self, Access.self, CryptoInventory.self, PublicKeys.self, Verify.self])
+
+    /// What all reports take.
+    struct Options: ParsableArguments {
+        @OptionGroup var federation: FederationOptions
+        @OptionGroup var placement: PlacementArgument
+
+        @Option(help: "How the report is written; as --output says if absent.")
+        var format: ReportFormat?
+
+        @Option(help: ArgumentHelp("What keys and settings are measured against.", valueName: "file"))
+        var policy: RequiredName?
+
+        @Option(help: ArgumentHelp("Reports on the keys of this tenant only.", valueName: "name"))
+        var tenant: RequiredName?
+
+        @Option(help: ArgumentHelp("Where the report goes; standard output if absent.", valueName: "file"))
+        var out: RequiredName?
+
+        @Flag(help: "Ends with 1 if the report has findings.")
+        var strict = false
+
+        func make(_ kind: Report.Kind) async throws {
+            let format = format ?? (federation.output.format == .json ? .json : .text)
+            var request = Claviger_V1_CreateReportRequest()
+            (request.placement, request.tenant) = (placement.name.text, tenant?.text ?? "")
+            (request.kind, request.format) = (kind.rawValue, format.rawValue)
+            if let path = policy?.text {
+                request.policy = try TextFile.read(path, limit: CompliancePolicy.largest)
+                // The node reads it too, and could not name the file.
+                _ = try CompliancePolicy(parsing: request.policy, source: path)
+            }
+            let (bytes, count) = try await federation.use { try await $0.report(request, limit: largestFile) }
+            if let path = out?.text {
+                try PrivateFile.write(String(decoding: bytes, as: UTF8.self), to: path, replacing: true)
+            } else if format == .text, isatty(STDOUT_FILENO) == 1, let end = bytes.dropLast().lastIndex(of: 0x0A) {
+                // The signature would push the report off the screen.
+                try Console.emit(Array(bytes[..<end]))
+                Console.complain("The signature is not shown; --out or a pipe keeps it.")
+            } else {
+                try Console.emit(bytes)
+            }
+            if strict, count > 0 { throw CommandFailure("the report has \(count) finding\(count == 1 ? "" : "s")") }
+        }
+    }
+
+    /// A report with its signature.
+    private static let largestFile = ReportSignature.largest + 64 * 1024
+
+    struct Residency: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "residency", abstract: "Reports where every key is and has been.")
+        @OptionGroup var options: Options
+        func run() async throws { try await options.make(.residency) }
+    }
+
+    struct Keys: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "keys", abstract: "Reports the state, age and rotation of every key.")
+        @OptionGroup var options: Options
+        func run() async throws { try await options.make(.keys) }
+    }
+
+    struct Access: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "access", abstract: "Reports who may use each key, and who did.")
+        @OptionGroup var options: Options
+        func run() async throws { try await options.make(.access) }
+    }
+
+    struct CryptoInventory: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "crypto-inventory", abstract: "Reports algorithms, strengths and ages against a policy.")
+        @OptionGroup var options: Options
+        func run() async throws { try await options.make(.cryptoInventory) }
+    }
+
+    struct PublicKeys: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "public-keys", abstract: "Prints the holders' public keys, which verify their reports.")
+
+        @OptionGroup var federation: FederationOptions
+        @OptionGroup var placement: PlacementArgument
+
+        func run() async throws {
+            let name = placement.name.text
+            let holders = try await federation.use { client in
+                let known = try await client.reportKeys(of: name)
+                var holders = known.holders
+                for node in known.missing {
+                    do throws(ClientError) {
+                        holders += try await client.reportKeys(of: name, at: node).holders.filter {
+                            !holders.contains($0)
+                        }
+                    } catch {
+                        Console.complain("warning: the public keys of \(node) are left out: \(error)")
+                    }
+                }
+                return holders.sorted { $0.node < $1.node }
+            }
+            let entries = holders.map { HolderKeys.Entry(node: $0.node, publicKeys: Array($0.publicKeys)) }
+            try Console.emit(Array(HolderKeys(placement: name, holders: entries).text.utf8))
+        }
+    }
+
+    struct Verify: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "verify", abstract: "Checks the signature of a report, without asking any node.")
+
+        @OptionGroup var global: GlobalOptions
+
+        @Argument(help: ArgumentHelp("The report, in any format.", valueName: "file"))
+        var report: String
+
+        @Option(help: ArgumentHelp("What `claviger report public-keys` printed.", valueName: "file"))
+        var keys: String
+
+        func run() throws {
+            let trusted = try HolderKeys(parsing: TextFile.read(keys, limit: HolderKeys.largest), source: keys)
+            // UTF-16 takes twice the room.
+            let text = try TextFile.read(report, limit: 2 * largestFile, droppingMark: true)
+            let found: (signer: HolderKeys.Entry, digest: [UInt8])
+            do {
+                found = try ReportSignature.verify(Array(text.utf8), by: trusted.holders)
+            } catch {
+                throw CommandFailure("\(report): not verified: \(error.message)")
+            }
+            let (node, digest) = (found.signer.node, Hexadecimal.encode(found.digest))
+            try Output(global.output).item(
+                ["signer": node, "placement": trusted.placement, "sha256": digest],
+                text: "\(report): signed by \(node), a holder of placement \(trusted.placement); SHA-256 \(digest)")
+        }
+    }
+}

@@ -277,7 +277,7 @@ package nonisolated struct Claviger_V1_Limit: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// "principal", "tenant" or "key".
+  /// "principal", "tenant", "key", or "flagged" for a principal while it is flagged as an anomaly.
   package var scope: String = String()
 
   /// A SPIFFE id, a tenant or a key's full name; empty for the default of the scope.

@@ -1,0 +1,57 @@
+import Bytes
+package import KeyCrypto
+package import KeyModel
+
+/// The signature in a report. It stands in hexadecimal digits behind the last label, and covers every other byte: what
+/// a person reads is what was signed, in each format.
+package enum ReportSignature {
+    /// Of a document without its signature, in bytes.
+    package static let largest = 256 << 20
+    package static let label = "claviger-report-signature-v1:"
+    private static let purpose = "report"
+
+    /// Puts the signature into a document of `Report`. Returns the SHA-256 that was signed.
+    package static func sign(_ document: inout [UInt8], with key: HybridSigningKey) throws -> [UInt8] {
+        guard let place = place(in: document) else { throw KMSError(.internalError, "the report has no label") }
+        let digest = try SHA256Digest.hash(document)
+        let digits = Hexadecimal.encode(try key.sign(digest, purpose: purpose))
+        document.replaceSubrange(place, with: digits.utf8)
+        return digest
+    }
+
+    /// The holder who signed the document, and the SHA-256 that it signed. Throws `invalidRequest` if none of them did.
+    package static func verify(
+        _ signed: [UInt8], by holders: [HolderKeys.Entry]
+    ) throws(KMSError) -> (signer: HolderKeys.Entry, digest: [UInt8]) {
+        // A report has no carriage return of its own, so those that an editor or a shell has added can go.
+        var document = signed.contains(0x0D) ? withoutCarriageReturns(signed) : signed
+        guard let place = place(in: document), !place.isEmpty,
+            let signature = Hexadecimal.decode(String(decoding: document[place], as: UTF8.self))
+        else { throw KMSError(.invalidRequest, "it has no whole signature of a report") }
+        document.removeSubrange(place)
+        guard let digest = try? SHA256Digest.hash(document) else { throw KMSError(.internalError, "SHA-256 failed") }
+        let signer = holders.first {
+            HybridSignature.isValid(signature, of: digest, purpose: purpose, by: $0.publicKeys)
+        }
+        guard let signer else { throw KMSError(.invalidRequest, "it was changed, or none of these holders signed it") }
+        return (signer, digest)
+    }
+
+    /// The digits behind the last label.
+    private static func place(in document: [UInt8]) -> Range<Int>? {
+        let label = Array(label.utf8)
+        guard
+            let begin = document.indices.last(where: { document[$0] == label[0] && document[$0...].starts(with: label) }
+            )
+        else { return nil }
+        let digits = document[(begin + label.count)...].prefix {
+            (0x30...0x39).contains($0) || (0x61...0x66).contains($0)
+        }
+        return digits.startIndex..<digits.endIndex
+    }
+
+    /// Only those before a line feed: any other one would hide text at a terminal.
+    private static func withoutCarriageReturns(_ bytes: [UInt8]) -> [UInt8] {
+        bytes.indices.compactMap { bytes[$0] == 0x0D && bytes.dropFirst($0 + 1).first == 0x0A ? nil : bytes[$0] }
+    }
+}

@@ -1,0 +1,67 @@
+extension ReportWriter {
+    private static let head = """
+        <!doctype html>
+        <html lang="en">
+        <head>
+        <meta charset="utf-8">
+        <meta name="viewport" content="width=device-width, initial-scale=1">
+        <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
+        <style>
+        :root { color-scheme: light dark }
+        body { font: 14px/1.45 system-ui, sans-serif; max-width: 84rem; margin: 2rem auto; padding: 0 1rem }
+        h2 { font-size: 1.15rem; margin: 2rem 0 .3rem }
+        p { margin: .3rem 0 }
+        nav { margin-top: 1rem }
+        nav a { margin-right: .8rem }
+        section { overflow-x: auto }
+        table { border-collapse: collapse }
+        th, td { text-align: left; vertical-align: top; padding: .25rem .6rem; border-bottom: 1px solid #8885 }
+        thead { background: #8882 }
+        #findings tbody { background: #e8590c26 }
+        .note { opacity: .75 }
+        li { white-space: nowrap }
+        ul { list-style: none; margin: 0; padding: 0 }
+        </style>
+
+        """
+
+    /// One page without scripts that loads nothing.
+    mutating func html(_ report: Report) {
+        put(Self.head)
+        put("<title>\(escaped(report.title))</title>\n</head>\n<body>\n<h1>\(escaped(report.title))</h1>\n<table>\n")
+        for (name, value) in report.facts {
+            put("<tr><th scope=\"row\">\(Report.heading(name))</th><td>\(escaped(value.text))</td></tr>\n")
+        }
+        put("</table>\n<nav>\n")
+        for table in report.tables { put("<a href=\"#\(table.name)\">\(Report.heading(table.name))</a>\n") }
+        put("</nav>\n")
+        for table in report.tables { html(table) }
+        put("<h2>Signature</h2>\n<p>This file is signed. <code>claviger report verify</code> checks it.</p>\n")
+        put("<!-- \(ReportSignature.label) -->\n</body>\n</html>\n")
+    }
+
+    private mutating func html(_ table: Report.Table) {
+        put("<section id=\"\(table.name)\">\n<h2>\(Report.heading(table.name))</h2>\n")
+        if !table.note.isEmpty { put("<p class=\"note\">\(escaped(table.note))</p>\n") }
+        var isEmpty = true
+        table.rows { row in
+            if isEmpty {
+                let titles = table.columns.map { "<th scope=\"col\">\(Report.heading($0))</th>" }
+                put("<table>\n<thead><tr>\(titles.joined())</tr></thead>\n<tbody>\n")
+            }
+            isEmpty = false
+            put("<tr>")
+            for value in row {
+                put("<td>")
+                if case .list(let items) = value, items.count > 1 {
+                    put("<ul>\(items.map { "<li>\(escaped($0))</li>" }.joined())</ul>")
+                } else {
+                    put(escaping: value.text)
+                }
+                put("</td>")
+            }
+            put("</tr>\n")
+        }
+        put(isEmpty ? "<p>None.</p>\n</section>\n" : "</tbody>\n</table>\n</section>\n")
+    }
+}

@@ -1,0 +1,125 @@
+import KeyModel
+
+/// Who may use keys, and who did.
+extension Assessment {
+    var accessTables: [Report.Table] { [roles, statements, grantList, limits, principals, rights, uses] }
+
+    private var namedStatements: [(name: String, statement: PolicyStatement)] {
+        source.policies.flatMap { policy in policy.statements.map { ("\(policy.name)/\($0.id)", $0) } }
+    }
+
+    private var roles: Report.Table {
+        let rows =
+            source.operators.map { ("operator", $0) } + source.approvers.members.map { ("approver", $0.principal) }
+            + state.backup.custodians.map { ("custodian", $0.principal) }
+        return Report.Table(
+            "roles", ["role", "principal"],
+            note: "Operators may put policies, and so give themselves any right that approvers do not refuse.", of: rows
+        ) { [.text($0.0), .text($0.1)] }
+    }
+
+    private var statements: Report.Table {
+        Report.Table(
+            "statements", ["statement", "effect", "principals", "actions", "keys", "when"], of: namedStatements
+        ) { name, statement in
+            [
+                .text(name), .text(statement.effect.rawValue), .list(statement.principals.map(\.text)),
+                .list(statement.actions.map(\.rawValue)), .list(statement.keys.demands),
+                .list(statement.conditions.map(\.demand)),
+            ]
+        }
+    }
+
+    private var grantList: Report.Table {
+        Report.Table("grants", ["key", "grant", "principal", "actions", "when", "until", "issuer"]) { row in
+            for key in keys {
+                for grant in grants(on: key) {
+                    let context = grant.context.map { "\($0.key)=\($0.value)" }
+                    row([
+                        .text(key.name.description), .text(grant.id), .text(grant.principal),
+                        .list(grant.actions.map(\.rawValue)), .list(context + (grant.isContextExact ? ["only"] : [])),
+                        .date(grant.expiresAt), .text(grant.issuer),
+                    ])
+                }
+            }
+        }
+    }
+
+    private var limits: Report.Table {
+        let rows = source.limits.sorted { ($0.scope.rawValue, $0.subject) < ($1.scope.rawValue, $1.subject) }
+        return Report.Table("limits", ["scope", "subject", "rate", "burst"], of: rows) {
+            [.text($0.scope.rawValue), .unlessEmpty($0.subject), .number(UInt64($0.rate)), .number(UInt64($0.burst))]
+        }
+    }
+
+    private var principals: Report.Table {
+        Report.Table("principals", ["principal", "keysUsed", "regions", "lastUsed"]) { row in
+            var seen: [String: (keys: Int, regions: Set<String>, last: Int64)] = [:]
+            for key in keys {
+                var counted: Set<String> = []
+                for caller in callers(of: key) {
+                    var sum = seen.removeValue(forKey: caller.principal) ?? (0, [], 0)
+                    if counted.insert(caller.principal).inserted { sum.keys += 1 }
+                    sum.regions.insert(caller.region)
+                    sum.last = max(sum.last, caller.lastUsed)
+                    seen[caller.principal] = sum
+                }
+            }
+            for (principal, sum) in seen.sorted(by: { $0.key < $1.key }) {
+                row([.text(principal), .count(sum.keys), .list(sum.regions.sorted()), .date(sum.last)])
+            }
+        }
+    }
+
+    private var rights: Report.Table {
+        let using = Set(ActionGroup.use.actions + [.exportKey]).subtracting([.generateRandom])
+        let relevant = namedStatements.filter { !using.isDisjoint(with: $0.statement.actions.flatMap(\.actions)) }
+        return Report.Table(
+            "keys", ["key", "allowedBy", "forbiddenBy", "grantedTo"],
+            note: "Statements that select the key and name a use or its export. Each holds for its own principals, "
+                + "actions and context; `claviger policy explain` decides one case.", of: keys
+        ) { key in
+            let target = AccessTarget(key.name, tags: key.tags)
+            let matching = relevant.filter { $0.statement.keys.matches(target) }
+            return [
+                .text(key.name.description), .list(matching.filter { $0.statement.effect == .allow }.map(\.name)),
+                .list(matching.filter { $0.statement.effect == .forbid }.map(\.name)),
+                .list(Set(grants(on: key).map(\.principal)).sorted()),
+            ]
+        }
+    }
+
+    private var uses: Report.Table {
+        Report.Table(
+            "uses", ["key", "version", "principal", "region", "lastUsed"],
+            note: "The latest \(KeyUsage.mostCallers) callers of each key. A date may be an hour behind; the audit log "
+                + "has every call."
+        ) { row in
+            for key in keys {
+                for caller in callers(of: key) {
+                    row([
+                        .text(key.name.description), .number(UInt64(caller.version.rawValue)), .text(caller.principal),
+                        .text(caller.region), .date(caller.lastUsed),
+                    ])
+                }
+            }
+        }
+    }
+}
+
+extension KeySelector {
+    fileprivate var demands: [String] {
+        let names = [placement.map { "placement \($0)" }, tenant.map { "tenant \($0)" }, name.map { "name \($0)" }]
+        return self == .any ? ["all"] : names.compactMap(\.self) + tags.map { "tag \($0.key)=\($0.value)" }
+    }
+}
+
+extension ContextCondition {
+    fileprivate var demand: String {
+        switch test {
+        case .present: "\(key) is present"
+        case .equals(let text): "\(key)=\(text)"
+        case .prefix(let text): "\(key) begins with \(text)"
+        }
+    }
+}

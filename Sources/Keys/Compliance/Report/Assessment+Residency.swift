@@ -1,0 +1,99 @@
+import KeyModel
+
+/// Where keys are and have been.
+extension Assessment {
+    var residencyTables: [Report.Table] {
+        [rule, holders, formerHolders, epochKeys, destinations, shares, locations]
+    }
+
+    private var rule: Report.Table {
+        Report.Table(
+            "rule", ["jurisdictions", "plaintextAt", "replicas", "survives", "version"], of: [state.rule]
+        ) {
+            [
+                .list($0.allowedJurisdictions), .list($0.servePlaintextAt), .count($0.replicas),
+                .text($0.survive.rawValue), .number($0.version),
+            ]
+        }
+    }
+
+    private var holders: Report.Table {
+        Report.Table(
+            "holders", ["node", "region", "cloud", "jurisdictions"], note: "Each holder has every key.",
+            of: state.holders
+        ) { holder in
+            let cloud = state.record.regions.first { $0.name == holder.region }?.cloud
+            return [.text(holder.node), .text(holder.region), .unlessEmpty(cloud ?? ""), .list(holder.jurisdictions)]
+        }
+    }
+
+    private var formerHolders: Report.Table {
+        Report.Table(
+            "formerHolders", ["node", "incarnation", "region", "wiped", "attestedBy"],
+            of: state.lifecycle.formerHolders.map(\.wipe)
+        ) {
+            [
+                .text($0.node), .number(UInt64($0.incarnation)), .text($0.region), .date($0.confirmedAt),
+                .unlessEmpty($0.attestedBy),
+            ]
+        }
+    }
+
+    private var epochKeys: Report.Table {
+        Report.Table(
+            "epochKeys", ["epoch", "state", "activated", "receivedIn", "notWipedAt"],
+            note: "Epochs whose key a holder may still have.", of: state.epochs
+        ) {
+            [
+                .number(UInt64($0.number.rawValue)), .text("\($0.state)"), .date($0.activatedAt),
+                .list($0.receipts.map(\.region)), .list($0.wipes.filter { $0.confirmedAt == nil }.map(\.node)),
+            ]
+        }
+    }
+
+    private var destinations: Report.Table {
+        Report.Table(
+            "backupDestinations", ["location", "jurisdictions", "signedBy", "signed"], of: state.backup.destinations
+        ) { [.text($0.location), .list($0.jurisdictions), .unlessEmpty($0.signedBy), .date($0.signedAt)] }
+    }
+
+    private var shares: Report.Table {
+        Report.Table(
+            "shares", ["epoch", "custodian", "opensBackupsAt", "lastBackup", "wipeAfter", "wiped", "attestedBy"]
+        ) { row in
+            for escrow in state.escrows {
+                for share in escrow.shares {
+                    row([
+                        .number(UInt64(escrow.epoch.rawValue)), .text(share.custodian), .list(escrow.locations),
+                        .date(escrow.lastBackupAt), .date(escrow.wipeAfter), .date(share.confirmedAt),
+                        .unlessEmpty(share.attestedBy),
+                    ])
+                }
+            }
+        }
+    }
+
+    private var locations: Report.Table {
+        // A place may have had a key if it still had anything when the key was made.
+        let former = Self.latest(state.lifecycle.formerHolders.map { ($0.wipe.node, $0.wipe.confirmedAt ?? .max) })
+        let backups = Self.latest(
+            state.escrows.flatMap { escrow in escrow.locations.map { ($0, escrow.lastBackupAt) } })
+        return Report.Table(
+            "keys", ["key", "created", "usedIn", "formerHolders", "backups", "imported", "exportable"],
+            note: "Former holders and backups are those that may have had the key, by their dates. A key that is "
+                + "imported or exportable may exist elsewhere too.", of: keys
+        ) { key in
+            [
+                .text(key.name.description), .date(key.createdAt), .list(Set(callers(of: key).map(\.region)).sorted()),
+                .list(former.filter { $0.value >= key.createdAt }.map(\.key)),
+                .list(backups.filter { $0.value >= key.createdAt }.map(\.key)), .flag(key.isImported),
+                .flag(key.isExportable),
+            ]
+        }
+    }
+
+    /// The last date of each place, by name.
+    private static func latest(_ dates: [(String, Int64)]) -> [(key: String, value: Int64)] {
+        Dictionary(dates, uniquingKeysWith: max).sorted { $0.key < $1.key }
+    }
+}

@@ -1,0 +1,67 @@
+import KeyModel
+
+/// A placement's state with all checks run on it: what the tables of every report are made from.
+struct Assessment {
+    let source: ReportSource
+    let policy: CompliancePolicy
+    /// Those that are reported on, by name.
+    let keys: [Key]
+    let tenants: [TenantName: Tenant]
+    private(set) var findings: Findings
+
+    var state: PlacementState { source.state }
+    var now: Int64 { source.now }
+
+    init(_ source: ReportSource, policy: CompliancePolicy, tenant: TenantName?) {
+        (self.source, self.policy) = (source, policy)
+        keys = tenant == nil ? source.keys : source.keys.filter { $0.tenant == tenant }
+        let reported = source.tenants.filter { tenant == nil || $0.name == tenant }
+        tenants = Dictionary(reported.map { ($0.name, $0) }) { first, _ in first }
+        findings = source.state.findings(at: source.now)
+        findings = findingsWithPolicy()
+    }
+
+    private func findingsWithPolicy() -> Findings {
+        var found = findings
+        if policy.maxBackupAge > 0, state.backup.lastBackupAt <= max(0, now - policy.maxBackupAge) {
+            found.add(.backupTooOld, state.lastBackup)
+        }
+        if source.approvers.required < policy.minApprovals {
+            found.add(.tooFewApprovers, "\(source.approvers.required) of \(policy.minApprovals)")
+        }
+        for key in keys {
+            for check in objections(to: key) { found.add(check, key.name.description) }
+            for grant in grants(on: key) where policy.maxGrantTerm > 0 && grant.expiresAt > now + policy.maxGrantTerm {
+                found.add(.grantTooLong, "\(grant.id) on \(key.name)")
+            }
+        }
+        return found
+    }
+
+    func objections(to key: Key) -> [Check] {
+        var found = policy.objections(to: key, at: now)
+        if key.isOverdue(for: rotation(of: key), usage: source.usage[key.id], at: now) {
+            found.append(.rotationOverdue)
+        }
+        if key.isOverdueForDestruction(at: now) { found.append(.destructionOverdue) }
+        return found
+    }
+
+    func rotation(of key: Key) -> RotationPolicy { RotationPolicy(of: key, tenant: tenants[key.tenant]) }
+    func callers(of key: Key) -> [KeyUsage.Caller] { source.usage[key.id]?.callers ?? [] }
+
+    /// Those that have not ended.
+    func grants(on key: Key) -> [Grant] { source.grants[key.id]?.filter { $0.expiresAt > now } ?? [] }
+
+    /// Whole days since a date.
+    func days(since date: Int64?) -> Report.Value {
+        date.map { .count(Int((now - min(max(0, $0), now)) / Milliseconds.day)) } ?? .absent
+    }
+
+    func findingTable(of checks: [Check]) -> Report.Table {
+        Report.Table(
+            "findings", ["check", "count", "meaning", "examples"],
+            note: "Checked: \(checks.map(\.rawValue).joined(separator: ", ")).", of: checks.filter { findings[$0] > 0 }
+        ) { [.text($0.rawValue), .count(findings[$0]), .text($0.meaning), .list(findings.examples(of: $0))] }
+    }
+}

@@ -1,0 +1,69 @@
+/// Facts and tables, in no format yet.
+package struct Report {
+    /// What a report is about. The raw values are the names of commands.
+    package enum Kind: String, Sendable, CaseIterable {
+        case residency, keys, access
+        case cryptoInventory = "crypto-inventory"
+    }
+
+    enum Value {
+        case text(String)
+        case number(UInt64)
+        case flag(Bool)
+        case list([String])
+        case absent
+
+        static func count(_ count: Int) -> Value { .number(UInt64(clamping: count)) }
+        static func unlessEmpty(_ text: String) -> Value { text.isEmpty ? .absent : .text(text) }
+
+        /// Rows say by nil or by zero that there is no date.
+        static func date(_ milliseconds: Int64?) -> Value {
+            milliseconds.flatMap { $0 > 0 ? .text(TimeText.date($0)) : nil } ?? .absent
+        }
+
+        /// For people.
+        var text: String {
+            switch self {
+            case .text(let text): text
+            case .number(let number): String(number)
+            case .flag(let flag): flag ? "yes" : "no"
+            case .list(let items): items.isEmpty ? "-" : items.joined(separator: ", ")
+            case .absent: "-"
+            }
+        }
+    }
+
+    struct Table {
+        /// The names of a table and of its columns are in camel case, as JSON has them.
+        let name: String
+        let columns: [String]
+        /// What a reader must know to draw no wrong conclusion.
+        var note = ""
+        /// Makes the rows one by one, so that those of all keys are never in memory together.
+        let rows: (_ row: ([Value]) -> Void) -> Void
+
+        init(_ name: String, _ columns: [String], note: String = "", rows: @escaping (([Value]) -> Void) -> Void) {
+            (self.name, self.columns, self.note, self.rows) = (name, columns, note, rows)
+        }
+
+        init<Item>(
+            _ name: String, _ columns: [String], note: String = "", of items: [Item], row: @escaping (Item) -> [Value]
+        ) {
+            self.init(name, columns, note: note) { emit in for item in items { emit(row(item)) } }
+        }
+    }
+
+    let title: String
+    let facts: [(name: String, value: Value)]
+    let tables: [Table]
+    /// How many subjects its checks have found.
+    package let findingCount: Int
+
+    /// `last used` for `lastUsed`.
+    static func words(_ name: String) -> String {
+        name.map { $0.isUppercase ? " \($0.lowercased())" : String($0) }.joined()
+    }
+
+    /// `Last used` for `lastUsed`.
+    static func heading(_ name: String) -> String { name.prefix(1).uppercased() + words(String(name.dropFirst())) }
+}

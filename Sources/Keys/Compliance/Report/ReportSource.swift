@@ -1,0 +1,67 @@
+package import KeyModel
+
+/// A placement at one position of its log, and who asked which holder about it.
+package struct ReportSource: Sendable {
+    package var state: PlacementState
+    /// By name.
+    package var keys: [Key] = []
+    package var tenants: [Tenant] = []
+    package var policies: [Policy] = []
+    package var grants: [KeyID: [Grant]] = [:]
+    package var usage: [KeyID: KeyUsage] = [:]
+    package var limits: [RateLimit] = []
+    package var approvers = ApproverSet()
+    /// Patterns of the federation's operators.
+    package var operators: [String] = []
+    /// The cluster's id in hexadecimal digits.
+    package var cluster = ""
+    package var logIndex: UInt64 = 0
+    package var holder = ""
+    package var requester = ""
+    /// Milliseconds since 1970.
+    package let now: Int64
+
+    package init(_ state: PlacementState, now: Int64) {
+        self.state = state
+        self.now = now
+    }
+
+    /// The report on all keys, or on those of one tenant.
+    package func report(_ kind: Report.Kind, against policy: CompliancePolicy, tenant: TenantName? = nil) -> Report {
+        let assessment = Assessment(self, policy: policy, tenant: tenant)
+        let own =
+            switch kind {
+            case .residency: assessment.residencyTables
+            case .keys: assessment.keyTables
+            case .access: assessment.accessTables
+            case .cryptoInventory: assessment.inventoryTables
+            }
+        let topics = Topic.allCases.filter { $0.kinds.contains(kind) }
+        let checks = Check.allCases.filter { check in topics.contains { $0.checks.contains(check) } }
+        let count = checks.reduce(0) { $0 + assessment.findings[$1] }
+        let settings = Report.Table("policy", ["setting", "value"], of: policy.settings) {
+            [.text($0.name), .text($0.value)]
+        }
+        return Report(
+            title: "\(kind.title) of placement \(state.rule.name)",
+            facts: [
+                ("report", .text(kind.rawValue)), ("placement", .text(state.rule.name.rawValue)),
+                ("tenant", .unlessEmpty(tenant?.rawValue ?? "")), ("cluster", .text(cluster)), ("made", .date(now)),
+                ("madeBy", .text(holder)), ("madeFor", .text(requester)), ("logIndex", .number(logIndex)),
+                ("keyCount", .count(assessment.keys.count)), ("findingCount", .count(count)),
+            ],
+            tables: [assessment.findingTable(of: checks), assessment.controlTable(of: topics), settings] + own,
+            findingCount: count)
+    }
+}
+
+extension Report.Kind {
+    fileprivate var title: String {
+        switch self {
+        case .residency: "Residency"
+        case .keys: "Keys"
+        case .access: "Access"
+        case .cryptoInventory: "Cryptographic inventory"
+        }
+    }
+}

@@ -1,0 +1,106 @@
+package import Compliance
+package import KeyModel
+import KeyReplication
+import Synchronization
+
+/// Compares each placement of this node with what was declared, again and again.
+package final class ComplianceMonitor: Sendable {
+    /// A check that begins to fail, or passes again with a count of zero.
+    package struct Change: Sendable {
+        package let placement: PlacementName
+        package let check: Check
+        package let count: Int
+        package let examples: [String]
+    }
+
+    /// Keys under one lock of the view, and such pages in one pass: a million keys take 200 passes.
+    private static let page = (keys: 250, count: 20)
+
+    private let service: KeyService
+    private let anomalies: AnomalyDetector
+    private let observe: @Sendable (Change) -> Void
+    private let published = Mutex<[PlacementName: [Check: Int]]>([:])
+
+    /// `anomalies` is told in which regions principals were served, since the usage rows are walked here anyway.
+    package init(service: KeyService, anomalies: AnomalyDetector, observe: @escaping @Sendable (Change) -> Void) {
+        self.service = service
+        self.anomalies = anomalies
+        self.observe = observe
+    }
+
+    /// How many subjects each failing check has.
+    package func departures(of placement: PlacementName) -> [Check: Int] { published.withLock { $0[placement] ?? [:] } }
+
+    /// Works until cancelled.
+    package func run(every pause: Duration) async {
+        await service.placements.maintainEach(every: pause) { [self] runtime in
+            var (walk, before) = (KeyWalk(), Set<Check>())
+            published.withLock { $0[runtime.name] = nil }
+            return { [self] in
+                // Old rows would look late in everything. Other alerts speak of a holder that is cut off.
+                guard let state = PlacementState(runtime.view), let age = runtime.age(now: monotonicNow()),
+                    age / 1_000_000 <= state.record.placement.maxStaleness
+                else { return }
+                let now = service.wallClock()
+                advance(&walk, at: runtime, now: now)
+                let found = state.findings(at: now)
+                var failing = Set<Check>()
+                for check in Check.continuous {
+                    let findings = found[check] > 0 ? found : walk.complete
+                    if findings[check] > 0 { failing.insert(check) }
+                    // What one pass alone sees is a step of a change, as while a placement is founded.
+                    publish(check, before.contains(check) ? findings : Findings(), of: runtime.name)
+                }
+                before = failing
+            }
+        }
+    }
+
+    private func publish(_ check: Check, _ findings: Findings, of placement: PlacementName) {
+        let count = findings[check]
+        let wasFailing = published.withLock { published in
+            defer { published[placement, default: [:]][check] = count > 0 ? count : nil }
+            return published[placement]?[check] != nil
+        }
+        guard wasFailing != (count > 0) else { return }
+        observe(Change(placement: placement, check: check, count: count, examples: findings.examples(of: check)))
+    }
+
+    private struct KeyWalk {
+        var cursor: KeyName?
+        var partial = Findings()
+        /// Of the last walk that reached the end.
+        var complete = Findings()
+    }
+
+    private func advance(_ walk: inout KeyWalk, at runtime: PlacementRuntime, now: Int64) {
+        let view = runtime.view
+        for _ in 0..<Self.page.count {
+            let entries = view.keys(after: walk.cursor, limit: Self.page.keys)
+            var callers: [KeyUsage.Caller] = []
+            for key in entries.lazy.map(\.key) {
+                let usage = view.usage(of: key.id)
+                callers += usage?.callers ?? []
+                if key.isOverdue(for: RotationPolicy(of: key, tenant: view.tenant(key.tenant)), usage: usage, at: now) {
+                    walk.partial.add(.rotationOverdue, key.id.description)
+                }
+                if key.isOverdueForDestruction(at: now) { walk.partial.add(.destructionOverdue, key.id.description) }
+            }
+            anomalies.noteServed(callers, in: runtime)
+            walk.cursor = entries.last?.key.name
+            guard entries.count == Self.page.keys else {
+                walk = KeyWalk(complete: walk.partial)
+                return
+            }
+        }
+    }
+}
+
+extension PlacementState {
+    fileprivate init?(_ view: KeyView) {
+        guard let record = view.placement, view.damage == nil else { return nil }
+        self.init(record)
+        (holders, epochs, lifecycle) = (view.holders, view.openEpochs, view.lifecycle)
+        (backup, escrows, featureLevel) = (view.backupSettings, view.escrows, view.featureLevel)
+    }
+}

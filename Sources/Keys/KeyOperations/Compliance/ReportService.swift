@@ -1,0 +1,201 @@
+import Audit
+import Bytes
+import Cluster
+package import Compliance
+import Dispatch
+package import KeyCrypto
+package import KeyModel
+import KeyReplication
+import Raft
+import Synchronization
+import YAMLGuard
+
+/// A part of a signed report.
+package struct ReportPage: Sendable {
+    package let bytes: ArraySlice<UInt8>
+    /// Of the whole report.
+    package let size: Int
+    package let findingCount: Int
+}
+
+/// Makes and signs reports, and keeps each while its caller reads it in pages.
+package final class ReportService: Sendable {
+    private struct Signed: Sendable {
+        let bytes: [UInt8]
+        let digest: [UInt8]
+        let findingCount: Int
+    }
+
+    private struct Job {
+        let placement: PlacementName
+        let principal: String
+        var lastAsked = ContinuousClock.now
+        var result: Result<Signed, KMSError>?
+        /// It stays all the same, since the last page may be lost, but gives way to a new one.
+        var isRead = false
+    }
+
+    private static let pageSize = 512 * 1024
+    private static let mostJobs = 4
+    private static let patience = Duration.seconds(60)
+
+    private let service: KeyService
+    private let signingKey: HybridSigningKey
+    private let jobs = Mutex<[[UInt8]: Job]>([:])
+    /// One report at a time, and on no thread that serves calls: a large one takes seconds.
+    private let queue = DispatchQueue(label: "claviger.reports", qos: .utility)
+
+    package init(service: KeyService, signingKey: HybridSigningKey) {
+        self.service = service
+        self.signingKey = signingKey
+    }
+
+    package var node: String { service.node }
+
+    /// Begins a report on the state that a quorum confirms now, and returns its id. `policy` is the text of a file, or
+    /// empty for the defaults.
+    package func create(
+        _ kind: Report.Kind, as format: ReportFormat, of placement: String, tenant: String, policy: String,
+        in context: RequestContext
+    ) async throws(KMSError) -> [UInt8] {
+        try await service.audited(.createReport, in: context) { record in
+            let runtime = try await self.service.administered(placement, .createReport, in: context, record: &record)
+            let tenant = tenant.isEmpty ? nil : try TenantName(tenant)
+            if let tenant, runtime.view.tenant(tenant) == nil {
+                throw KMSError(.keyNotFound, "placement \(runtime.name) has no tenant \(tenant)")
+            }
+            let policy = try Self.policy(policy)
+            let image = runtime.view.image()
+            let source = try self.source(image, at: runtime, for: context.principal)
+            let id = try self.service.random(16)
+            try self.admit(id, Job(placement: runtime.name, principal: context.principal))
+            record.tenant = tenant?.rawValue ?? ""
+            record.effect = "report \(Hexadecimal.encode(id)): \(kind.rawValue) at index \(source.logIndex)"
+            self.queue.async {
+                self.make(id, as: format) {
+                    var source = source
+                    source.keys = image.keys
+                    return source.report(kind, against: policy, tenant: tenant)
+                }
+            }
+            return id
+        }
+    }
+
+    /// The page that begins at `offset`; nil if the report is not finished within a second.
+    package func read(
+        _ id: [UInt8], of placement: String, from offset: UInt64, in context: RequestContext
+    ) async throws(KMSError) -> ReportPage? {
+        try await service.audited(.createReport, in: context) { record in
+            let runtime = try await self.service.administered(placement, .createReport, in: context, record: &record)
+            let end = ContinuousClock.now + min(.seconds(1), context.remaining / 2)
+            while .now < end, try self.result(of: id, runtime.name, context.principal) == nil {
+                try await Task.sleep(for: .milliseconds(20))
+            }
+            let signed = try self.result(of: id, runtime.name, context.principal)
+            record.effect = "report \(Hexadecimal.encode(id)): "
+            record.effect += signed.map { "from byte \(offset), SHA-256 \(Hexadecimal.encode($0.digest))" } ?? "waiting"
+            guard let signed else { return nil }
+            guard offset < signed.bytes.count else { throw KMSError(.invalidRequest, "the report ends before that") }
+            let bytes = signed.bytes[Int(offset)...].prefix(Self.pageSize)
+            record.bytesOut = UInt64(bytes.count)
+            if bytes.endIndex == signed.bytes.count { self.jobs.withLock { $0[id]?.isRead = true } }
+            return ReportPage(bytes: bytes, size: signed.bytes.count, findingCount: signed.findingCount)
+        }
+    }
+
+    /// This node's public keys and those in the placement's state, and the holders whose keys are not among them.
+    package func publicKeys(
+        of placement: String, in context: RequestContext
+    ) async throws(KMSError) -> (keys: [HolderKeys.Entry], missing: [String]) {
+        try await service.audited(.createReport, in: context) { record in
+            let view = try await self.service.administered(placement, .createReport, in: context, record: &record).view
+            record.effect = "public keys"
+            let own = self.service.cluster.replica.rawValue
+            let (anchors, former) = (view.auditAnchors, view.lifecycle.formerHolders.map(\.wipe))
+            let others = anchors.filter { $0.replica != own }.compactMap { anchor in
+                let node = view.holder(anchor.replica)?.node ?? former.first { $0.replica == anchor.replica }?.node
+                return node.map { HolderKeys.Entry(node: $0, publicKeys: anchor.publicKeys) }
+            }
+            let known = Set(anchors.map(\.replica) + [own])
+            return (
+                [HolderKeys.Entry(node: self.node, publicKeys: self.signingKey.publicKeys)] + others,
+                view.holders.filter { !known.contains($0.replica) }.map(\.node)
+            )
+        }
+    }
+
+    /// Frees the reports that nobody has asked for in a while, until cancelled.
+    package func expireReports() async {
+        while (try? await Task.sleep(for: Self.patience / 4)) != nil {
+            jobs.withLock { jobs in jobs = jobs.filter { .now - $0.value.lastAsked < Self.patience } }
+        }
+    }
+
+    // MARK: Steps
+
+    private static func policy(_ text: String) throws(KMSError) -> CompliancePolicy {
+        do {
+            return text.isEmpty ? CompliancePolicy() : try CompliancePolicy(parsing: text, source: "the policy")
+        } catch {
+            throw KMSError(.invalidRequest, "\(error)")
+        }
+    }
+
+    /// All but the keys, whose list takes time.
+    private func source(
+        _ image: KeyImage, at runtime: PlacementRuntime, for principal: String
+    ) throws(KMSError) -> ReportSource {
+        if let damage = runtime.view.damage { throw KMSError(.corruption, damage) }
+        guard let record = image.placement else {
+            throw KMSError(.noLeader, "placement \(runtime.name) is being set up")
+        }
+        var state = PlacementState(record)
+        (state.holders, state.epochs, state.lifecycle) = (image.holders, image.epochs.filter(\.isOpen), image.lifecycle)
+        (state.backup, state.escrows) = (image.backupSettings, image.escrows)
+        state.featureLevel = runtime.view.featureLevel
+        var source = ReportSource(state, now: service.wallClock())
+        (source.tenants, source.policies) = (image.tenants, image.policies.policies)
+        (source.grants, source.usage, source.limits) = (image.grants, image.usage, image.limits.all)
+        (source.approvers, source.operators) = (image.approvers, service.directory.state.cluster?.operators ?? [])
+        (source.cluster, source.logIndex) = (Hexadecimal.encode(service.clusterID), image.position.index.rawValue)
+        (source.holder, source.requester) = (service.node, principal)
+        return source
+    }
+
+    /// Each placement has its own room, so that none keeps another from its reports.
+    private func admit(_ id: [UInt8], _ job: Job) throws(KMSError) {
+        try jobs.withLock { jobs throws(KMSError) in
+            let present = jobs.filter { $0.value.placement == job.placement }
+            if present.count >= Self.mostJobs {
+                guard let read = present.filter(\.value.isRead).min(by: { $0.value.lastAsked < $1.value.lastAsked })
+                else { throw KMSError(.overloaded, "\(Self.mostJobs) reports of this placement are under way") }
+                jobs[read.key] = nil
+            }
+            jobs[id] = job
+        }
+    }
+
+    private func make(_ id: [UInt8], as format: ReportFormat, _ assess: () -> Report) {
+        guard jobs.withLock({ $0[id] != nil }) else { return }
+        let result = Result {
+            let report = assess()
+            var bytes = try report.document(as: format)
+            let digest = try ReportSignature.sign(&bytes, with: signingKey)
+            return Signed(bytes: bytes, digest: digest, findingCount: report.findingCount)
+        }.mapError { KMSError($0) }
+        jobs.withLock { $0[id]?.result = result }
+    }
+
+    /// Nil while it is being made. Only who asked for a report may read it.
+    private func result(of id: [UInt8], _ placement: PlacementName, _ principal: String) throws(KMSError) -> Signed? {
+        try jobs.withLock { jobs throws(KMSError) in
+            guard let job = jobs[id], job.placement == placement, job.principal == principal else {
+                throw KMSError(.keyNotFound, "node \(node) has no such report, or no longer: ask for a new one")
+            }
+            jobs[id]?.lastAsked = .now
+            if case .failure = job.result { jobs[id]?.isRead = true }
+            return try job.result?.get()
+        }
+    }
+}

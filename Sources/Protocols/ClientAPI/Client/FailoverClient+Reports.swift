@@ -1,0 +1,49 @@
+import FoundationEssentials
+import NIOCore
+import SwiftProtobuf
+
+/// The methods of the report service.
+package enum ReportMethod: String, CaseIterable, Sendable {
+    case createReport = "CreateReport"
+    case readReport = "ReadReport"
+    case listReportKeys = "ListReportKeys"
+
+    package var path: String { "/claviger.v1.ReportService/\(rawValue)" }
+}
+
+extension FailoverClient {
+    /// Has a holder make a report, and reads all of it; more than `limit` bytes are refused.
+    package func report(
+        _ request: Claviger_V1_CreateReportRequest, limit: Int
+    ) async throws(ClientError) -> (bytes: [UInt8], findingCount: UInt64) {
+        let made: Claviger_V1_CreateReportResponse = try await ask(
+            .createReport, request, .holders(placement: request.placement, isWrite: false))
+        var next = Claviger_V1_ReadReportRequest.with { ($0.placement, $0.id) = (request.placement, made.id) }
+        var bytes: [UInt8] = []
+        while true {
+            next.offset = UInt64(bytes.count)
+            let page: Claviger_V1_ReadReportResponse = try await ask(.readReport, next, .node(made.node))
+            bytes += page.data
+            guard page.size <= limit, bytes.count <= page.size else {
+                throw ClientError(.internalError, "node \(made.node) sends more than a report can have")
+            }
+            if page.size > 0, bytes.count == page.size { return (bytes, page.findingCount) }
+        }
+    }
+
+    /// The public keys that verify reports, as one holder knows them: any, or the one named.
+    package func reportKeys(
+        of placement: String, at node: String? = nil
+    ) async throws(ClientError) -> Claviger_V1_ListReportKeysResponse {
+        let request = Claviger_V1_ListReportKeysRequest.with { $0.placement = placement }
+        let route = node.map(CallRoute.node) ?? .holders(placement: placement, isWrite: false)
+        return try await ask(.listReportKeys, request, route)
+    }
+
+    /// None of them changes anything. The extra time keeps a second holder from making the same report.
+    private func ask<Response: Message>(
+        _ method: ReportMethod, _ request: some Message, _ route: CallRoute
+    ) async throws(ClientError) -> Response {
+        try await send(method.path, request, route: route, mayHedge: true, timeout: nil, extraTime: .seconds(3))
+    }
+}

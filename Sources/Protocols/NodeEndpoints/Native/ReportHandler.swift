@@ -1,0 +1,61 @@
+import ClientAPI
+import Compliance
+import KeyModel
+package import KeyOperations
+package import NIOCore
+import SwiftProtobuf
+package import UnaryGRPC
+
+/// Serves reports, with one task per call.
+package struct ReportHandler: AsyncUnaryService {
+    package let methods = ReportMethod.allCases.map(\.path)
+    private let reports: ReportService
+    private let metrics: OperationMetrics
+
+    package init(reports: ReportService, metrics: OperationMetrics) {
+        self.reports = reports
+        self.metrics = metrics
+    }
+
+    package static var operations: [String] { ReportMethod.allCases.map(\.rawValue) }
+
+    package func handle(_ call: UnaryCall) async throws -> ByteBuffer {
+        let method = ReportMethod.allCases[call.methodIndex]
+        return try await metrics.recording(method.rawValue) { () throws(KMSError) in
+            try encode(await answer(method, call, in: call.context()))
+        }
+    }
+
+    private func answer(
+        _ method: ReportMethod, _ call: UnaryCall, in context: RequestContext
+    ) async throws(KMSError) -> any Message {
+        switch method {
+        case .createReport:
+            let request: Claviger_V1_CreateReportRequest = try decode(call)
+            guard let kind = Report.Kind(rawValue: request.kind) else {
+                throw KMSError(.invalidRequest, "the kind of a report is residency, keys, access or crypto-inventory")
+            }
+            guard let format = ReportFormat(rawValue: request.format) else {
+                throw KMSError(.invalidRequest, "the format of a report is text, json or html")
+            }
+            let id = try await reports.create(
+                kind, as: format, of: request.placement, tenant: request.tenant, policy: request.policy, in: context)
+            return Claviger_V1_CreateReportResponse.with { ($0.id, $0.node) = (.init(id), reports.node) }
+        case .readReport:
+            let request: Claviger_V1_ReadReportRequest = try decode(call)
+            let page = try await reports.read(
+                Array(request.id), of: request.placement, from: request.offset, in: context)
+            return Claviger_V1_ReadReportResponse.with {
+                guard let page else { return }
+                ($0.data, $0.size, $0.findingCount) = (.init(page.bytes), UInt64(page.size), UInt64(page.findingCount))
+            }
+        case .listReportKeys:
+            let request: Claviger_V1_ListReportKeysRequest = try decode(call)
+            let (keys, missing) = try await reports.publicKeys(of: request.placement, in: context)
+            return Claviger_V1_ListReportKeysResponse.with {
+                $0.holders = keys.map { key in .with { ($0.node, $0.publicKeys) = (key.node, .init(key.publicKeys)) } }
+                $0.missing = missing
+            }
+        }
+    }
+}
