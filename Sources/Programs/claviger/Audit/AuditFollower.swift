@@ -27,6 +27,7 @@ struct AuditFollower {
         var caughtUp: Int64 = 0
         var problem: String?
         var retry = ContinuousClock.now
+        var pause = Duration.zero
     }
 
     let client: FailoverClient
@@ -72,13 +73,16 @@ struct AuditFollower {
                 do {
                     isBehind = try await step(source).truncated || isBehind
                     tell(nil, of: source)
+                    progress[source]?.pause = .zero
                 } catch let error as ClientError where Self.isFinal(error) {
                     throw CommandFailure("\(source): \(error)")
                 } catch  where error is ClientError || error is DeliveryFailure {
                     try Task.checkCancellation()
                     tell("\(error)", of: source)
-                    // A node that keeps silent must not take the time of the others.
-                    progress[source]?.retry = .now + max(.seconds(1), (.now - began) * 5)
+                    // Each try may leave a record, and a silent node must not take the time of the others.
+                    let doubled = min(.seconds(30), max(.seconds(1), (progress[source]?.pause ?? .zero) * 2))
+                    progress[source]?.pause = doubled
+                    progress[source]?.retry = .now + max(doubled, (.now - began) * 3)
                 }
             }
             try writeMetrics(of: sources)

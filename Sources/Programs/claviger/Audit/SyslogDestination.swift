@@ -70,7 +70,18 @@ struct SyslogDestination: AuditDestination {
             try await closed.futureResult.get()
         } catch {
             closed.fail(error)
-            throw DeliveryFailure(description: "the collector at \(collector) failed: \(error)")
+            throw DeliveryFailure(description: "the collector at \(collector) failed: \(Self.cause(of: error))")
+        }
+    }
+
+    private static func cause(of error: any Error) -> String {
+        switch error {
+        case let error as NIOConnectionError:
+            error.connectionErrors.first.map { cause(of: $0.error) } ?? "its name does not resolve"
+        case let error as IOError: SystemError.phrase(for: error.errnoCode)
+        case is NIOSSLError, is BoringSSLError, is NIOSSLExtraError:
+            "no TLS with this --syslog-ca and --syslog-identity: \(error)"
+        default: "\(error)"
         }
     }
 }

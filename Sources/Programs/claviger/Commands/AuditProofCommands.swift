@@ -48,6 +48,11 @@ private struct Evidence {
         guard !heads.isEmpty, sources.allSatisfy({ answered.contains($0.placement) }) else {
             throw CommandFailure("no holder has given a head")
         }
+        let signed = heads.filter(\.isHolder).compactMap { HeadStatement(text: $0.statement) }
+        for holder in holders
+        where !signed.contains(where: { $0.node == holder.node && $0.placement == holder.placement }) {
+            Console.complain("claviger: \(holder): there is no head yet, and so no key")
+        }
     }
 
     private mutating func add(_ found: [Claviger_V1_AuditHeadsResponse.Head]) throws {
