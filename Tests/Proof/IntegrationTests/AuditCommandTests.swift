@@ -42,6 +42,7 @@ struct AuditCommandTests {
             try await auditor.run("tail eu --action encrypt", says: "encrypt  eu/acme/orders  ok  spiffe://")
             try await auditor.run("search eu --action createKey --since 1h --output json", says: #""change":{"group":"#)
             try await auditor.run("search --node eu-west --action readAudit --format ocsf", says: #""class_uid":6003"#)
+            try await expectPages(auditor, client)
             try await expectRefusals(auditor)
             try await expectExporter(auditor, client)
             try await expectPruning(auditor)
@@ -51,6 +52,21 @@ struct AuditCommandTests {
             try await auditor.run("tail eu --node eu-west --action readAudit", says: "readAudit")
             try await auditor.run("search eu --action readAudit", code: 1, says: "eu-west:")
         }
+    }
+
+    /// More records than a page has, from either end.
+    private func expectPages(_ auditor: Auditor, _ client: FailoverClient) async throws {
+        try await withThrowingDiscardingTaskGroup { group in
+            for _ in 0..<50 {
+                group.addTask {
+                    for _ in 0..<50 { _ = try await client.encrypt(key: TestFederation.key, plaintext: [2]) }
+                }
+            }
+        }
+        let all = try await auditor.run("search eu --action encrypt").split(separator: "\n")
+        let latest = try await auditor.run("tail eu --action encrypt -n 2400").split(separator: "\n")
+        #expect(Set(all).count == all.count && all.count > 2500)
+        #expect(Set(latest).intersection(all).count == 2400)
     }
 
     private func expectRefusals(_ auditor: Auditor) async throws {
