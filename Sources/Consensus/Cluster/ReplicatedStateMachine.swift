@@ -43,4 +43,10 @@ package protocol ReplicatedStateMachine: AnyObject {
     func didCommit(_ changes: TableChanges, at position: LogPosition)
     /// The whole table was replaced: at start, or by a snapshot.
     func didLoad(_ table: any TableReader, at position: LogPosition)
+    /// The last entry that the log may drop; nil for any that is applied.
+    var compactionLimit: LogIndex? { get }
+}
+
+extension ReplicatedStateMachine {
+    package var compactionLimit: LogIndex? { nil }
 }

@@ -61,7 +61,7 @@ package enum AuthorityScope: Hashable, Sendable, CustomStringConvertible {
         guard self != .nobody, let identity = try? SPIFFEID(uri) else {
             return "\(uri) must be a SPIFFE ID issued directly by an authority in ca.pem that has one valid scope"
         }
-        guard let region = identity.nodeRegion else { return nil }
+        guard let region = identity.nodeRegion ?? identity.backupRegion else { return nil }
         guard let known = jurisdictions(region) else { return "the region of \(uri) is not known here" }
         if coversNode(under: known) { return nil }
         return

@@ -7,11 +7,7 @@ package enum DrillMetrics {
             (row, drill + [("placement", row.placement), ("kind", row.kind.rawValue), ("clients", row.clients)])
         }
         var lines: [String] = []
-        func family(_ name: String, _ help: String, _ samples: [(labels: [(String, String)], value: Double)]) {
-            let name = "claviger_drill_\(name)"
-            lines += ["# HELP \(name) \(help)", "# TYPE \(name) gauge"]
-            lines += samples.map { "\(name){\(labels($0.labels))} \(number($0.value))" }
-        }
+        func family(_ name: String, _ help: String, _ samples: [Sample]) { lines += Self.family(name, help, samples) }
         family("last_run_timestamp_seconds", "When the last drill began.", [(drill, outcome.started)])
         family("success", "1 when every bound was met and nothing was lost.", [(drill, outcome.isGood ? 1 : 0)])
         family(
@@ -24,6 +20,28 @@ package enum DrillMetrics {
         family("acknowledged_writes", "Writes that were acknowledged.", written.map { ($1, Double($0.acknowledged)) })
         family("lost_writes", "Acknowledged writes that are gone.", written.map { ($1, Double($0.lost)) })
         return lines.joined(separator: "\n") + "\n"
+    }
+
+    /// The figures of a rehearsed restore; without an outcome it has failed.
+    package static func text(restoreOf placement: String, started: Double, _ outcome: RestoreOutcome?) -> String {
+        let labels = [("drill", "restore"), ("placement", placement)]
+        let families: [(name: String, help: String, value: Double?)] = [
+            ("last_run_timestamp_seconds", "When the last drill began.", started),
+            ("success", "1 when every bound was met and nothing was lost.", outcome == nil ? 0 : 1),
+            ("restore_rto_seconds", "Time to read, restore and open the backup.", outcome?.recoverySeconds),
+            ("restore_rpo_seconds", "Age of the backup when the drill began.", outcome?.dataLossSeconds),
+            ("restore_keys", "Keys that the backup has.", outcome.map { Double($0.keys) }),
+        ]
+        return families.flatMap { name, help, value in value.map { family(name, help, [(labels, $0)]) } ?? [] }
+            .joined(separator: "\n") + "\n"
+    }
+
+    private typealias Sample = (labels: [(String, String)], value: Double)
+
+    private static func family(_ name: String, _ help: String, _ samples: [Sample]) -> [String] {
+        let name = "claviger_drill_\(name)"
+        return ["# HELP \(name) \(help)", "# TYPE \(name) gauge"]
+            + samples.map { "\(name){\(labels($0.labels))} \(number($0.value))" }
     }
 
     private static func labels(_ labels: [(String, String)]) -> String {
@@ -47,5 +65,27 @@ package enum DrillMetrics {
         let (whole, part) = thousandths.quotientAndRemainder(dividingBy: 1000)
         let sign = value < 0 && thousandths != 0 ? "-" : ""
         return part == 0 ? "\(sign)\(whole)" : "\(sign)\(whole).\(String(part + 1000).dropFirst())"
+    }
+}
+
+/// What the rehearsal of a restore came to.
+package struct RestoreOutcome: Encodable, Sendable {
+    package let backup: String
+    package let keys: Int
+    package let versions: UInt64
+    package let recoverySeconds: Double
+    /// The age of the backup: what a loss at the beginning of the drill would have cost.
+    package let dataLossSeconds: Double
+
+    package init(backup: String, keys: Int, versions: UInt64, recoverySeconds: Double, dataLossSeconds: Double) {
+        self.backup = backup
+        self.keys = keys
+        self.versions = versions
+        self.recoverySeconds = recoverySeconds
+        self.dataLossSeconds = dataLossSeconds
+    }
+
+    package var text: String {
+        "PASS: backup \(backup), \(keys) keys, \(versions) versions opened; RTO \(recoverySeconds) s, RPO \(dataLossSeconds) s"
     }
 }

@@ -18,6 +18,7 @@ struct Claviger: AsyncParsableCommand {
             KeyCommand.self,
         ] + CryptoCommands.all + [PolicyCommand.self] + AccessCommands.all + [
             NodeCommand.self, SealCommand.self, LeadershipCommand.self, DoctorCommand.self, DrillCommand.self,
+            BackupCommand.self, CustodianCommand.self, RestoreCommand.self,
             AuditCommand.self, ReportCommand.self,
             DemoCommand.self,
         ])

@@ -31,6 +31,7 @@ final class Node: Sendable {
     let keys: KeyService
     let controllers: NodeControllers
     let federation: FederationService
+    let backups: NodeBackups
     let auditing: NodeAudit
     let compliance: NodeCompliance
     let loops: MultiThreadedEventLoopGroup
@@ -70,6 +71,7 @@ final class Node: Sendable {
                 drainFlag.set()
                 kill(getpid(), SIGTERM)
             }, isolation: isolation)
+        backups = NodeBackups(on: resources, federation: federation)
         auditing = try NodeAudit(settings, on: resources, keys: keys, metrics: metrics, logger: logger)
         compliance = try NodeCompliance(settings, on: resources, keys: keys, metrics: metrics, logger: logger)
         loops = MultiThreadedEventLoopGroup(numberOfThreads: max(1, System.coreCount / 2))
@@ -78,7 +80,9 @@ final class Node: Sendable {
         server = Self.server(
             settings, keys: keys, federation: federation, metrics: metrics, loops: loops,
             drainFlag: drainFlag, certificateEnd: end, admission: admission, onRefusal: { refusals.tell($0) },
-            further: { [auditing, compliance] in auditing.services($0) + compliance.services($0) })
+            further: { [backups, auditing, compliance] in
+                backups.services($0) + auditing.services($0) + compliance.services($0)
+            })
         endpoints = AssignedEndpoints(
             of: settings.node, directory: controllers.directory, network: network, server: server, logger: logger)
         identityReloader = Self.reloader(settings, watch, on: resources, logger: logger) { [server] in
@@ -124,7 +128,8 @@ final class Node: Sendable {
         let operations = OperationMetrics(
             ["Encrypt", "Decrypt", "EncryptBatch", "DecryptBatch"] + KeyHandler.operations
                 + OperationsHandler.operations + LifecycleHandler.operations + AccessHandler.operations
-                + FederationHandler.operations + CertificateHandler.operations + NodeAudit.operations
+                + FederationHandler.operations + CertificateHandler.operations + BackupHandler.operations
+                + NodeAudit.operations
                 + NodeCompliance.operations, in: metrics)
         let scheduler = FairScheduler(service: keys, metrics: metrics)
         let crypto = CryptoHandler(service: keys, scheduler: scheduler, metrics: operations)

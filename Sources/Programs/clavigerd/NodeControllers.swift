@@ -19,9 +19,11 @@ struct NodeControllers: Sendable {
     /// Runs apart from the others: a node needs it to join.
     let addresses: AddressBook
     private let keys: KeyService
+    private let changes: ChangeAuditor
 
     init(_ settings: NodeSettings, on resources: NodeResources, keys: KeyService, logger: Logger) {
         self.keys = keys
+        changes = resources.changes
         epochs = EpochKeyDistributor(
             service: keys, keys: resources.nodeKeys, network: resources.network,
             observe: Self.reporter("epoch keeper", to: logger))
@@ -85,6 +87,7 @@ struct NodeControllers: Sendable {
             group.addTask { await lifecycle.run() }
             group.addTask { await hints.run() }
             group.addTask { await keys.recordRepeats() }
+            group.addTask { await changes.run(on: keys.cluster) }
             group.addTask { await keys.materials.wipeIdleKeys() }
             await group.waitForAll()
         }

@@ -37,7 +37,9 @@ struct NodeMembership: Sendable {
         let disk = node.cluster.diskAcceptance
         let began = ContinuousClock.now
         while !Task.isCancelled {
-            if let offer = disk.offer(madeBy: needed) { return keep(RejoinIdentity(offer)) }
+            // Peers that accept this disk have lost theirs too, and have nothing to offer.
+            let knowing = others - Set(disk.accepted.map(\.node)).count
+            if let offer = disk.offer(madeBy: min(needed, knowing)) { return keep(RejoinIdentity(offer)) }
             if disk.refusal == nil, disk.accepted.count >= needed {
                 let hints = isFounder ? await node.controllers.addresses.askPeers() : []
                 if hints.contains(where: \.isFounded) { isFounder = false }

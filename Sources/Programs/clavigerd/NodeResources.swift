@@ -22,6 +22,7 @@ struct NodeResources {
     let nodeKeys: NodeKeys
     let epochs: EpochStore
     let audit: AuditLog
+    let changes: ChangeAuditor
     let admission: CertificateAdmission
     let network: TLSPeerNetwork
     let cluster: ClusterNode
@@ -42,9 +43,10 @@ struct NodeResources {
                 directory: settings.secretsPath, cluster: settings.topology.clusterID,
                 replica: identity.replica.rawValue, seal: seal)
         }
-        audit = try AuditLog(
-            AuditConfiguration(directory: settings.auditPath, node: settings.node.name, region: settings.node.region),
-            metrics: metrics)
+        let configuration = AuditConfiguration(
+            directory: settings.auditPath, node: settings.node.name, region: settings.node.region)
+        audit = try AuditLog(configuration, metrics: metrics)
+        changes = ChangeAuditor(audit: audit, configuration: configuration)
         admission = try CertificateAdmission(material, regions: settings.topology.regions.map(KeyModel.Region.init)) {
             [directory] in directory.state
         }
@@ -53,7 +55,7 @@ struct NodeResources {
             sealingKey: nodeKeys.publicKey, logger: logger)
 
         // The groups on disk get their state machines here; the views are what the use cases read.
-        let directory = directory
+        let (directory, changes) = (directory, changes)
         var views: [(GroupID, PlacementName, KeyView)] = []
         cluster = try ClusterNode(
             configuration: try Node.shard(settings, replica: identity.replica), store: store, volume: store.volume,
@@ -65,7 +67,9 @@ struct NodeResources {
                 }
                 let view = KeyView()
                 views.append((stored.group, name, view))
-                return (KeyReplica(view: view), [])
+                return (
+                    KeyReplica(view: view, observer: changes.observer(of: stored.group, placement: name.rawValue)), []
+                )
             },
             observer: { Node.log($0, to: logger, recovery: settings.recovery) },
             fatal: { error in
@@ -99,6 +103,7 @@ struct NodeResources {
             node: settings.node.name, region: KeyModel.Region(settings.region),
             clusterID: settings.topology.clusterID, cluster: cluster, placements: placements, directory: directory,
             materials: try KeyUnwrapper(cluster: settings.topology.clusterID, epochs: epochs), audit: audit,
+            changes: changes,
             random: { count in
                 var generator = SystemRandomNumberGenerator()
                 return (0..<count).map { _ in UInt8.random(in: .min ... .max, using: &generator) }

@@ -46,7 +46,8 @@ struct NodeService {
                 { await watchRefusals() }, { await node.identityReloader.run() }, { await node.isolation.run() },
                 { await policies.run() }, { await node.controllers.addresses.run() },
                 { await membership.watchRemoval() }, { await node.seals.watch() },
-                { await node.endpoints.run() }, { await reportReadiness() }, { await node.auditing.run() },
+                { await node.endpoints.run() }, { await reportReadiness() }, { await node.backups.run() },
+                { await node.auditing.run() },
                 { await node.compliance.run() },
             ]
             for run in watches {

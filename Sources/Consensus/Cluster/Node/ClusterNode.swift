@@ -152,6 +152,12 @@ package final class ClusterNode: Sendable {
         return digest
     }
 
+    /// Goes on with a group whose majority is gone for good: commits this replica's whole log, in a term beyond
+    /// `term`, and makes it the only member. Returns the place where the new history begins.
+    package func forceSoleMember(of group: GroupID, after term: Term) async throws(ClusterError) -> LogPosition {
+        try await shard.ask { .forceSoleMember(group, after: term, $0) }
+    }
+
     // MARK: Reads
 
     /// Waits until everything that was acknowledged anywhere before the call is applied here (ReadIndex, Ongaro's

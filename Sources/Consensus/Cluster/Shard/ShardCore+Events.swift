@@ -55,6 +55,9 @@ extension ShardCore {
         case .status(let completion):
             let statuses = statuses()
             effects.completions.append { completion(statuses) }
+        case .forceSoleMember(let id, let term, let completion):
+            let result = Result { () throws(ClusterError) in try forceSoleMember(of: id, after: term) }
+            effects.completions.append { completion(result) }
         case .inspect(let body): body(store)
         }
     }

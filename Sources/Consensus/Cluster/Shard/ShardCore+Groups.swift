@@ -2,8 +2,7 @@ package import Raft
 import Storage
 
 extension ShardCore {
-    func open(_ stored: StoredGroup, machine: any ReplicatedStateMachine, preference: [ReplicaID]) throws(StorageError)
-    {
+    func makeCore(of group: GroupID, applied: LogIndex, log: any LogReader) -> RaftCore {
         var raft = RaftConfiguration(replica: configuration.replica)
         raft.electionTicks = configuration.electionTicks
         raft.heartbeatTicks = configuration.heartbeatTicks
@@ -12,16 +11,22 @@ extension ShardCore {
         raft.maxUncommittedSize = 16 << 20
         raft.maxInflightMessages = configuration.maxInflightAppends
         raft.maxInflightBytes = 4 << 20
-        raft.applied = stored.applied.index
+        raft.applied = applied
         raft.asyncStorageWrites = true
         raft.preVote = true
         raft.checkQuorum = true
         raft.stepDownOnRemoval = true
-        raft.seed = configuration.seed ^ (stored.group.rawValue &* 0x9E37_79B9_7F4A_7C15)
+        raft.seed = configuration.seed ^ (group.rawValue &* 0x9E37_79B9_7F4A_7C15)
+        return RaftCore(configuration: raft, log: log)
+    }
+
+    func open(_ stored: StoredGroup, machine: any ReplicatedStateMachine, preference: [ReplicaID]) throws(StorageError)
+    {
         let former = try resumeFormerReplica(of: stored)
         let log = try store.log(of: stored.group)
         let group = ShardGroup(
-            id: stored.group, core: RaftCore(configuration: raft, log: log), machine: machine, applied: stored.applied,
+            id: stored.group, core: makeCore(of: stored.group, applied: stored.applied.index, log: log),
+            machine: machine, applied: stored.applied,
             truncated: stored.truncated.index, preference: preference, touched: touched)
         group.former = former
         machine.didLoad(try store.table(of: stored.group), at: stored.applied)

@@ -172,6 +172,7 @@ extension ShardCore {
         let excess = applied.subtractingReportingOverflow(group.truncated.rawValue + configuration.logTrail)
         guard !excess.overflow, excess.partialValue > configuration.compactionStep else { return }
         let target = LogIndex(applied - configuration.logTrail)
+        guard target <= group.machine.compactionLimit ?? target else { return }
         // A replica that lags, or is being sent a snapshot, needs the entries: without them it would need a snapshot
         // again and again. It is not waited for without end.
         let isNeeded = group.core.progressStatus.contains { progress in

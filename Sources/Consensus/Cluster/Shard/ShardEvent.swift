@@ -22,6 +22,7 @@ package enum ShardEvent {
     case read(GroupID, deadline: UInt64, ReadCompletion)
     case waitApplied(GroupID, LogIndex, deadline: UInt64, ReadCompletion)
     case transferLeadership(GroupID, to: ReplicaID?, @Sendable (ClusterError?) -> Void)
+    case forceSoleMember(GroupID, after: Term, @Sendable (Result<LogPosition, ClusterError>) -> Void)
     case verifyDigests(GroupID, deadline: UInt64, ProposalCompletion)
     case snapshotSent(GroupID, to: ReplicaID, succeeded: Bool)
     case snapshotOffer(SnapshotOffer, @Sendable (Result<UInt64, ClusterError>) -> Void)

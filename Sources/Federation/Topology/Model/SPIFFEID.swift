@@ -50,6 +50,11 @@ package struct SPIFFEID: Hashable, Sendable, CustomStringConvertible {
         segments.count == 4 && segments[0] == "region" && segments[2] == "node" ? segments[3] : nil
     }
 
+    /// The region of a machine that stores backups: `spiffe://DOMAIN/region/REGION/backup/NAME`.
+    package var backupRegion: String? {
+        segments.count == 4 && segments[0] == "region" && segments[2] == "backup" ? segments[1] : nil
+    }
+
     /// 1-255 bytes of `a-z 0-9 . - _` (SPIFFE-ID standard, section 2.1).
     package static func isTrustDomain(_ text: String) -> Bool {
         (1...255).contains(text.utf8.count)

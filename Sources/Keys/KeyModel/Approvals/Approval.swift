@@ -68,7 +68,8 @@ package struct ApprovalVote: Hashable, Sendable {
         self.signature = signature
     }
 
-    func message(about request: [UInt8]) -> [UInt8] {
+    /// What is signed for the request with this id.
+    package func message(about request: [UInt8]) -> [UInt8] {
         Array("claviger-approval-v1 \(approves ? "approve" : "reject") \(Hexadecimal.encode(request))".utf8)
     }
 }

@@ -85,7 +85,11 @@ extension KeyStateMachine {
                 throw KMSError(.sovereigntyViolation, "this group belongs to placement \(placement.name)")
             }
             try restore(part, under: epoch, in: &table)
-        case .usage(let usage): if table.key(usage.key) != nil { table.put(usage) }
+        case .usage(let part):
+            let present = table.usage(of: part.key) ?? KeyUsage(key: part.key)
+            let callers = present.callers + part.callers.filter { !present.callers.contains($0) }
+            table.put(
+                KeyUsage(key: part.key, callers: callers, totals: part.totals.isEmpty ? present.totals : part.totals))
         case .grant(let key, let grant):
             let present = table.grants(on: key)
             if !present.contains(grant), present.count < Grant.most { table.setGrants(present + [grant], on: key) }

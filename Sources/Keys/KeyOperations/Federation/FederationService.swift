@@ -190,16 +190,22 @@ package final class FederationService: Sendable {
                         + "only one that lost it can rejoin"
                 )
             }
-            let node = try await self.nextIncarnation(of: present, in: context)
-            for group in self.directory.groups {
-                let replicas = group.replicas.map { ReplicaID($0).node == node.number ? node.replica : $0 }
-                guard replicas != group.replicas else { continue }
-                _ = try await self.controller.propose(
-                    .setGroupReplicas(id: group.id, replicas: replicas), principal: context.principal,
-                    deadline: context.deadline)
-            }
+            let node = try await self.renew(present, in: context)
             return "node \(name) may come back with an empty disk as incarnation \(node.incarnation)"
         }
+    }
+
+    /// Fences the present incarnation of a node, and puts the next one into its groups.
+    func renew(_ present: DirectoryNode, in context: RequestContext) async throws(KMSError) -> DirectoryNode {
+        let node = try await nextIncarnation(of: present, in: context)
+        for group in directory.groups {
+            let replicas = group.replicas.map { ReplicaID($0).node == node.number ? node.replica : $0 }
+            guard replicas != group.replicas else { continue }
+            _ = try await controller.propose(
+                .setGroupReplicas(id: group.id, replicas: replicas), principal: context.principal,
+                deadline: context.deadline)
+        }
+        return node
     }
 
     /// An incarnation that was given and has not registered yet is given again, so that the operator may repeat the

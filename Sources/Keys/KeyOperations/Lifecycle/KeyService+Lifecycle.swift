@@ -28,11 +28,12 @@ extension KeyService {
                     of: key, version, isDestroying: change.action == .destroyKey, at: runtime, in: context)
             default: break
             }
+            record.effect = String(notes.dropFirst(2))
             let written = try await self.write(
                 .changeState(key.name, version: version, change), at: runtime, expected, idempotencyKey, context,
                 &record)
             self.materials.forget(key.id)
-            record.effect = written.value.changes(since: key) + notes
+            self.amend(&record, effect: written.value.changes(since: key) + notes)
             return written
         }
     }

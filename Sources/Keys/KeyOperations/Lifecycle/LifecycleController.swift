@@ -90,7 +90,7 @@ package final class LifecycleController: Sendable {
                 .maintenance(command), at: runtime, request: "due", idempotencyKey: [], in: service.ownContext,
                 record: &record)
             service.materials.forget(before.id)
-            record.effect = written.value.changes(since: before) + " at the deadline"
+            service.amend(&record, effect: written.value.changes(since: before) + " at the deadline")
         }
     }
 

@@ -71,7 +71,9 @@ package final class PlacementController: Sendable {
                 .sovereigntyViolation, "placement \(placement.name) may not be held in region \(service.region.name)")
         }
         let view = KeyView()
-        let machine = KeyReplica(view: view, enforcement: SovereigntyLocks.apply.isOpened ? .off : .strict)
+        let machine = KeyReplica(
+            view: view, enforcement: SovereigntyLocks.apply.isOpened ? .off : .strict,
+            observer: service.changes?.observer(of: GroupID(group.id), placement: placement.name.rawValue))
         // The first members begin together; who is told later begins empty and is brought in by the leader.
         let isFounder = group.version == 1
         let membership = Membership(voters: isFounder ? group.replicas.map { ReplicaID($0) }.sorted() : [])

@@ -37,6 +37,7 @@ extension KeyService {
     ) async throws(KMSError) -> Written<Key> {
         let material = try await generateMaterial(for: key.algorithm, of: key.name)
         let number = KeyVersionNumber(UInt32(key.versions.count) + 1)
+        record.keyVersion = number.rawValue
         // The wrap opens as this number only, which is known for no later generation than the one that was read.
         guard expected <= key.generation else {
             throw KMSError(.generationConflict, "the key's generation is \(key.generation)")
@@ -61,14 +62,15 @@ extension KeyService {
             number, of: present.id, in: runtime.name, index: added.token.index, now: monotonicNanoseconds())
         let reserve = min(.milliseconds(200), context.remaining / 4)
         guard await isKnownToHolders(pending, at: runtime, until: context.deadline - reserve) else {
-            record.effect = "version \(number) waits for its activation"
+            amend(&record, effect: "version \(number) waits for its activation")
             return Written(present, token: added.token)
         }
         do {
+            if record.isInLog { record.effect = "version \(number) activated" }
             return try await activate(number, of: present.name, at: runtime, in: context, record: &record)
         } catch {
             // The version is there. Whoever were told of a failure would take it that nothing had changed.
-            record.effect = "version \(number) waits for its activation"
+            amend(&record, effect: "version \(number) waits for its activation")
             return Written(runtime.view.key(present.id)?.key ?? present, token: added.token)
         }
     }

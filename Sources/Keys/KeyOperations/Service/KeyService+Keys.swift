@@ -195,12 +195,11 @@ extension KeyService {
         expectedGeneration: UInt64 = 0, in context: RequestContext, record: inout AuditRecord
     ) async throws(KMSError) -> Written<Key> {
         let written = try await propose(
-            body, at: runtime, principal: context.principal,
-            idempotency: try idempotency(idempotencyKey, request: request.utf8),
-            expectedGeneration: expectedGeneration, deadline: context.deadline)
+            body, at: runtime,
+            idempotency: try idempotency(idempotencyKey, request: request.utf8), expected: expectedGeneration,
+            in: context, record: &record)
         guard let key = written.value.key else { throw KMSError(.internalError, "the write had an unexpected outcome") }
         record.keyID = key.id.bytes
-        record.change = AuditedChange(group: written.token.group, term: 0, index: written.token.index)
         return Written(key, token: written.token)
     }
 

@@ -53,15 +53,15 @@ extension KeyService {
             switch owner {
             case .placement(let runtime):
                 token = try await self.propose(
-                    .putPolicy(policy), at: runtime, principal: context.principal,
+                    .putPolicy(policy), at: runtime,
                     idempotency: try self.idempotency(idempotencyKey, request: Self.request(toPut: policy).utf8),
-                    deadline: context.deadline
+                    in: context, record: &record
                 ).token
             case .directory:
                 try FeatureLevel.require(FeatureLevel.guardedCommands, inForce: owner.featureLevel)
                 token = try await self.proposeToDirectory(.putPolicy(policy), in: context).token
+                record.change = AuditedChange(group: token.group, term: 0, index: token.index)
             }
-            record.change = AuditedChange(group: token.group, term: 0, index: token.index)
             guard let stored = owner.policy(named: policy.name) else {
                 throw KMSError(.internalError, "the policy was not stored")
             }
@@ -100,16 +100,16 @@ extension KeyService {
             switch owner {
             case .placement(let runtime):
                 token = try await self.propose(
-                    .deletePolicy(name: name), at: runtime, principal: context.principal,
+                    .deletePolicy(name: name), at: runtime,
                     idempotency: try self.idempotency(idempotencyKey, request: "delete policy\0\(name)".utf8),
-                    expectedGeneration: guarded, deadline: context.deadline
+                    expected: guarded, in: context, record: &record
                 ).token
             case .directory:
                 token = try await self.proposeToDirectory(
                     .deletePolicy(name: name), expectedGeneration: guarded, in: context
                 ).token
+                record.change = AuditedChange(group: token.group, term: 0, index: token.index)
             }
-            record.change = AuditedChange(group: token.group, term: 0, index: token.index)
             return token
         }
     }

@@ -10,21 +10,68 @@ extension KeyService {
     /// its idempotency key gives it one outcome however often it stands in the log.
     func propose(
         _ body: KeyCommand.Body, at runtime: PlacementRuntime, principal: String, idempotency: Idempotency,
-        expectedGeneration: UInt64 = 0, deadline: ContinuousClock.Instant
+        deadline: ContinuousClock.Instant
     ) async throws(KMSError) -> Written<CommandOutcome> {
-        let command = KeyCommand(
-            body,
-            header: CommandHeader(
-                proposedAt: wallClock(), principal: principal, idempotency: idempotency,
-                expectedGeneration: expectedGeneration))
-        let payload = KeyCommandCodec.encode(command)
-        let applied = try await Self.submit(payload, to: runtime.group, of: cluster, deadline: deadline)
+        let header = CommandHeader(proposedAt: wallClock(), principal: principal, idempotency: idempotency)
+        let payload = KeyCommandCodec.encode(KeyCommand(body, header: header))
+        return try Self.written(
+            await Self.submit(payload, to: runtime.group, of: cluster, deadline: deadline), at: runtime)
+    }
+
+    /// As above for a caller, with the call's record inside the entry: the one sync of the log makes both durable.
+    func propose(
+        _ body: KeyCommand.Body, at runtime: PlacementRuntime, idempotency: Idempotency, expected: UInt64 = 0,
+        in context: RequestContext, record: inout AuditRecord
+    ) async throws(KMSError) -> Written<CommandOutcome> {
+        var header = CommandHeader(
+            proposedAt: wallClock(), principal: context.principal, idempotency: idempotency,
+            expectedGeneration: expected)
+        (record.outcome, record.change) = (.done, nil)
+        // While the audit log fails the call takes the other way, and is refused like all others.
+        if changes != nil, runtime.view.featureLevel >= FeatureLevel.keyLifecycle, !audit.statistics.isFailing {
+            close(&record, nil, in: context)
+            header.auditRecord = AuditRecordCodec.encode(record, sequence: 0)
+        }
+        var payload = KeyCommandCodec.encode(KeyCommand(body, header: header))
+        if payload.count > Self.longestWithRecord {
+            header.auditRecord = []
+            payload = KeyCommandCodec.encode(KeyCommand(body, header: header))
+        }
+        let applied = try await Self.submit(payload, to: runtime.group, of: cluster, deadline: context.deadline)
+        let term = header.auditRecord.isEmpty ? 0 : applied.position.term.rawValue
+        let refusal = (applied.outcome as? CommandOutcome)?.refusal
+        if term != 0 || refusal == nil {
+            record.change = AuditedChange(
+                group: runtime.group.rawValue, term: term, index: applied.position.index.rawValue)
+        }
+        if term != 0, let refusal { record.outcome = AuditOutcome(refusal.code) }
+        return try Self.written(applied, at: runtime)
+    }
+
+    /// Leaves room for the envelope in an entry of 64 KiB.
+    private static let longestWithRecord = 63 * 1024
+
+    private static func written(
+        _ applied: AppliedProposal, at runtime: PlacementRuntime
+    ) throws(KMSError) -> Written<CommandOutcome> {
         guard let outcome = applied.outcome as? CommandOutcome else {
             throw KMSError(.internalError, "the write had an outcome of another kind")
         }
         if let refusal = outcome.refusal { throw refusal }
         return Written(
             outcome, token: ConsistencyToken(group: runtime.group.rawValue, index: applied.position.index.rawValue))
+    }
+
+    /// Sets what only the outcome of a change tells. Where the record has left with its entry, this node adds a second
+    /// one, for which nobody waits.
+    func amend(_ record: inout AuditRecord, effect: String) {
+        record.effect = effect
+        guard record.isInLog else { return }
+        var second = record
+        (second.outcome, second.change) = (
+            .done, record.change.map { .init(group: $0.group, term: 0, index: $0.index) }
+        )
+        audit.append(batch: [second]) { _ in }
     }
 
     /// Proposes a caller's command of feature level `keyLifecycle`. The command itself stands for the request, so it
@@ -35,12 +82,9 @@ extension KeyService {
     ) async throws(KMSError) -> Written<CommandOutcome> {
         try await requireLifecycle(at: runtime, in: context)
         let request = KeyCommand(body, header: CommandHeader(proposedAt: 0, principal: ""))
-        let written = try await propose(
-            body, at: runtime, principal: context.principal,
-            idempotency: try idempotency(idempotencyKey, request: KeyCommandCodec.encode(request)),
-            expectedGeneration: expected, deadline: context.deadline)
-        record.change = AuditedChange(group: written.token.group, term: 0, index: written.token.index)
-        return written
+        return try await propose(
+            body, at: runtime, idempotency: try idempotency(idempotencyKey, request: KeyCommandCodec.encode(request)),
+            expected: expected, in: context, record: &record)
     }
 
     /// Proposes a command of the node itself; `purpose` stands in its idempotency record.
@@ -145,4 +189,9 @@ extension KeyService {
             throw KMSError(.internalError, "no random bytes could be drawn", cause: error)
         }
     }
+}
+
+extension AuditRecord {
+    /// Whether a log entry carries the record. Only then is the term of its change known.
+    var isInLog: Bool { change?.term ?? 0 != 0 }
 }

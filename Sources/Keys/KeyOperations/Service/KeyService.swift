@@ -22,13 +22,15 @@ package final class KeyService: Sendable {
     let compromisedUses = Atomic<UInt64>(0)
     let clusterID: [UInt8]
     let audit: AuditLog
+    /// Without it each call writes the record of its change itself.
+    let changes: ChangeAuditor?
     let repeats = Mutex(RepeatedCalls(window: KeyService.repeatWindow))
     let random: @Sendable (Int) throws -> [UInt8]
     let wallClock: @Sendable () -> Int64
 
     package init(
         node: String, region: Region, clusterID: [UInt8], cluster: ClusterNode, placements: PlacementTable,
-        directory: DirectoryView, materials: KeyUnwrapper, audit: AuditLog,
+        directory: DirectoryView, materials: KeyUnwrapper, audit: AuditLog, changes: ChangeAuditor? = nil,
         random: @escaping @Sendable (Int) throws -> [UInt8],
         wallClock: @escaping @Sendable () -> Int64
     ) {
@@ -40,6 +42,7 @@ package final class KeyService: Sendable {
         self.directory = directory
         self.materials = materials
         self.audit = audit
+        self.changes = changes
         self.random = random
         self.wallClock = wallClock
     }
@@ -88,6 +91,7 @@ package final class KeyService: Sendable {
         guard let record = runtime.view.placement else {
             throw KMSError(.noLeader, "placement \(runtime.name) is being set up")
         }
+        if let refusal = record.restoreRefusal { throw refusal }
         guard let age = runtime.age(now: now), age <= UInt64(record.placement.maxStaleness) * 1_000_000 else {
             throw KMSError(
                 .stale, "the state of placement \(runtime.name) was not confirmed within its maximum staleness")
@@ -172,15 +176,12 @@ package final class KeyService: Sendable {
     }
 
     func close(_ record: inout AuditRecord, _ error: KMSError?, in context: RequestContext) {
-        if let error { record.outcome = AuditOutcome(error.code) }
-        if let error, error.code == .approvalRequired {
-            // The part before the advice names the request.
-            record.effect = "\(error.message.prefix { $0 != ":" })\(record.effect.isEmpty ? "" : ": ")\(record.effect)"
-        }
+        if let error { record.refuse(error) }
         record.latencyNanoseconds = monotonicNanoseconds() &- context.receivedAt
     }
 
-    /// Runs an administrative use case and answers only after its record is durable.
+    /// Runs an administrative use case and answers only after its record is durable: here, or in the log entry of its
+    /// change.
     func audited<Value: Sendable>(
         _ action: Action, in context: RequestContext, _ body: (inout AuditRecord) async throws -> Value
     ) async throws(KMSError) -> Value {
@@ -192,6 +193,11 @@ package final class KeyService: Sendable {
             let unexpected = KMSError(.internalError, "the call failed inside the node", cause: error)
             result = .failure(error as? KMSError ?? unexpected)
         }
+        if record.isInLog, record.outcome == result.failure.map({ AuditOutcome($0.code) }) ?? .done {
+            return try result.get()
+        }
+        record.outcome = .done
+        record.change?.term = 0
         close(&record, result.failure, in: context)
         do throws(AuditError) {
             if isSummedUp(action, in: context) {

@@ -11,6 +11,9 @@ package final class KeyReplica: ReplicatedStateMachine {
     private let enforcement: PlacementEnforcement
     private let highestFeatureLevel: UInt32
     private let cache: ApplyCache
+    private let observer: (any ChangeObserver)?
+    /// Applied since the last commit.
+    private var changes: [AppliedChange] = []
     /// Set while the rows are of a newer program than this one.
     private var isOutdated = false
 
@@ -18,13 +21,16 @@ package final class KeyReplica: ReplicatedStateMachine {
     /// program's stands for an older or newer program in simulation.
     package init(
         view: KeyView = KeyView(), enforcement: PlacementEnforcement = .strict,
-        highestFeatureLevel: UInt32 = KeyStateMachine.highestFeatureLevel
+        highestFeatureLevel: UInt32 = KeyStateMachine.highestFeatureLevel, observer: (any ChangeObserver)? = nil
     ) {
         self.view = view
         self.enforcement = enforcement
         self.highestFeatureLevel = highestFeatureLevel
+        self.observer = observer
         cache = ApplyCache(view: view)
     }
+
+    package var compactionLimit: LogIndex? { observer?.compactionLimit }
 
     package func apply(_ payload: [UInt8], at position: LogPosition, to tables: inout TableTransaction) -> ApplyResult {
         if let damage = cache.damage { return .halt(damage) }
@@ -46,6 +52,9 @@ package final class KeyReplica: ReplicatedStateMachine {
             verifier: P256ApprovalVerifier())
         swap(&table.rows.transaction, &tables)
         if let damage = table.rows.damage { return .halt(damage) }
+        if observer != nil, !command.header.auditRecord.isEmpty {
+            changes.append(AppliedChange(position: position, header: command.header, outcome: outcome))
+        }
         return .outcome(outcome)
     }
 
@@ -80,11 +89,13 @@ package final class KeyReplica: ReplicatedStateMachine {
     package func didCommit(_ changes: TableChanges, at position: LogPosition) {
         view.update(changes, decoded: cache.keys, at: position)
         cache.committed()
+        observer?.didApply(exchange(&self.changes, with: []), through: position.index)
     }
 
     package func didLoad(_ table: any TableReader, at position: LogPosition) {
         view.load(table, at: position)
         cache.load(table)
+        observer?.didLoad(at: position.index, featureLevel: view.featureLevel)
         isOutdated = view.featureLevel > highestFeatureLevel
     }
 }

@@ -8,6 +8,7 @@ package struct KeyImage: Sendable {
     init(_ state: KeyViewState) { self.state = state }
 
     package var position: LogPosition { state.position }
+    package var keyCount: Int { state.order.count }
     /// In the order of their names.
     package var keys: [Key] { state.order.compactMap { state.names[$0]?.key } }
     /// By name.

@@ -2,7 +2,6 @@ import ArgumentParser
 import Bytes
 import ClientAPI
 import FoundationEssentials
-import Glibc
 import Identity
 import ProgramSupport
 
@@ -11,7 +10,8 @@ struct ApprovalCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "approval", abstract: "Shows and signs changes that need more than one person.",
         subcommands: [
-            List.self, Show.self, Approve.self, Reject.self, Keygen.self, Configure.self, Approvers.self,
+            List.self, Show.self, Approve.self, Reject.self, SignApproval.self, Keygen.self, Configure.self,
+            Approvers.self,
             AdoptRule.self,
         ])
 
@@ -194,11 +194,7 @@ struct VoteArguments: ParsableArguments {
         let key = try ApproverKey(path: key)
         let text = try await request.fetch().text
         Console.complain(text)
-        if !yes {
-            guard isatty(STDIN_FILENO) == 1 else { throw CommandFailure("nothing is signed: confirm with --yes") }
-            Console.explain("\(approving ? "Approve" : "Reject") this request? [y/N] ")
-            guard ["y", "yes"].contains(readLine()?.lowercased()) else { throw CommandFailure("nothing is signed") }
-        }
+        if !yes { try Consent.ask("\(approving ? "Approve" : "Reject") this request?", otherwise: "nothing is signed") }
         let signature = try key.sign(text, approving: approving)
         let row = try await request.federation.use {
             try await $0.vote(

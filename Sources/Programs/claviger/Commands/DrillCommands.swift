@@ -10,7 +10,7 @@ import Verification
 struct DrillCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "drill", abstract: "Plays a failure against a running federation, and measures what callers see.",
-        subcommands: [RegionLoss.self])
+        subcommands: [RegionLoss.self, RestoreDrill.self])
 
     struct RegionLoss: AsyncParsableCommand {
         static let configuration = CommandConfiguration(

@@ -202,6 +202,12 @@ enum KeyLifecycleCommands {
 // MARK: - Results
 
 private struct ReceiptRow: Encodable {
+    struct Custodian: Encodable {
+        let custodian: String
+        @Nullable var confirmed: String?
+        @Nullable var attestedBy: String?
+    }
+
     let name: String
     let id: String
     let version: UInt32
@@ -211,10 +217,15 @@ private struct ReceiptRow: Encodable {
     @Nullable var goneFromStoresSince: String?
     @Nullable var goneFromBackupsFrom: String?
     let holders: [WipeRow]
+    let custodians: [Custodian]
 
     init(_ receipt: Claviger_V1_Receipt) {
         (name, id, version) = (receipt.name, Hexadecimal.encode(Array(receipt.keyID)), receipt.version)
         holders = receipt.holders.map(WipeRow.init)
+        custodians = receipt.custodians.map {
+            Custodian(
+                custodian: $0.principal, confirmed: Timestamp.text($0.confirmed), attestedBy: $0.attestedBy.unlessEmpty)
+        }
         unusableSince = Timestamp.text(receipt.unusableSince)
         destroyAfter = Timestamp.text(receipt.destroyAfter)
         destroyed = Timestamp.text(receipt.destroyed)
@@ -223,16 +234,17 @@ private struct ReceiptRow: Encodable {
     }
 
     var text: String {
-        """
-        key                               \(name), version \(version)
-        id                                \(id)
-        unusable since                    \(unusableSince ?? "-")
-        destroyed                         \(destroyed ?? "not before \(destroyAfter ?? "-")")
-        gone from every live store since  \(goneFromStoresSince ?? "open")
-        gone from every backup from       \(goneFromBackupsFrom ?? "open")
+        let shares = custodians.map { [$0.custodian, WipeRow.state($0.confirmed, attestedBy: $0.attestedBy)] }
+        return """
+            key                               \(name), version \(version)
+            id                                \(id)
+            unusable since                    \(unusableSince ?? "-")
+            destroyed                         \(destroyed ?? "not before \(destroyAfter ?? "-")")
+            gone from every live store since  \(goneFromStoresSince ?? "open")
+            gone from every backup from       \(goneFromBackupsFrom ?? "open")
 
-        \(WipeRow.table("holder", holders))
-        """
+            \(WipeRow.table("holder", holders))
+            """ + (shares.isEmpty ? "" : "\n\n" + Output.table(["custodian", "wipe of shares"], shares))
     }
 }
 

@@ -4,7 +4,6 @@ import FoundationEssentials
 import Glibc
 import KeyCrypto
 import SealControl
-import SwiftASN1
 import UnaryGRPC
 
 /// `claviger seal`
@@ -81,26 +80,9 @@ struct SealCommand: ParsableCommand {
     struct Keygen: ParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Makes an X-Wing key pair for an escrow.")
 
-        @OptionGroup var global: GlobalOptions
+        @OptionGroup var key: KeyPairFile
 
-        @Argument(help: ArgumentHelp("Where the key goes; its public half goes to <file>.pub.", valueName: "file"))
-        var file: RequiredName
-
-        func run() throws {
-            let type = KeyType.postQuantum(.xWing)
-            let key = try type.generate()
-            let pem = { (label: Input.KeyLabel, der: [UInt8]) in
-                PEMDocument(type: label.rawValue, derBytes: der).pemString + "\n"
-            }
-            let publicKey = try type.privateKey(key).publicKey().encoded()
-            try PrivateFile.write([
-                .init(pem(.privateKey, key.revealed()), at: file.text),
-                .init(pem(.publicKey, publicKey), at: "\(file.text).pub", mode: 0o644),
-            ])
-            try Output(global.output).item(
-                ["key": file.text, "publicKey": "\(file.text).pub"],
-                text: "\(file.text).pub goes to the nodes; keep \(file.text) away from them")
-        }
+        func run() throws { try key.generate() }
     }
 
     struct Unlock: AsyncParsableCommand {

@@ -138,12 +138,13 @@ struct WipeRow: Encodable {
         attestedBy = wipe.attestedBy.unlessEmpty
     }
 
+    static func state(_ confirmed: String?, attestedBy: String?) -> String {
+        confirmed.map { "\(attestedBy.map { "attested by \($0)" } ?? "confirmed") \($0)" } ?? "not confirmed"
+    }
+
     static func table(_ title: String, _ rows: [WipeRow]) -> String {
-        let cells = rows.map { row in
-            let word = row.attestedBy.map { "attested by \($0)" } ?? "confirmed"
-            return [
-                row.node, "\(row.incarnation)", row.region, row.confirmed.map { "\(word) \($0)" } ?? "not confirmed",
-            ]
+        let cells = rows.map {
+            [$0.node, "\($0.incarnation)", $0.region, state($0.confirmed, attestedBy: $0.attestedBy)]
         }
         return Output.table([title, "incarnation", "region", "wipe"], cells)
     }

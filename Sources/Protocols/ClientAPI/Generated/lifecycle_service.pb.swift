@@ -143,7 +143,27 @@ package nonisolated struct Claviger_V1_Receipt: Sendable {
 
   package var holders: [Claviger_V1_WipeConfirmation] = []
 
+  package var custodians: [Claviger_V1_Receipt.Custodian] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  /// Who was given a share that opens a backup with the version.
+  package nonisolated struct Custodian: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var principal: String = String()
+
+    package var confirmed: Int64 = 0
+
+    /// Empty where the custodian confirmed.
+    package var attestedBy: String = String()
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
 
   package init() {}
 }
@@ -627,7 +647,7 @@ nonisolated extension Claviger_V1_WipeConfirmation: SwiftProtobuf.Message, Swift
 
 nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Receipt"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}key_id\0\u{1}version\0\u{3}unusable_since\0\u{3}destroy_after\0\u{1}destroyed\0\u{3}gone_from_stores_since\0\u{3}gone_from_backups_from\0\u{1}holders\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}key_id\0\u{1}version\0\u{3}unusable_since\0\u{3}destroy_after\0\u{1}destroyed\0\u{3}gone_from_stores_since\0\u{3}gone_from_backups_from\0\u{1}holders\0\u{1}custodians\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -644,6 +664,7 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
       case 7: try { try decoder.decodeSingularInt64Field(value: &self.goneFromStoresSince) }()
       case 8: try { try decoder.decodeSingularInt64Field(value: &self.goneFromBackupsFrom) }()
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.holders) }()
+      case 10: try { try decoder.decodeRepeatedMessageField(value: &self.custodians) }()
       default: break
       }
     }
@@ -677,6 +698,9 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.holders.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.holders, fieldNumber: 9)
     }
+    if !self.custodians.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.custodians, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -690,6 +714,47 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.goneFromStoresSince != rhs.goneFromStoresSince {return false}
     if lhs.goneFromBackupsFrom != rhs.goneFromBackupsFrom {return false}
     if lhs.holders != rhs.holders {return false}
+    if lhs.custodians != rhs.custodians {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_Receipt.Custodian: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Claviger_V1_Receipt.protoMessageName + ".Custodian"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}principal\0\u{1}confirmed\0\u{3}attested_by\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.principal) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.confirmed) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.attestedBy) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.principal.isEmpty {
+      try visitor.visitSingularStringField(value: self.principal, fieldNumber: 1)
+    }
+    if self.confirmed != 0 {
+      try visitor.visitSingularInt64Field(value: self.confirmed, fieldNumber: 2)
+    }
+    if !self.attestedBy.isEmpty {
+      try visitor.visitSingularStringField(value: self.attestedBy, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_Receipt.Custodian, rhs: Claviger_V1_Receipt.Custodian) -> Bool {
+    if lhs.principal != rhs.principal {return false}
+    if lhs.confirmed != rhs.confirmed {return false}
+    if lhs.attestedBy != rhs.attestedBy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -109,6 +109,13 @@ package struct LifecycleHandler: AsyncUnaryService {
         reply.goneFromStoresSince = receipt.goneFromStores ?? 0
         reply.goneFromBackupsFrom = receipt.goneFromBackups ?? 0
         reply.holders = receipt.holders.map(\.message)
+        reply.custodians = receipt.custodians.map { share in
+            .with {
+                ($0.principal, $0.confirmed, $0.attestedBy) = (
+                    share.custodian, share.confirmedAt ?? 0, share.attestedBy
+                )
+            }
+        }
         return reply
     }
 

@@ -1,0 +1,107 @@
+import Bytes
+import FoundationEssentials
+import Sovereignty
+
+/// What a backup consists of. It names no key and no tenant, and is written last: a backup exists once it is there.
+package struct BackupManifest: Codable, Hashable, Sendable {
+    /// An epoch key that the backup needs.
+    package struct Epoch: Codable, Hashable, Sendable {
+        package var number: UInt32
+        /// Hexadecimal, as all bytes here.
+        package var checkValue: String
+
+        package init(number: UInt32, checkValue: [UInt8]) {
+            self.number = number
+            self.checkValue = Hexadecimal.encode(checkValue)
+        }
+    }
+
+    package static let sizeLimit = 900_000
+
+    package var format = 1
+    package var cluster = ""
+    package var placement = ""
+    package var jurisdictions: [String] = []
+    package var node = ""
+    /// Milliseconds since 1970. The backup has every write that was acknowledged before.
+    package var time: Int64 = 0
+    package var group: UInt64 = 0
+    package var term: UInt64 = 0
+    package var index: UInt64 = 0
+    package var keys = 0
+    package var custodians: [String] = []
+    package var required = 0
+    /// The last one encrypts the chunks.
+    package var epochs: [Epoch] = []
+    /// SHA-256 of each chunk as it is stored, in the order of their items.
+    package var chunks: [String] = []
+
+    package init() {}
+
+    /// As `20261225T221500123Z`, so that names sort by time.
+    package var id: String {
+        let date = Date(timeIntervalSince1970: Double(time / 1000)).formatted(.iso8601).filter(\.isNumber)
+        return "\(date.prefix(8))T\(date.suffix(6))\(String(1000 + time % 1000).suffix(3))Z"
+    }
+
+    /// The file: this as one line of JSON, its authentication code, and the SHA-256 of both.
+    package func sealed(by cipher: BackupCipher) throws(BackupError) -> [UInt8] {
+        let body = try CanonicalJSON.encode(self)
+        let signed = body + [0x0a] + Hexadecimal.encode(try cipher.code(of: body)).utf8 + [0x0a]
+        guard signed.count < Self.sizeLimit else { throw BackupError("the placement is too large for one manifest") }
+        return signed + BackupCipher.name(of: signed).utf8 + [0x0a]
+    }
+
+    /// Reads a file. Without a cipher that shows damage, and not that a holder wrote it.
+    package init(file: [UInt8], authenticatedBy cipher: BackupCipher? = nil) throws(BackupError) {
+        let lines = file.split(separator: 0x0a, omittingEmptySubsequences: false)
+        guard file.count <= Self.sizeLimit + 65, lines.count == 4, lines[3].isEmpty,
+            lines[2].elementsEqual(BackupCipher.name(of: Array(file[..<lines[2].startIndex])).utf8)
+        else { throw BackupError("the manifest is damaged: its checksum does not hold") }
+        let body = Array(lines[0])
+        if let cipher, try !cipher.isCode(Hexadecimal.decode(String(decoding: lines[1], as: UTF8.self)) ?? [], of: body)
+        {
+            throw BackupError("the manifest was changed: the epoch key does not authenticate it")
+        }
+        guard let manifest = try? JSONDecoder().decode(Self.self, from: Data(body)), manifest.format == 1,
+            try CanonicalJSON.encode(manifest) == body
+        else { throw BackupError("the manifest is of a format that this version does not know") }
+        guard manifest.isSound else { throw BackupError("the manifest has a field that is out of range") }
+        self = manifest
+    }
+
+    /// Texts become paths and lines of a terminal.
+    private var isSound: Bool {
+        let isDigits = { (text: String, count: Int) in Hexadecimal.decode(text)?.count == count }
+        return NameRules.isName(placement) && NameRules.isName(node) && isDigits(cluster, cluster.utf8.count / 2)
+            && jurisdictions.allSatisfy(NameRules.isJurisdiction) && (0..<253_402_300_800_000).contains(time)
+            && custodians.allSatisfy { NameRules.isPrintable($0, 1...2048) } && keys >= 0 && term < 1 << 60
+            && (1...64).contains(epochs.count) && epochs.allSatisfy { isDigits($0.checkValue, 16) }
+            && (2...16).contains(required) && chunks.allSatisfy { isDigits($0, 32) }
+    }
+}
+
+/// Why a backup or a share cannot be used. Never carries a secret.
+package struct BackupError: Error, Hashable, Sendable, CustomStringConvertible {
+    package let description: String
+
+    package init(_ description: String) { self.description = description }
+}
+
+/// JSON of which equal values give equal bytes.
+enum CanonicalJSON {
+    static func encode(_ value: some Encodable) throws(BackupError) -> [UInt8] {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        return try mapErrors(to: "JSON cannot be written") { Array(try encoder.encode(value)) }
+    }
+}
+
+/// Puts one sentence in the place of a library's errors.
+func mapErrors<Value>(to sentence: String, _ body: () throws -> Value) throws(BackupError) -> Value {
+    do {
+        return try body()
+    } catch {
+        throw error as? BackupError ?? BackupError(sentence)
+    }
+}

@@ -1,0 +1,168 @@
+import Audit
+import Backup
+import Bytes
+import Cluster
+import KeyCrypto
+package import KeyModel
+import KeyReplication
+import Raft
+import Topology
+
+/// Makes backups. A node writes none itself: it hands ciphertext to a caller, who stores it.
+package final class BackupService: Sendable {
+    /// What a caller stores besides the chunks.
+    package struct Plan: Sendable {
+        package let session: [UInt8]
+        package let manifest: [UInt8]
+        package let shares: [[UInt8]]
+    }
+
+    private struct Source: Sendable {
+        let runtime: PlacementRuntime
+        let epoch: EpochNumber
+        let runs: [[BackupItem]]
+        /// Where each chunk comes from. Chunks are made again when asked for, so that none is kept.
+        var places: [(run: Int, part: Int)] = []
+        var summary = ""
+    }
+
+    private let service: KeyService
+    private let sessions = Sessions<Source>()
+
+    package init(service: KeyService) { self.service = service }
+
+    /// Ends forgotten sessions until cancelled.
+    package func run() async { await repeatUntilCancelled(every: .seconds(60)) { sessions.closeIdle() } }
+
+    /// Takes an image of all that was acknowledged before the call, and issues the shares that open it.
+    package func begin(
+        _ placement: String, to location: String, shares: String, in context: RequestContext
+    ) async throws(KMSError) -> Plan {
+        try await service.audited(.createBackup, in: context) { record in
+            let time = service.wallClock()
+            let runtime = try await service.administered(placement, .createBackup, in: context, record: &record)
+            let image = runtime.view.image()
+            let epochs = try needed(by: image, of: runtime)
+            for place in [location, shares] { try check(place, for: image, in: context) }
+            let keys = try epochs.map { try service.materials.epochKey($0.number, at: runtime) }
+            var manifest = manifest(of: image, at: runtime, epochs: epochs)
+            manifest.time = time
+            record.effect = "backup \(manifest.id) begun: to \(location), shares to \(shares)"
+            let issue = BackupCommand.issueShares(
+                epochs.map(\.number), custodians: manifest.custodians, locations: [location, shares])
+            _ = try await service.change(.backup(issue), at: runtime, [], context, &record)
+            let issued = runtime.view.image()
+            var source = Source(
+                runtime: runtime, epoch: epochs[epochs.count - 1].number,
+                runs: BackupChunks.runs(of: image, issued: issued))
+            let cipher = BackupCipher(epochKey: keys[keys.count - 1])
+            for (run, items) in source.runs.enumerated() {
+                for (part, chunk) in BackupChunks.encode(items).enumerated() {
+                    manifest.chunks.append(BackupCipher.name(of: try cipher.seal(chunk)))
+                    source.places.append((run, part))
+                }
+                await Task.yield()
+            }
+            source.summary = "backup \(manifest.id) is whole: \(manifest.keys) keys, at \(location)"
+            let plan = Plan(
+                session: try service.randomBytes(16), manifest: try manifest.sealed(by: cipher),
+                shares: try self.shares(of: keys, for: manifest, image: image, issued: issued))
+            sessions.open(source, as: plan.session, for: context)
+            return plan
+        }
+    }
+
+    /// A chunk as it is stored, by its place in the manifest.
+    package func chunk(_ number: Int, of session: [UInt8], in context: RequestContext) async throws(KMSError) -> [UInt8]
+    {
+        try await service.audited(.createBackup, in: context) { record in
+            let source = try authorized(session, in: context, record: &record)
+            guard source.places.indices.contains(number) else {
+                throw KMSError(.invalidRequest, "the backup has \(source.places.count) chunks")
+            }
+            // The key is not kept with the session, since it must go with its wipe.
+            guard let key = try? service.materials.epochKey(source.epoch, at: source.runtime) else {
+                throw KMSError(.generationConflict, "the epoch has turned over meanwhile: try again")
+            }
+            let place = source.places[number]
+            let chunk = try BackupCipher(epochKey: key).seal(BackupChunks.encode(source.runs[place.run])[place.part])
+            (record.effect, record.bytesOut) = ("chunk \(number)", UInt64(chunk.count))
+            return chunk
+        }
+    }
+
+    /// Takes the caller's word that the backup is stored. `interval` is that of a schedule, or zero.
+    package func finish(_ session: [UInt8], interval: Int64, in context: RequestContext) async throws(KMSError) {
+        try await service.audited(.createBackup, in: context) { record in
+            let source = try authorized(session, in: context, record: &record)
+            record.effect = source.summary
+            _ = try await service.change(
+                .backup(.completeBackup(interval: interval)), at: source.runtime, session, context, &record)
+            sessions.close(session)
+        }
+    }
+
+    private func authorized(
+        _ session: [UInt8], in context: RequestContext, record: inout AuditRecord
+    ) throws(KMSError) -> Source {
+        let source = try sessions.find(session, for: context)
+        record.placement = source.runtime.name.rawValue
+        let target = AccessTarget(placement: source.runtime.name)
+        try service.authorize(.createBackup, target, at: source.runtime, in: context, record: &record)
+        return source
+    }
+
+    /// The epochs whose keys open the image; the current one is the last.
+    private func needed(by image: KeyImage, of runtime: PlacementRuntime) throws(KMSError) -> [Epoch] {
+        try FeatureLevel.require(FeatureLevel.keyLifecycle, inForce: runtime.view.featureLevel)
+        if let damage = runtime.view.damage { throw KMSError(.corruption, damage) }
+        guard !image.backupSettings.custodians.isEmpty else {
+            throw KMSError(
+                .invalidKeyState,
+                "nobody could open a backup of \(runtime.name): name custodians with `claviger backup custodians`")
+        }
+        let epochs = image.epochs.filter { $0.state == .active && $0.isNeeded }
+        guard !epochs.isEmpty else { throw KMSError(.sealed, "placement \(runtime.name) has no active epoch key yet") }
+        return epochs
+    }
+
+    /// A location counts if an operator has signed for it, or if it is a directory of a caller whose certificate puts
+    /// it into a region of the placement.
+    private func check(_ location: String, for image: KeyImage, in context: RequestContext) throws(KMSError) {
+        guard !image.backupSettings.destinations.contains(where: { $0.covers(location) }) else { return }
+        let region = (try? SPIFFEID(context.principal))?.backupRegion.flatMap(service.directory.state.region(named:))
+        guard let placement = image.placement?.placement, let region, location.hasPrefix("file://") else {
+            throw KMSError(
+                .sovereigntyViolation,
+                "nobody vouches for the jurisdiction of \(location): an operator signs for it with `claviger backup "
+                    + "destination`")
+        }
+        guard placement.permits(region: region) else {
+            throw KMSError(.sovereigntyViolation, "region \(region.name) is outside placement \(placement.name)")
+        }
+    }
+
+    private func manifest(of image: KeyImage, at runtime: PlacementRuntime, epochs: [Epoch]) -> BackupManifest {
+        var manifest = BackupManifest()
+        (manifest.cluster, manifest.placement) = (Hexadecimal.encode(service.clusterID), runtime.name.rawValue)
+        (manifest.jurisdictions, manifest.node) = (image.placement?.placement.allowedJurisdictions ?? [], service.node)
+        (manifest.group, manifest.keys) = (runtime.group.rawValue, image.keyCount)
+        (manifest.term, manifest.index) = (image.position.term.rawValue, image.position.index.rawValue)
+        manifest.custodians = image.backupSettings.custodians.map(\.principal)
+        manifest.required = Int(image.backupSettings.required)
+        manifest.epochs = epochs.map { .init(number: $0.number.rawValue, checkValue: $0.keyCheckValue) }
+        return manifest
+    }
+
+    private func shares(
+        of keys: [SharedSecret], for manifest: BackupManifest, image: KeyImage, issued: KeyImage
+    ) throws -> [[UInt8]] {
+        try zip(keys, manifest.epochs).flatMap { key, epoch in
+            let escrow = issued.escrows.first { Hexadecimal.encode($0.checkValue) == epoch.checkValue }
+            return try EpochShare.issue(
+                key, of: epoch, for: manifest, publicKeys: image.backupSettings.custodians.map(\.publicKey),
+                wipeAfter: escrow?.wipeAfter ?? manifest.time
+            ).map { try $0.file() }
+        }
+    }
+}

@@ -1,0 +1,44 @@
+import KeyModel
+import Synchronization
+
+/// Work that spans several calls of one caller to one node. It is in memory only: who finds it gone begins again.
+final class Sessions<Value: Sendable>: Sendable {
+    private struct Entry {
+        let principal: String
+        let value: Value
+        var usedAt = ContinuousClock.now
+    }
+
+    /// Each may hold a copy of a placement.
+    private static var most: Int { 4 }
+    private static var idleLimit: Duration { .seconds(300) }
+
+    private let entries = Mutex<[[UInt8]: Entry]>([:])
+
+    /// Where there are too many the one that has waited longest ends: its caller has most likely gone.
+    func open(_ value: Value, as id: [UInt8], for context: RequestContext) {
+        entries.withLock { entries in
+            if entries.count >= Self.most, let oldest = entries.min(by: { $0.value.usedAt < $1.value.usedAt }) {
+                entries[oldest.key] = nil
+            }
+            entries[id] = Entry(principal: context.principal, value: value)
+        }
+    }
+
+    func find(_ id: [UInt8], for context: RequestContext) throws(KMSError) -> Value {
+        let found: Value? = entries.withLock { entries in
+            guard entries[id]?.principal == context.principal else { return nil }
+            entries[id]?.usedAt = .now
+            return entries[id]?.value
+        }
+        guard let found else {
+            throw KMSError(.keyNotFound, "the node knows nothing of this work any more: repeat the command")
+        }
+        return found
+    }
+
+    func close(_ id: [UInt8]) { entries.withLock { $0[id] = nil } }
+
+    /// Ends those that nobody has asked for lately, and with them the keys that they hold.
+    func closeIdle() { entries.withLock { $0 = $0.filter { .now - $0.value.usedAt < Self.idleLimit } } }
+}

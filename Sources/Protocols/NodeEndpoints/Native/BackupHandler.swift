@@ -1,0 +1,151 @@
+import ClientAPI
+import FoundationEssentials
+import KeyModel
+package import KeyOperations
+package import NIOCore
+import Raft
+import SwiftProtobuf
+package import UnaryGRPC
+
+/// Serves backups, restores and recoveries, with one task per call.
+package struct BackupHandler: AsyncUnaryService {
+    package let methods = BackupMethod.allCases.map(\.path)
+    private let service: KeyService
+    private let backups: BackupService
+    private let restores: RestoreService
+    private let recovery: RecoveryService
+    private let metrics: OperationMetrics
+
+    package init(
+        service: KeyService, backups: BackupService, restores: RestoreService, recovery: RecoveryService,
+        metrics: OperationMetrics
+    ) {
+        self.service = service
+        self.backups = backups
+        self.restores = restores
+        self.recovery = recovery
+        self.metrics = metrics
+    }
+
+    package static var operations: [String] { BackupMethod.allCases.map(\.name) }
+
+    package func handle(_ call: UnaryCall) async throws -> ByteBuffer {
+        let method = BackupMethod.allCases[call.methodIndex]
+        return try await metrics.recording(method.name) { () throws(KMSError) in
+            try encode(await answer(method, call, in: call.context()))
+        }
+    }
+
+    private func answer(
+        _ method: BackupMethod, _ call: UnaryCall, in context: RequestContext
+    ) async throws(KMSError) -> any SwiftProtobuf.Message {
+        switch method {
+        case .describeBackups, .setCustodians, .setDestination, .confirmShareWipe:
+            return try await settings(method, decode(call), in: context).message
+        case .beginBackup:
+            let request: Claviger_V1_BeginBackupRequest = try decode(call)
+            let plan = try await backups.begin(
+                request.placement, to: request.location, shares: request.sharesLocation, in: context)
+            return Claviger_V1_BackupSession.with {
+                ($0.session, $0.node) = (Data(plan.session), service.node)
+                ($0.manifest, $0.shares) = (Data(plan.manifest), plan.shares.map { Data($0) })
+            }
+        case .readChunk:
+            let request: Claviger_V1_ChunkRequest = try decode(call)
+            let chunk = try await backups.chunk(Int(request.number), of: Array(request.session), in: context)
+            return Claviger_V1_ChunkResponse.with { $0.chunk = Data(chunk) }
+        case .finishBackup:
+            let request: Claviger_V1_FinishBackupRequest = try decode(call)
+            try await backups.finish(Array(request.session), interval: request.intervalMs, in: context)
+            return Claviger_V1_ChunkResponse()
+        case .getReleaseKey:
+            let key = try restores.releaseKey(for: (decode(call) as Claviger_V1_BackupSettingsRequest).placement)
+            return Claviger_V1_ReleaseKey.with { $0.publicKey = Data(key) }
+        case .beginRestore:
+            let request: Claviger_V1_BeginRestoreRequest = try decode(call)
+            let session = try await restores.begin(
+                Array(request.manifest), shares: request.shares.map(Array.init), isRehearsal: request.rehearsal,
+                in: context)
+            return Claviger_V1_BackupSession.with { ($0.session, $0.node) = (Data(session), service.node) }
+        case .writeChunk:
+            let request: Claviger_V1_ChunkRequest = try decode(call)
+            try await restores.take(
+                Array(request.chunk), as: Int(request.number), of: Array(request.session), in: context)
+            return Claviger_V1_ChunkResponse()
+        case .finishRestore:
+            let request: Claviger_V1_FinishBackupRequest = try decode(call)
+            let opened = try await restores.finish(Array(request.session), in: context)
+            return Claviger_V1_RestoreResult.with { $0.versionsOpened = UInt64(opened) }
+        case .recover:
+            let request: Claviger_V1_RecoverRequest = try decode(call)
+            let votes = request.approvals.map {
+                ApprovalVote(publicKey: Array($0.publicKey), approves: true, signature: Array($0.signature))
+            }
+            return try await recovery.recover(
+                request.placement, from: request.hasFromIndex ? request.fromIndex : nil, approvals: votes, in: context
+            ).message
+        }
+    }
+
+    private func settings(
+        _ method: BackupMethod, _ request: Claviger_V1_BackupSettingsRequest, in context: RequestContext
+    ) async throws(KMSError) -> BackupStatus {
+        let (placement, key) = (request.placement, Array(request.idempotencyKey))
+        switch method {
+        case .setCustodians:
+            let custodians = request.custodians.map {
+                Custodian(principal: $0.principal, publicKey: Array($0.publicKey))
+            }
+            return try await service.setCustodians(
+                custodians, required: request.threshold, of: placement, idempotencyKey: key, in: context)
+        case .setDestination:
+            return try await service.setDestination(
+                request.location, jurisdictions: request.jurisdictions, of: placement, idempotencyKey: key, in: context)
+        case .confirmShareWipe:
+            return try await service.confirmShareWipe(
+                of: Array(request.checkValue), by: request.custodian.isEmpty ? nil : request.custodian, of: placement,
+                idempotencyKey: key, in: context)
+        default: return try await service.backupStatus(of: placement, in: context)
+        }
+    }
+}
+
+extension BackupStatus {
+    fileprivate var message: Claviger_V1_BackupSettings {
+        var message = Claviger_V1_BackupSettings()
+        message.custodians = settings.custodians.map { custodian in
+            .with { ($0.principal, $0.publicKey) = (custodian.principal, Data(custodian.publicKey)) }
+        }
+        message.destinations = settings.destinations.map { place in
+            .with {
+                ($0.location, $0.jurisdictions) = (place.location, place.jurisdictions)
+                ($0.signedBy, $0.signed) = (place.signedBy, place.signedAt)
+            }
+        }
+        (message.threshold, message.intervalMs) = (settings.required, settings.interval)
+        message.lastBackup = settings.lastBackupAt
+        message.escrows = escrows.prefix(1000).map { escrow in
+            .with {
+                ($0.epoch, $0.checkValue) = (escrow.epoch.rawValue, Data(escrow.checkValue))
+                ($0.lastBackup, $0.wipeAfter) = (escrow.lastBackupAt, escrow.wipeAfter)
+                $0.heldBy = escrow.shares.filter { $0.confirmedAt == nil }.map(\.custodian)
+            }
+        }
+        return message
+    }
+}
+
+extension RecoveryPlan {
+    fileprivate var message: Claviger_V1_RecoverResponse {
+        var message = Claviger_V1_RecoverResponse()
+        (message.group, message.lost, message.confirmed, message.done) = (group, lost, confirmedAt, isDone)
+        (message.request, message.threshold, message.approvedBy) = (request, required, approvedBy)
+        message.survivors = survivors.map { node, log in
+            .with {
+                ($0.node, $0.commit) = (node, log.commit.rawValue)
+                ($0.lastTerm, $0.lastIndex) = (log.last.term.rawValue, log.last.index.rawValue)
+            }
+        }
+        return message
+    }
+}
