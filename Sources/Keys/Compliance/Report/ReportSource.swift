@@ -50,7 +50,7 @@ package struct ReportSource: Sendable {
                 ("madeBy", .text(holder)), ("madeFor", .text(requester)), ("logIndex", .number(logIndex)),
                 ("keyCount", .count(assessment.keys.count)), ("findingCount", .count(count)),
             ],
-            tables: [assessment.findingTable(of: checks), assessment.controlTable(of: topics), settings] + own,
+            tables: [assessment.findingTable(of: checks), assessment.controlTable(of: topics)] + own + [settings],
             findingCount: count)
     }
 }
