@@ -71,7 +71,7 @@ extension Assessment {
         case .location:
             let places = Set(holders.flatMap(\.jurisdictions) + backup.destinations.flatMap(\.jurisdictions)).sorted()
             return "allowed: \(state.rule.allowedJurisdictions.joined(separator: ", ")); holders: \(holders.count); "
-                + "backup destinations: \(backup.destinations.count); these are under: \(places.joined(separator: ", "))"
+                + "backup destinations: \(backup.destinations.count); all under: \(places.joined(separator: ", "))"
         case .redundancy:
             return "holders: \(holders.count) of \(state.rule.replicas); regions: \(Set(holders.map(\.region)).count)"
         case .backup: return "\(state.lastBackup); interval: \(TimeText.period(backup.interval))"
