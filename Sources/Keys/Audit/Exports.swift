@@ -1,2 +1,2 @@
 // Whoever writes or reads a log needs its records.
-@_exported public import AuditFormats
+@_exported import AuditFormats

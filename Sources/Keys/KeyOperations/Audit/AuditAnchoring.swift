@@ -62,7 +62,7 @@ struct AuditAnchoring: Sendable {
         }
     }
 
-    /// Goes on from this replica's head, or from that of an earlier replica with the same log, or from the first record.
+    /// Goes on from this replica's head, from that of an earlier replica with the same log, or from the first record.
     private mutating func resume(_ runtime: PlacementRuntime, from stored: AuditAnchor?) async throws(KMSError) {
         let (name, oldest) = (runtime.name.rawValue, try await archive.perform { try $0.oldest() })
         var next = HeadStatement(
