@@ -5,7 +5,7 @@ SHELL := /bin/bash
 .DEFAULT_GOAL := help
 
 # The C libraries, what finds them, and the program that tests compare cryptography with.
-PACKAGES := librocksdb-dev libssl-dev libsqlite3-dev libyaml-dev libp11-kit-dev pkg-config openssl
+PACKAGES := librocksdb-dev libssl-dev libsqlite3-dev libyaml-dev libgfshare-dev libp11-kit-dev pkg-config openssl
 BIN := .build/release
 # One configuration for everything: tests run what is shipped, and no dependency is compiled twice.
 # SwiftPM writes the features of a dependency down in the order of a set. In another order they are another command line, and

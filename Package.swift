@@ -53,6 +53,7 @@ let package = Package(
         .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
         .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),
         .systemLibrary(name: "CPKCS11", providers: [.apt(["libp11-kit-dev"])]),
+        .systemLibrary(name: "CGFShare", providers: [.apt(["libgfshare-dev"])]),
         .target(name: "CPlatform"),
         .target(name: "CCrashDisk", dependencies: ["CRocksDB"]),
         .target(name: "CFuzzer"),
@@ -80,11 +81,15 @@ let package = Package(
         .target(name: "Telemetry", dependencies: [logging]),
         // The archive, since machines that run programs need not have the library.
         .target(name: "YAMLGuard", dependencies: ["CYAML"], linkerSettings: [.linkedLibrary(":libyaml.a")]),
+        .target(name: "ObjectStorage"),
         .target(name: "ProgramSupport", dependencies: [arguments]),
 
         // 2: formats, cryptography, audit, the federation as files
         .target(name: "Wire", dependencies: ["Raft", protobuf], exclude: ["Protos"]),
         .target(name: "KeyCrypto", dependencies: ["COpenSSL", "CPlatform", "Bytes", "Sovereignty", crypto]),
+        .target(name: "AuditFormats"),
+        .target(name: "Backup", linkerSettings: [.linkedLibrary(":libgfshare.a")]),
+        .target(name: "Compliance"),
         .target(name: "Audit", dependencies: ["CPlatform", "Bytes", "KeyModel", "Telemetry", crypto, grdb, sqlite]),
         .target(name: "Topology", dependencies: ["Bytes", "Sovereignty", "Addressing", "Files", "YAMLGuard", crypto]),
         .target(name: "Identity", dependencies: ["Bytes", "Sovereignty", "Files", "Topology", crypto, x509, asn1]),
@@ -259,6 +264,9 @@ let package = Package(
         .testTarget(name: "KeyCryptoTests", dependencies: ["Bytes", "KeyCrypto", "TestSupport", crypto]),
         .testTarget(name: "SealingTests", dependencies: ["Files", "YAMLGuard", "KeyCrypto", "Sealing", "TestSupport"]),
         .testTarget(name: "AuditTests", dependencies: ["KeyModel", "Telemetry", "Audit", "TestSupport", grdb]),
+        .testTarget(name: "BackupTests"),
+        .testTarget(name: "ComplianceTests"),
+        .testTarget(name: "ObjectStorageTests"),
         .testTarget(name: "TelemetryTests", dependencies: ["Telemetry", logging]),
         .testTarget(name: "TopologyTests", dependencies: ["Sovereignty", "Files", "Topology", "TestSupport"]),
         .testTarget(name: "StorageTests", dependencies: ["CPlatform", "Raft", "Storage", "TestSupport"]),
@@ -339,12 +347,14 @@ let package = Package(
 // The folder of each target. An arrow between rooms points to one that stands above it here.
 let rooms: KeyValuePairs = [
     "Sources/Support": [
-        "Addressing", "Bytes", "CPlatform", "CYAML", "Files", "ProgramSupport", "Telemetry", "UnaryGRPC", "YAMLGuard",
+        "Addressing", "Bytes", "CPlatform", "CYAML", "Files", "ObjectStorage", "ProgramSupport", "Telemetry",
+        "UnaryGRPC", "YAMLGuard",
     ],
     "Sources/Federation": ["Authority", "Identity", "LocalDeployment", "Sovereignty", "Topology", "Verification"],
     "Sources/Consensus": ["CRocksDB", "Cluster", "Peering", "Raft", "Storage", "Wire"],
     "Sources/Keys": [
-        "Audit", "COpenSSL", "CPKCS11", "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication", "Sealing",
+        "Audit", "AuditFormats", "Backup", "CGFShare", "Compliance", "COpenSSL", "CPKCS11", "KeyCrypto", "KeyModel",
+        "KeyOperations", "KeyReplication", "Sealing",
     ],
     "Sources/Protocols": [
         "ClavigerClient", "ClientAPI", "Enrollment", "KubernetesKMS", "NodeEndpoints", "SealControl", "Signer",
@@ -378,7 +388,8 @@ for target in package.targets where target.type != .system {
 // on some (Swift 6.3).
 let waiting = [
     "AdversaryTests", "FederationHarnessTests", "IntegrationTests", "KeyOperationsTests", "KubernetesKMSTests",
-    "LocalDeploymentTests", "NodeEndpointsTests", "PeeringTests", "SealingTests", "UnaryGRPCTests",
+    "LocalDeploymentTests", "NodeEndpointsTests", "ObjectStorageTests", "AuditTests", "BackupTests", "ComplianceTests",
+    "ChaosTests", "ReferenceTests", "PeeringTests", "SealingTests", "UnaryGRPCTests",
 ]
 for target in package.targets where waiting.contains(target.name) {
     target.swiftSettings?.append(.unsafeFlags(["-Onone"]))

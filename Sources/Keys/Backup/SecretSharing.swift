@@ -20,7 +20,8 @@ package enum SecretSharing {
         }
         let derived = try secret.derive("shares", context + [UInt8(required)], count: (required - 1) * size)
         var numbers = Array(1...UInt8(count))
-        return try withContext({ gfshare_ctx_init_enc(&numbers, UInt32(count), UInt8(required), UInt32(size)) }) {
+        let make = { gfshare_ctx_init_enc(&numbers, UInt32(count), UInt8(required), UInt32(size)) }
+        return try withContext(make) {
             state in
             coefficients.withLock { $0 = derived }
             secret.withUnsafeBytes { gfshare_ctx_enc_setsecret(state, pointer($0)) }
@@ -36,7 +37,8 @@ package enum SecretSharing {
         guard !numbers.isEmpty, !numbers.contains(0), Set(numbers).count == numbers.count,
             shares.allSatisfy({ $0.value.count == size })
         else { throw BackupError("shares have 32 bytes and different numbers from 1") }
-        return try withContext({ gfshare_ctx_init_dec(&numbers, UInt32(shares.count), UInt32(size)) }) { state in
+        let make = { gfshare_ctx_init_dec(&numbers, UInt32(shares.count), UInt32(size)) }
+        return try withContext(make) { state in
             for (place, share) in shares.enumerated() {
                 share.value.withUnsafeBytes { gfshare_ctx_dec_giveshare(state, UInt8(place), pointer($0)) }
             }

@@ -14,6 +14,8 @@ final class RecordingOutbox: ShardOutbox {
 
 /// Stores `key=value` and gives back what stood there before. A write to `poison` halts the group.
 final class NotesMachine: ReplicatedStateMachine {
+    var compactionLimit: LogIndex?
+
     func apply(_ payload: [UInt8], at position: LogPosition, to tables: inout TableTransaction) -> ApplyResult {
         guard let split = payload.firstIndex(of: UInt8(ascii: "=")) else { return .halt("an entry is no command") }
         let key = Array(payload[..<split])

@@ -40,11 +40,13 @@ final class Federation: Sendable {
     let eu: PlacementName
 
     /// Three nodes in the EU and one outside, in this order.
-    private init(enforcement: PlacementEnforcement) throws {
+    private init(enforcement: PlacementEnforcement, carriesRecords: Bool) throws {
         folder = try TemporaryFolder()
         eu = try PlacementName("eu")
         nodes = try Self.regions.indices.map { [hub, folder] place in
-            try FederationNode(place, hub: hub, directory: "\(folder.path)/\(place + 1)", enforcement: enforcement)
+            try FederationNode(
+                place, hub: hub, directory: "\(folder.path)/\(place + 1)", enforcement: enforcement,
+                carriesRecords: carriesRecords)
         }
     }
 
@@ -57,11 +59,12 @@ final class Federation: Sendable {
     /// Starts a federation, gives placement `eu` its group in the three EU nodes, and ends everything afterwards.
     static func run(
         opening locks: Set<SovereigntyLocks> = [], founds: Bool = true, maxStaleness: Int64 = 60_000,
-        completesRotations: Bool = true, _ body: (Federation) async throws -> Void
+        completesRotations: Bool = true, carriesRecords: Bool = false, _ body: (Federation) async throws -> Void
     ) async throws {
         SovereigntyLocks.opened.withLock { $0 = locks }
         defer { SovereigntyLocks.opened.withLock { $0 = [] } }
-        let federation = try Federation(enforcement: locks.contains(.admission) ? .off : .strict)
+        let federation = try Federation(
+            enforcement: locks.contains(.admission) ? .off : .strict, carriesRecords: carriesRecords)
         do {
             for node in federation.nodes { try await node.start() }
             if completesRotations { for node in federation.nodes { node.completeRotations() } }
@@ -177,6 +180,7 @@ final class FederationNode: Sendable {
     let placements = PlacementTable()
     let epochs: EpochStore
     let audit: AuditLog
+    private let changes: ChangeAuditor?
     let keys: KeyService
     let distributor: EpochKeyDistributor
     let rotations: RotationController
@@ -187,7 +191,9 @@ final class FederationNode: Sendable {
     private let enforcement: PlacementEnforcement
     private let tasks = Mutex<[Task<Void, Never>]>([])
 
-    init(_ place: Int, hub: LoopbackHub, directory: String, enforcement: PlacementEnforcement) throws {
+    init(_ place: Int, hub: LoopbackHub, directory: String, enforcement: PlacementEnforcement, carriesRecords: Bool)
+        throws
+    {
         let region = Federation.regions[place]
         let number = UInt16(place + 1)
         name = "node-\(number)"
@@ -228,6 +234,7 @@ final class FederationNode: Sendable {
         configuration.commitHook = { [auditBreaks] in if auditBreaks.isSet { throw AuditError.noSpace } }
         configuration.terminate = { _ in }
         audit = try AuditLog(configuration)
+        changes = carriesRecords ? ChangeAuditor(audit: audit, configuration: configuration) : nil
         let view = DirectoryView()
         self.enforcement = enforcement
         let wallClock: @Sendable () -> Int64 = { [clocks] in
@@ -236,6 +243,7 @@ final class FederationNode: Sendable {
         keys = KeyService(
             node: name, region: region, clusterID: Federation.cluster, cluster: cluster, placements: placements,
             directory: view, materials: try KeyUnwrapper(cluster: Federation.cluster, epochs: epochs), audit: audit,
+            changes: changes,
             random: { count in (0..<count).map { _ in UInt8.random(in: .min ... .max) } }, wallClock: wallClock)
         distributor = EpochKeyDistributor(service: keys, keys: nodeKeys, network: network) { _, _ in }
         rotations = RotationController(service: keys) { _, _ in }
@@ -266,6 +274,7 @@ final class FederationNode: Sendable {
         tasks.withLock { tasks in
             tasks.append(Task { [directoryController] in await directoryController.run() })
             tasks.append(Task { [placementController] in await placementController.run() })
+            tasks.append(Task { [changes, cluster] in await changes?.run(on: cluster) })
         }
     }
 
@@ -286,6 +295,8 @@ final class FederationNode: Sendable {
             return tasks
         }
         for task in running { task.cancel() }
+        // The last pass of the auditor needs the shard.
+        if changes != nil { await running.dropFirst(2).first?.value }
         await network.shutdown(goodbye: false)
         cluster.stop()
         audit.close()
