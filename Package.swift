@@ -81,16 +81,21 @@ let package = Package(
         .target(name: "Telemetry", dependencies: [logging]),
         // The archive, since machines that run programs need not have the library.
         .target(name: "YAMLGuard", dependencies: ["CYAML"], linkerSettings: [.linkedLibrary(":libyaml.a")]),
-        .target(name: "ObjectStorage"),
+        .target(name: "ObjectStorage", dependencies: ["Files", crypto, nio, nioHTTP1, nioPosix, nioSSL]),
         .target(name: "ProgramSupport", dependencies: [arguments]),
 
         // 2: formats, cryptography, audit, the federation as files
         .target(name: "Wire", dependencies: ["Raft", protobuf], exclude: ["Protos"]),
         .target(name: "KeyCrypto", dependencies: ["COpenSSL", "CPlatform", "Bytes", "Sovereignty", crypto]),
-        .target(name: "AuditFormats"),
-        .target(name: "Backup", linkerSettings: [.linkedLibrary(":libgfshare.a")]),
-        .target(name: "Compliance"),
-        .target(name: "Audit", dependencies: ["CPlatform", "Bytes", "KeyModel", "Telemetry", crypto, grdb, sqlite]),
+        .target(
+            name: "AuditFormats",
+            dependencies: ["Addressing", "Bytes", "Files", "KeyCrypto", "KeyModel", "Telemetry", crypto]),
+        .target(
+            name: "Backup", dependencies: ["Bytes", "CGFShare", "KeyCrypto", "Sovereignty", crypto],
+            linkerSettings: [.linkedLibrary(":libgfshare.a")]),
+        .target(name: "Compliance", dependencies: ["Bytes", "KeyCrypto", "KeyModel", "Sovereignty", "YAMLGuard"]),
+        .target(
+            name: "Audit", dependencies: ["CPlatform", "Bytes", "Telemetry", "AuditFormats", crypto, grdb, sqlite]),
         .target(name: "Topology", dependencies: ["Bytes", "Sovereignty", "Addressing", "Files", "YAMLGuard", crypto]),
         .target(name: "Identity", dependencies: ["Bytes", "Sovereignty", "Files", "Topology", crypto, x509, asn1]),
         .target(name: "Authority", dependencies: ["Bytes", "Files", "Topology", "Identity", crypto, x509, asn1]),
@@ -122,7 +127,7 @@ let package = Package(
             name: "KeyOperations",
             dependencies: [
                 "Bytes", "Sovereignty", "Addressing", "Raft", "KeyModel", "Telemetry", "KeyCrypto", "Audit", "Topology",
-                "Storage", "Peering", "Cluster", "KeyReplication",
+                "Storage", "Peering", "Cluster", "KeyReplication", "Backup", "Compliance", "YAMLGuard",
             ]),
         .target(
             name: "Simulation",
@@ -136,7 +141,8 @@ let package = Package(
             name: "NodeEndpoints",
             dependencies: [
                 "Bytes", "Sovereignty", "Addressing", "UnaryGRPC", "KeyModel", "ClientAPI", "Telemetry", "YAMLGuard",
-                "Files", "Topology", "Identity", "KeyOperations", nio, nioPosix, nioHTTP1, protobuf,
+                "Files", "Topology", "Identity", "KeyOperations", "AuditFormats", "Compliance", "Raft", nio, nioPosix,
+                nioHTTP1, protobuf,
             ]),
         .target(
             name: "KubernetesKMS",
@@ -182,7 +188,7 @@ let package = Package(
                 "CPlatform", "CFuzzer", "Bytes", "Files", "UnaryGRPC", "Raft", "KeyModel", "ClientAPI", "YAMLGuard",
                 "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Authority", "Storage", "Peering", "Cluster",
                 "KeyReplication", "KeyOperations", "NodeEndpoints", "KubernetesKMS", "Addressing", "Enrollment",
-                "Sealing", "Adversary", "InMemoryTables", nio, nioHPACK, nioSSL, protobuf,
+                "Sealing", "Adversary", "InMemoryTables", "Backup", "Compliance", nio, nioHPACK, nioSSL, protobuf,
             ]),
 
         .target(
@@ -199,15 +205,16 @@ let package = Package(
             dependencies: [
                 "CPlatform", "Bytes", "Addressing", "Files", "UnaryGRPC", "Raft", "KeyModel", "Telemetry",
                 "ProgramSupport", "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Storage", "Peering", "Cluster",
-                "KeyReplication", "KeyOperations", "NodeEndpoints", "Enrollment", "Sealing", "SealControl", nio,
-                nioPosix, protobuf, logging, lifecycle, signals, arguments,
+                "KeyReplication", "KeyOperations", "NodeEndpoints", "Enrollment", "Sealing", "SealControl",
+                "Compliance", nio, nioPosix, protobuf, logging, lifecycle, signals, arguments,
             ]),
         .executableTarget(
             name: "claviger",
             dependencies: [
                 "Bytes", "Addressing", "Files", "UnaryGRPC", "ClientAPI", "ProgramSupport", "Topology", "Identity",
                 "Authority", "LocalDeployment", "Verification", "Sovereignty", "Telemetry", "Enrollment", "Signer",
-                "KeyCrypto", "SealControl", nio, protobuf, logging, arguments, asn1,
+                "KeyCrypto", "SealControl", "AuditFormats", "Backup", "Compliance", "KeyModel", "ObjectStorage", nio,
+                protobuf, logging, arguments, asn1, nioPosix, nioSSL,
             ]),
         .executableTarget(
             name: "claviger-kms-plugin",
@@ -263,10 +270,12 @@ let package = Package(
         .testTarget(name: "WireTests", dependencies: ["Bytes", "Raft", "Wire"]),
         .testTarget(name: "KeyCryptoTests", dependencies: ["Bytes", "KeyCrypto", "TestSupport", crypto]),
         .testTarget(name: "SealingTests", dependencies: ["Files", "YAMLGuard", "KeyCrypto", "Sealing", "TestSupport"]),
-        .testTarget(name: "AuditTests", dependencies: ["KeyModel", "Telemetry", "Audit", "TestSupport", grdb]),
-        .testTarget(name: "BackupTests"),
-        .testTarget(name: "ComplianceTests"),
-        .testTarget(name: "ObjectStorageTests"),
+        .testTarget(
+            name: "AuditTests", dependencies: ["KeyModel", "Telemetry", "Audit", "TestSupport", "KeyCrypto", grdb]),
+        .testTarget(name: "BackupTests", dependencies: ["Backup", "KeyCrypto", "TestSupport"]),
+        .testTarget(
+            name: "ComplianceTests", dependencies: ["Compliance", "KeyCrypto", "KeyModel", "TestSupport", "YAMLGuard"]),
+        .testTarget(name: "ObjectStorageTests", dependencies: ["Files", "ObjectStorage", "TestSupport"]),
         .testTarget(name: "TelemetryTests", dependencies: ["Telemetry", logging]),
         .testTarget(name: "TopologyTests", dependencies: ["Sovereignty", "Files", "Topology", "TestSupport"]),
         .testTarget(name: "StorageTests", dependencies: ["CPlatform", "Raft", "Storage", "TestSupport"]),
@@ -292,7 +301,7 @@ let package = Package(
             name: "KeyOperationsTests",
             dependencies: [
                 "Addressing", "Raft", "KeyModel", "Wire", "KeyCrypto", "Audit", "Topology", "Storage", "Peering",
-                "Cluster", "KeyReplication", "KeyOperations", "TestSupport", "Identity", logging,
+                "Cluster", "KeyReplication", "KeyOperations", "TestSupport", "Identity", "Compliance", logging,
             ]),
         .testTarget(
             name: "NodeEndpointsTests",

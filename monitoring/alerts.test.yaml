@@ -231,3 +231,19 @@ tests:
       - expr: count(ALERTS{alertname="ClavigerNodeSealed",alertstate="firing"})
         eval_time: 2h
         exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_compliance_departures{job="claviger",check="backupOverdue"}', values: 0x49 1x100}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerDepartsFromDeclaration",alertstate="firing"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerDepartsFromDeclaration",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_anomaly_flagged_principals{job="claviger"}', values: 0x59 1x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerPrincipalFlagged",alertstate="firing"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerPrincipalFlagged",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]

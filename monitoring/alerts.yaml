@@ -250,3 +250,20 @@ groups:
           summary: "{{ $labels.instance }} is sealed and serves nothing"
           reason: None of its seals answers, and each further holder that restarts may fare the same.
           action: Run claviger seal list on that machine. Bring a seal back, or run claviger seal unlock.
+
+      - alert: ClavigerDepartsFromDeclaration
+        expr: max by (job, group, check) (claviger_compliance_departures) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} fails the check {{ $labels.check }}"
+          reason: The placement is not as it was declared. A quarter of an hour outlasts the move of a replica.
+          action: A holder's log names the subjects, and so do claviger report residency and claviger report keys.
+
+      - alert: ClavigerPrincipalFlagged
+        expr: max by (job, group) (claviger_anomaly_flagged_principals) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A principal uses the keys of group {{ $labels.group }} as it has not before"
+          reason: A stolen identity looks like this, and so does a new job.
+          action: Find the action anomaly in the audit log. If nobody expected it, revoke the principal's certificate.

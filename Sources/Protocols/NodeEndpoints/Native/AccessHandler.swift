@@ -92,7 +92,7 @@ package struct AccessHandler: AsyncUnaryService {
     ) async throws(KMSError) -> ConsistencyToken {
         let (limit, key) = (request.limit, Array(request.idempotencyKey))
         guard let scope = RateLimit.Scope(rawValue: limit.scope) else {
-            throw KMSError(.invalidRequest, "the scope of a limit is principal, tenant or key")
+            throw KMSError(.invalidRequest, "the scope of a limit is principal, tenant, key or flagged")
         }
         if removing {
             return try await service.removeLimit(

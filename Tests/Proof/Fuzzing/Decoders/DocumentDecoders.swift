@@ -1,6 +1,7 @@
 import Addressing
 import Authority
 import ClientAPI
+import Compliance
 import Enrollment
 import Files
 import FoundationEssentials
@@ -18,7 +19,27 @@ import YAMLGuard
 
 /// What people write, and what names them.
 enum DocumentDecoders {
-    static let all = [policy, topology, plugin, seals, keyName, spiffeID]
+    static let all = [policy, compliancePolicy, holderKeys, topology, plugin, seals, keyName, spiffeID]
+
+    private static let compliancePolicy = FuzzedDecoder(
+        "compliance-policy", from: "an operator", shape: .text,
+        seeds: { [Array("{algorithms: [aes-256], minStrength: 128, maxAge: 90d, maxAgeOf: {x25519: none}}".utf8)] },
+        examine: { input in
+            text(input).flatMap { try? CompliancePolicy(parsing: $0, source: "policy") } == nil ? .refused : .accepted
+        })
+
+    private static let holderKeys = FuzzedDecoder(
+        "holder-keys", from: "an operator", shape: .text,
+        seeds: { [Array("{placement: eu, holders: [{node: eu-west, publicKeys: 00ff}]}".utf8)] },
+        examine: { input in
+            guard let text = text(input), let keys = try? HolderKeys(parsing: text, source: "keys") else {
+                return .refused
+            }
+            guard try HolderKeys(parsing: keys.text, source: "keys") == keys else {
+                throw FuzzFinding("the keys are not read back as they were written")
+            }
+            return .accepted
+        })
 
     private static let seals = FuzzedDecoder(
         "seals-file", from: "an operator", shape: .text,
