@@ -20,7 +20,8 @@ struct BackupFormatTests {
     func threshold() throws {
         let shares = try SecretSharing.split(key, into: 5, required: 3, context: [1])
         for chosen in 1..<32 {
-            let some = (0..<5).filter { chosen >> $0 & 1 == 1 }.map { (number: UInt8($0 + 1), value: shares[$0]) }
+            let places = shares.indices.filter { (place: Int) in !(chosen >> place).isMultiple(of: 2) }
+            let some = places.map { (number: UInt8($0 + 1), value: shares[$0]) }
             #expect(try (SecretSharing.combine(some).revealed() == key.revealed()) == (some.count >= 3), "\(chosen)")
         }
         let again = { try SecretSharing.split(key, into: 5, required: 3, context: [$0]).map { $0.revealed() } }

@@ -97,7 +97,7 @@ extension KeyStateMachine {
             try limit.check(in: placement.name)
             table.setLimit(limit, limit.scope, subject: limit.subject)
         case .policy(let policy):
-            _ = try nextPolicy(policy, now: 0, in: &table)
+            _ = try nextPolicy(Policy(name: policy.name, statements: policy.statements), now: 0, in: &table)
             table.put(policy)
         case .approvers(let approvers): table.setApprovers(approvers)
         }
