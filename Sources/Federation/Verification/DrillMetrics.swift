@@ -86,6 +86,7 @@ package struct RestoreOutcome: Encodable, Sendable {
     }
 
     package var text: String {
-        "PASS: backup \(backup), \(keys) keys, \(versions) versions opened; RTO \(recoverySeconds) s, RPO \(dataLossSeconds) s"
+        "PASS: backup \(backup), \(keys) keys, \(versions) versions opened; "
+            + "RTO \(recoverySeconds) s, RPO \(dataLossSeconds) s"
     }
 }

@@ -78,7 +78,8 @@ package struct EpochShare: Codable, Hashable, Sendable {
 
     /// Its path below the location of shares.
     package var name: String {
-        "\(Self.folder(label.placement, recipient: recipient))\(label.epoch.number)-\(label.epoch.checkValue)-\(label.split)"
+        Self.folder(label.placement, recipient: recipient)
+            + "\(label.epoch.number)-\(label.epoch.checkValue)-\(label.split)"
     }
 
     /// Where the shares of one custodian are.

@@ -14,7 +14,8 @@ package final class HybridSigningKey: Sendable, Redacted {
         keys = [
             try Self.derive(.ed25519, prefix: Self.classicalPrefix, label: "ed25519", from: seed),
             try Self.derive(
-                .postQuantum(.mlDSA65), prefix: PostQuantumScheme.mlDSA65.privatePrefix, label: "ml-dsa-65", from: seed),
+                .postQuantum(.mlDSA65), prefix: PostQuantumScheme.mlDSA65.privatePrefix, label: "ml-dsa-65",
+                from: seed),
         ]
         publicKeys = try keys[0].publicKey().encoded() + keys[1].publicKey().encoded()
     }

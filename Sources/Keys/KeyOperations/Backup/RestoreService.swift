@@ -48,8 +48,8 @@ package final class RestoreService: Sendable {
             guard placement.allowedJurisdictions.allSatisfy(manifest.jurisdictions.contains) else {
                 throw KMSError(
                     .sovereigntyViolation,
-                    "the backup must stay under \(manifest.jurisdictions.joined(separator: ", ")), and placement \(name) "
-                        + "allows more")
+                    "the backup must stay under \(manifest.jurisdictions.joined(separator: ", ")), "
+                        + "and placement \(name) allows more")
             }
             let epochKeys = try manifest.epochs.map { try key(of: $0, in: manifest, from: released) }
             _ = try BackupManifest(file: file, authenticatedBy: BackupCipher(epochKey: epochKeys[epochKeys.count - 1]))
@@ -161,8 +161,8 @@ package final class RestoreService: Sendable {
                 guard let log = await LogReport.ask(ReplicaID(replica), about: runtime.group, from: service) else {
                     throw KMSError(
                         .invalidKeyState,
-                        "node \(node.name) does not say that its replica is empty: start it, and if it has lost its disk "
-                            + "run `claviger node rejoin \(node.name)`")
+                        "node \(node.name) does not say that its replica is empty: start it, and if it has lost "
+                            + "its disk run `claviger node rejoin \(node.name)`")
                 }
                 guard log.last == .zero else {
                     throw KMSError(

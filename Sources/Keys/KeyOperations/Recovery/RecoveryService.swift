@@ -126,7 +126,8 @@ package final class RecoveryService: Sendable {
             placement: \(runtime.name)
             approvers: version \(approvers.version), \(approvers.required) of \(approvers.members.count)
             requester: \(requester)
-            change: recover from node \(best.node), whose log ends with entry \(best.log.last.index.rawValue) of term \(best.log.last.term.rawValue)
+            change: recover from node \(best.node)
+              its log ends with entry \(best.log.last.index.rawValue) of term \(best.log.last.term.rawValue)
               give up for good: \(plan.lost.joined(separator: ", ")), and every write that only they have
 
             """

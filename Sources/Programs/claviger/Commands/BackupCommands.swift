@@ -156,8 +156,8 @@ struct BackupCommand: ParsableCommand {
                 for name in manifest.chunks where try await archive.chunk(name) == nil { bad.append(name) }
                 if let first = bad.first {
                     throw CommandFailure(
-                        "backup \(manifest.id): \(bad.count) of \(manifest.chunks.count) chunks are missing or damaged, "
-                            + "the first is \(first)")
+                        "backup \(manifest.id): \(bad.count) of \(manifest.chunks.count) chunks are missing or "
+                            + "damaged, the first is \(first)")
                 }
                 return manifest
             }

@@ -52,7 +52,8 @@ struct CustodianCommand: ParsableCommand {
                 else { throw CommandFailure("there is no node '\(node)'") }
                 if let share = shares.first(where: { !laws.allSatisfy($0.label.jurisdictions.contains) }) {
                     throw CommandFailure(
-                        "node \(node) is in region \(region), outside \(share.label.jurisdictions.joined(separator: ", "))"
+                        "node \(node) is in region \(region), outside "
+                            + share.label.jurisdictions.joined(separator: ", ")
                     )
                 }
                 let request = Claviger_V1_BackupSettingsRequest.with { $0.placement = placement }

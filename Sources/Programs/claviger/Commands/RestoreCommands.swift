@@ -62,7 +62,7 @@ struct RestoreCommand: AsyncParsableCommand {
         try federation.output.item(
             result,
             text: result.restored
-                ? "restored \(result.keys) keys in \(result.seconds) s; make a new backup, and remove the released shares"
+                ? "restored \(result.keys) keys in \(result.seconds) s; make a backup, and remove the released shares"
                 : "nothing was changed")
     }
 }
