@@ -76,6 +76,14 @@ struct BackupTests {
         #expect(confirmed() == [nil, 1000])
         try fixture.apply(issue)
         #expect(confirmed() == [nil, nil])
+
+        // Shares of former custodians must open no later backup.
+        let third = Custodian(principal: "spiffe://d/operator/c", publicKey: [UInt8](repeating: 2, count: 1216))
+        try fixture.apply(.backup(.setCustodians(custodians + [third], required: 3)))
+        let names = (custodians + [third]).map(\.principal)
+        let refused = try fixture.apply(.backup(.issueShares([.first], custodians: names, locations: [])))
+        #expect(refused.refusal?.code == .generationConflict)
+        #expect(fixture.replica.view.lifecycle.outgoingTenantKeys == .first)
     }
 
     @Test(

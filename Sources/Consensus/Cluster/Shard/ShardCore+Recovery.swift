@@ -11,7 +11,10 @@ extension ShardCore {
         guard let group = group(id) else { throw .noSuchGroup(id) }
         pump()
         if let stopped = group.stopped { throw stopped }
-        guard group.core.leader == .none else { throw .refused("group \(id.rawValue) has a leader") }
+        // A learner remembers its leader however long that is silent.
+        guard group.core.leader == .none || group.core.membership.learners.contains(configuration.replica) else {
+            throw .refused("group \(id.rawValue) has a leader")
+        }
         do {
             let log = try store.log(of: id)
             // No other log has this entry. Once it is compacted every other replica needs a snapshot, which tells it

@@ -6,7 +6,7 @@ package enum BackupCommand: Hashable, Sendable {
     /// Stands in the log before a share leaves a node, so that no receipt misses one.
     case issueShares([EpochNumber], custodians: [String], locations: [String])
     /// A backup is whole at its destination. `interval` is that of a schedule, or zero.
-    case completeBackup(interval: Int64)
+    case completeBackup(issuedAt: Int64, interval: Int64)
     case confirmWipe(checkValue: [UInt8], custodian: String)
     /// Closes a placement without keys to all but the items of this backup.
     case beginRestore(backup: String)

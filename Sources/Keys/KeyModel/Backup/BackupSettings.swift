@@ -54,7 +54,7 @@ package struct BackupSettings: Hashable, Sendable {
     package var destinations: [BackupDestination] = []
     /// The time between two backups that a schedule has declared, in milliseconds; zero for none.
     package var interval: Int64 = 0
-    /// Milliseconds since 1970; zero before the first complete backup.
+    /// When the shares of the newest whole backup were issued, in milliseconds since 1970; zero for none.
     package var lastBackupAt: Int64 = 0
 
     package init() {}
@@ -80,6 +80,8 @@ package struct EpochEscrow: Hashable, Sendable {
     package let epoch: EpochNumber
     /// Whether the epoch is from before a restore.
     package var isRestored = false
+    /// Whether the custodians have changed since: then the key must encrypt no further backup.
+    package var isClosed = false
     package var lastBackupAt: Int64 = 0
     /// When the custodians are to wipe.
     package var wipeAfter: Int64 = 0

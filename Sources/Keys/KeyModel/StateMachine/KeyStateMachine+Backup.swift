@@ -8,6 +8,7 @@ extension KeyStateMachine {
         var settings = table.backupSettings()
         switch command {
         case .setCustodians(let custodians, let required):
+            if custodians != settings.custodians || required != settings.required { closeEscrows(in: &table) }
             (settings.custodians, settings.required) = (custodians, required)
         case .setDestination(let location, let jurisdictions):
             settings.destinations.removeAll { $0.location == location }
@@ -20,8 +21,8 @@ extension KeyStateMachine {
             for epoch in epochs.compactMap({ table.epoch($0) }) {
                 issueShares(of: epoch, to: settings.custodians, at: locations, now: now, in: &table)
             }
-        case .completeBackup(let interval):
-            settings.lastBackupAt = now
+        case .completeBackup(let issuedAt, let interval):
+            settings.lastBackupAt = max(min(settings.lastBackupAt, now), min(issuedAt, now))
             if interval > 0 { settings.interval = interval }
         case .confirmWipe(let checkValue, let custodian):
             guard var escrow = table.escrow(checkValue) else { break }
@@ -68,7 +69,9 @@ extension KeyStateMachine {
             guard !custodians.isEmpty, custodians == settings.custodians.map(\.principal),
                 epochs.allSatisfy({ table.epoch($0)?.state == .active })
             else { throw KMSError(.generationConflict, "custodians or epochs have changed meanwhile: try again") }
-        case .completeBackup(let interval):
+            guard epochs.last.flatMap({ table.epoch($0) }).flatMap({ table.escrow($0.keyCheckValue) })?.isClosed != true
+            else { throw KMSError(.generationConflict, "former custodians have this epoch key: wait for its turnover") }
+        case .completeBackup(_, let interval):
             guard (0...366 * Milliseconds.day).contains(interval) else {
                 throw KMSError(.invalidRequest, "backups are at most a year apart")
             }
@@ -107,6 +110,22 @@ extension KeyStateMachine {
             throw KMSError(
                 .invalidRequest, "a location has 1 to \(BackupDestination.longestLocation) bytes of printable ASCII")
         }
+    }
+
+    /// Has every key replaced that the present shares lead to, so that they open no later backup.
+    private static func closeEscrows<Table: KeyTable>(in table: inout Table) {
+        for var escrow in table.epochsInUse().compactMap({ table.escrow($0.keyCheckValue) }) {
+            escrow.isClosed = true
+            table.put(escrow)
+            replaceEpochAndTenantKeys(in: &table)
+        }
+    }
+
+    static func replaceEpochAndTenantKeys<Table: KeyTable>(in table: inout Table) {
+        var lifecycle = table.lifecycle()
+        lifecycle.outgoingEpoch = table.epochStatus().last
+        lifecycle.outgoingTenantKeys = lifecycle.outgoingEpoch
+        table.setLifecycle(lifecycle)
     }
 
     private static func issueShares<Table: KeyTable>(

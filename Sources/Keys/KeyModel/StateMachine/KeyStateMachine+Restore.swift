@@ -45,10 +45,7 @@ extension KeyStateMachine {
         guard !record.restoring.isEmpty else { return .accepted }
         record.restoring = ""
         table.setPlacement(record)
-        var lifecycle = table.lifecycle()
-        lifecycle.outgoingEpoch = table.epochStatus().last
-        lifecycle.outgoingTenantKeys = lifecycle.outgoingEpoch
-        table.setLifecycle(lifecycle)
+        replaceEpochAndTenantKeys(in: &table)
         return .accepted
     }
 

@@ -24,6 +24,7 @@ package final class BackupService: Sendable {
         /// Where each chunk comes from. Chunks are made again when asked for, so that none is kept.
         var places: [(run: Int, part: Int)] = []
         var summary = ""
+        var issuedAt: Int64 = 0
     }
 
     private let service: KeyService
@@ -63,6 +64,8 @@ package final class BackupService: Sendable {
                 }
                 await Task.yield()
             }
+            let escrows = issued.escrows.filter { epochs.map(\.keyCheckValue).contains($0.checkValue) }
+            source.issuedAt = escrows.map(\.lastBackupAt).min() ?? 0
             source.summary = "backup \(manifest.id) is whole: \(manifest.keys) keys, at \(location)"
             let plan = Plan(
                 session: try service.randomBytes(16), manifest: try manifest.sealed(by: cipher),
@@ -97,7 +100,8 @@ package final class BackupService: Sendable {
             let source = try authorized(session, in: context, record: &record)
             record.effect = source.summary
             _ = try await service.change(
-                .backup(.completeBackup(interval: interval)), at: source.runtime, session, context, &record)
+                .backup(.completeBackup(issuedAt: source.issuedAt, interval: interval)), at: source.runtime, session,
+                context, &record)
             sessions.close(session)
         }
     }

@@ -126,8 +126,10 @@ package final class RestoreService: Sendable {
         else { throw KMSError(.permissionDenied, "this caller may not do this") }
         var checked = context
         checked.jurisdiction = nil
+        // Policies that are half restored cannot be changed, so they must not lock out who would go on.
+        let policies = runtime.view.placement?.restoreRefusal == nil ? runtime.view.policies : CompiledPolicies([])
         try service.authorize(
-            isRehearsal ? .createBackup : .restoreBackup, AccessTarget(placement: runtime.name), at: runtime,
+            isRehearsal ? .createBackup : .restoreBackup, AccessTarget(placement: runtime.name), by: policies,
             in: checked,
             record: &record)
         return placement

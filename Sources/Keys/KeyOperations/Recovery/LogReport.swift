@@ -47,11 +47,13 @@ package struct LogReport: Hashable, Sendable {
 
     private static func own(_ group: GroupID, _ cluster: ClusterNode) async -> LogReport? {
         guard let status = cluster.publishedStatus(of: group), !status.isStopped else { return nil }
+        // A learner never stands for election, and so remembers a leader that fell silent.
+        let hasLeader = status.isLeader || status.leader != .none && cluster.network.isConnected(to: status.leader)
         return await cluster.inspect { store in
             guard let log = try? store.log(of: group), let term = try? log.term(at: log.lastIndex) else { return nil }
             return LogReport(
                 last: LogPosition(term: term, index: log.lastIndex), commit: status.commit, term: status.term,
-                hasLeader: status.leader != .none)
+                hasLeader: hasLeader)
         }
     }
 }

@@ -74,7 +74,14 @@ package final class RecoveryService: Sendable {
             } catch {
                 throw KeyService.kmsError(error, wasProposed: false)
             }
-            if runtime == nil { try await fence(lost, in: context) }
+            do {
+                if runtime == nil { try await fence(lost, in: context) }
+            } catch {
+                throw KMSError(
+                    .invalidKeyState,
+                    "the directory is recovered, and not every lost node is fenced: run `claviger node rejoin` for "
+                        + plan.lost.joined(separator: ", "), cause: error)
+            }
             (record.effect, plan.isDone) = (record.effect + ", done", true)
             return plan
         }
@@ -93,6 +100,10 @@ package final class RecoveryService: Sendable {
                 plan.survivors.append((node, log))
                 answering.append(replica)
             } else if members.voters.contains(replica) || members.votersOutgoing.contains(replica) {
+                guard !cluster.network.isConnected(to: replica) else {
+                    throw KMSError(
+                        .invalidKeyState, "node \(node) runs, and its replica does not answer: stop it first")
+                }
                 plan.lost.append(node)
                 lost.append(replica)
             }
@@ -153,7 +164,6 @@ package final class RecoveryService: Sendable {
             guard let node = federation.directory.node(replica.node), !node.isRemoved,
                 node.replica == replica.rawValue || !node.hasJoined
             else { continue }
-            // A node that runs with its disk answers for other groups, and keeps them.
             if !federation.isReachable(node) { _ = try await federation.renew(node, in: context) }
         }
     }

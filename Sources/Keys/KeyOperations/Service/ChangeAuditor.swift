@@ -83,8 +83,8 @@ package final class ChangeAuditor: Sendable {
         let gaps = batch.gaps.map { gap in
             own(
                 "audit.gap",
-                "entries \(gap.lowerBound) to \(gap.upperBound) of group \(cursor.group.rawValue) came by a snapshot: "
-                    + "other holders have their records")
+                "entries \(gap.lowerBound) to \(gap.upperBound) of group \(cursor.group.rawValue) have no rows here: "
+                    + "they came by a snapshot, or a recovery dropped them")
         }
         return gaps
             + batch.changes.map { change in
@@ -145,19 +145,19 @@ private final class ChangeCursor: ChangeObserver {
 
     var hasWork: Bool {
         state.withLock {
-            !$0.isRemoved
+            $0.loaded != nil && !$0.isRemoved
                 && (!$0.isStarted || $0.queued.end < $0.applied || !$0.queued.changes.isEmpty || $0.hasNewRows
                     || $0.applied >= $0.noted + Self.longestSilence)
         }
     }
 
-    func didApply(_ changes: [AppliedChange], through index: LogIndex) {
+    func didApply(_ changes: [AppliedChange], through index: LogIndex, featureLevel: UInt32) {
         state.withLock { state in
             if state.isStarted, state.queued.end == state.applied, state.queued.changes.count < Self.mostQueued {
                 state.queued.changes += changes
                 state.queued.end = index.rawValue
             }
-            state.applied = index.rawValue
+            (state.applied, state.featureLevel) = (index.rawValue, featureLevel)
         }
         if hasWork { wake() }
     }

@@ -8,7 +8,7 @@ extension BackupCommand {
         case 1: self = .setCustodians(row.custodians.map(Custodian.init), required: row.threshold)
         case 2: self = .setDestination(row.name, jurisdictions: row.words)
         case 3: self = .issueShares(row.epochs.map { EpochNumber($0) }, custodians: row.words, locations: row.locations)
-        case 4: self = .completeBackup(interval: row.interval)
+        case 4: self = .completeBackup(issuedAt: row.issuedAt, interval: row.interval)
         case 5: self = .confirmWipe(checkValue: [UInt8](row.checkValue), custodian: row.name)
         case 6: self = .beginRestore(backup: row.name)
         case 7: self = .restore(try row.items.map(BackupItem.init(_:)))
@@ -26,7 +26,7 @@ extension BackupCommand {
             (row.kind, row.name, row.words) = (2, location, jurisdictions)
         case .issueShares(let epochs, let custodians, let locations):
             (row.kind, row.epochs, row.words, row.locations) = (3, epochs.map(\.rawValue), custodians, locations)
-        case .completeBackup(let interval): (row.kind, row.interval) = (4, interval)
+        case .completeBackup(let time, let interval): (row.kind, row.issuedAt, row.interval) = (4, time, interval)
         case .confirmWipe(let value, let custodian): (row.kind, row.checkValue, row.name) = (5, Data(value), custodian)
         case .beginRestore(let backup): (row.kind, row.name) = (6, backup)
         case .restore(let items): (row.kind, row.items) = (7, items.map(\.proto))
@@ -113,7 +113,7 @@ extension BackupSettings: StoredRow {
 extension EpochEscrow: StoredRow {
     package init(_ proto: ProtoEscrowRow) throws(CodecError) {
         self.init(checkValue: [UInt8](proto.checkValue), epoch: EpochNumber(proto.epoch))
-        (isRestored, locations) = (proto.restored, proto.locations)
+        (isRestored, isClosed, locations) = (proto.restored, proto.closed, proto.locations)
         (lastBackupAt, wipeAfter) = (try time(proto.lastBackupAt), try time(proto.wipeAfter))
         shares = try proto.shares.map { row throws(CodecError) in
             var share = ShareWipe(custodian: row.custodian)
@@ -125,7 +125,7 @@ extension EpochEscrow: StoredRow {
 
     package var proto: ProtoEscrowRow {
         var row = ProtoEscrowRow()
-        (row.checkValue, row.epoch, row.restored) = (Data(checkValue), epoch.rawValue, isRestored)
+        (row.checkValue, row.epoch, row.restored, row.closed) = (Data(checkValue), epoch.rawValue, isRestored, isClosed)
         (row.lastBackupAt, row.wipeAfter, row.locations) = (lastBackupAt, wipeAfter, locations)
         row.shares = shares.map { share in
             .with {

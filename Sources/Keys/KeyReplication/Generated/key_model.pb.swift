@@ -1563,6 +1563,8 @@ package nonisolated struct ProtoBackupCommandRow: Sendable {
 
   package var items: [ProtoBackupItemRow] = []
 
+  package var issuedAt: Int64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -4832,7 +4834,7 @@ nonisolated extension ProtoBackupItemRow: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0\u{1}words\0\u{1}custodians\0\u{1}threshold\0\u{1}epochs\0\u{1}locations\0\u{1}interval\0\u{3}check_value\0\u{1}items\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0\u{1}words\0\u{1}custodians\0\u{1}threshold\0\u{1}epochs\0\u{1}locations\0\u{1}interval\0\u{3}check_value\0\u{1}items\0\u{3}issued_at\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4850,6 +4852,7 @@ nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobu
       case 8: try { try decoder.decodeSingularInt64Field(value: &self.interval) }()
       case 9: try { try decoder.decodeSingularBytesField(value: &self.checkValue) }()
       case 10: try { try decoder.decodeRepeatedMessageField(value: &self.items) }()
+      case 11: try { try decoder.decodeSingularInt64Field(value: &self.issuedAt) }()
       default: break
       }
     }
@@ -4886,6 +4889,9 @@ nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobu
     if !self.items.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.items, fieldNumber: 10)
     }
+    if self.issuedAt != 0 {
+      try visitor.visitSingularInt64Field(value: self.issuedAt, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4900,6 +4906,7 @@ nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobu
     if lhs.interval != rhs.interval {return false}
     if lhs.checkValue != rhs.checkValue {return false}
     if lhs.items != rhs.items {return false}
+    if lhs.issuedAt != rhs.issuedAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

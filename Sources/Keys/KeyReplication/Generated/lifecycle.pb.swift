@@ -385,6 +385,8 @@ package nonisolated struct ProtoEscrowRow: Sendable {
 
   package var shares: [ProtoEscrowRow.Share] = []
 
+  package var closed: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct Share: Sendable {
@@ -1127,7 +1129,7 @@ nonisolated extension ProtoBackupSettingsRow.Destination: SwiftProtobuf.Message,
 
 nonisolated extension ProtoEscrowRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".EscrowRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}check_value\0\u{1}epoch\0\u{1}restored\0\u{3}last_backup_at\0\u{3}wipe_after\0\u{1}locations\0\u{1}shares\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}check_value\0\u{1}epoch\0\u{1}restored\0\u{3}last_backup_at\0\u{3}wipe_after\0\u{1}locations\0\u{1}shares\0\u{1}closed\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1142,6 +1144,7 @@ nonisolated extension ProtoEscrowRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 5: try { try decoder.decodeSingularInt64Field(value: &self.wipeAfter) }()
       case 6: try { try decoder.decodeRepeatedStringField(value: &self.locations) }()
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.shares) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.closed) }()
       default: break
       }
     }
@@ -1169,6 +1172,9 @@ nonisolated extension ProtoEscrowRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if !self.shares.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.shares, fieldNumber: 7)
     }
+    if self.closed != false {
+      try visitor.visitSingularBoolField(value: self.closed, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1180,6 +1186,7 @@ nonisolated extension ProtoEscrowRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.wipeAfter != rhs.wipeAfter {return false}
     if lhs.locations != rhs.locations {return false}
     if lhs.shares != rhs.shares {return false}
+    if lhs.closed != rhs.closed {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

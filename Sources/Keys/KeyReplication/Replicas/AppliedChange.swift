@@ -35,7 +35,7 @@ package struct AppliedChange: Sendable {
 /// Who writes the audit rows of one replica. Called on the shard's thread; each call must return at once.
 package protocol ChangeObserver: Sendable {
     /// The entries up to `index` are applied; these are the changes since the last call.
-    func didApply(_ changes: [AppliedChange], through index: LogIndex)
+    func didApply(_ changes: [AppliedChange], through index: LogIndex, featureLevel: UInt32)
     /// The rows were replaced as a whole: at start, or by a snapshot.
     func didLoad(at index: LogIndex, featureLevel: UInt32)
     /// The last entry that the log may drop.

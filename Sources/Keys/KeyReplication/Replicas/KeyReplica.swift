@@ -89,7 +89,7 @@ package final class KeyReplica: ReplicatedStateMachine {
     package func didCommit(_ changes: TableChanges, at position: LogPosition) {
         view.update(changes, decoded: cache.keys, at: position)
         cache.committed()
-        observer?.didApply(exchange(&self.changes, with: []), through: position.index)
+        observer?.didApply(exchange(&self.changes, with: []), through: position.index, featureLevel: view.featureLevel)
     }
 
     package func didLoad(_ table: any TableReader, at position: LogPosition) {

@@ -37,11 +37,11 @@ struct BackupTransfer {
     /// Writes the chunks that the archive lacks, then the shares, and last the manifest. A turnover or the loss of the
     /// node ends an attempt, and the next one goes on from the chunks that are there.
     func create(shares: BackupArchive, interval: Int64) async throws -> Written {
-        for _ in 0..<2 {
+        for _ in 0..<5 {
             do {
                 return try await attempt(shares: shares, interval: interval)
             } catch let error as ClientError where [.generationConflict, .unreachable].contains(error.code) {
-                continue
+                try await Task.sleep(for: .seconds(1))
             }
         }
         return try await attempt(shares: shares, interval: interval)

@@ -52,7 +52,7 @@ struct AuditFiles: ParsableArguments {
                 found[change.index] = LostChange(
                     index: change.index, time: plain(line.time), action: plain(line.action),
                     key: name.contains("") ? "" : name.joined(separator: "/"), principal: plain(line.principal),
-                    effect: plain(line.effect))
+                    effect: (line.outcome == "ok" ? "" : "MAY HAVE BEEN REFUSED ") + plain(line.effect))
             }
         }
         return found.values.sorted { $0.index < $1.index }

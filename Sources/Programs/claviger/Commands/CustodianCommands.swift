@@ -195,13 +195,10 @@ struct CustodianKey {
 }
 
 extension Claviger_V1_BackupSettings {
-    /// The newest whole backup's: it and all later ones are never due.
-    private var newest: Escrow? { escrows.last { $0.lastBackup <= lastBackup } }
     private var now: Int64 { Int64(Date().timeIntervalSince1970 * 1000) }
 
-    private func isDue(_ escrow: Escrow) -> Bool {
-        escrow.wipeAfter <= now && escrow.lastBackup < newest?.lastBackup ?? 0
-    }
+    /// The shares of the newest whole backup, and of later ones, are never due.
+    private func isDue(_ escrow: Escrow) -> Bool { escrow.wipeAfter <= now && escrow.lastBackup < lastBackup }
 
     fileprivate func due(for custodian: String) -> [Escrow] {
         escrows.filter { isDue($0) && $0.heldBy.contains(custodian) }
@@ -211,6 +208,6 @@ extension Claviger_V1_BackupSettings {
     /// date in it.
     fileprivate func isDue(_ label: EpochShare.Label) -> Bool {
         escrows.first { Hexadecimal.encode($0.checkValue) == label.epoch.checkValue }.map(isDue)
-            ?? (label.wipeAfter <= now && label.wipeAfter < newest?.wipeAfter ?? 0)
+            ?? (label.wipeAfter <= now && label.wipeAfter < lastBackup)
     }
 }

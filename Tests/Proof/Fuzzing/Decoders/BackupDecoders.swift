@@ -41,7 +41,7 @@ enum BackupDecoders {
         ]
         let bodies: [BackupCommand] = [
             .setCustodians(custodians, required: 2), .setDestination("file://a/b", jurisdictions: ["EU"]),
-            .issueShares([.first], custodians: ["a"], locations: ["b"]), .completeBackup(interval: 5),
+            .issueShares([.first], custodians: ["a"], locations: ["b"]), .completeBackup(issuedAt: 5, interval: 5),
             .confirmWipe(checkValue: [9], custodian: "a"), .beginRestore(backup: "x"), .restore(items), .finishRestore,
         ]
         return bodies.map { KeyCommand(.backup($0), header: CommandHeader(proposedAt: 2_000, principal: "p")) }
