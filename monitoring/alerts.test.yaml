@@ -95,6 +95,14 @@ tests:
         exp_samples: [{labels: '{}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'claviger_audit_unanchored_seconds{job="claviger"}', values: 10x59 60+60x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerAuditUnanchored"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerAuditUnanchored",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'claviger_audit_free_bytes{job="claviger"}', values: 9000000000x59 9000000000-30000000x90}
     promql_expr_test:
       - {expr: 'ALERTS{alertname="ClavigerAuditDiskFilling"}', eval_time: 59m, exp_samples: []}

@@ -106,8 +106,17 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The audit disk of {{ $labels.instance }} is filling up"
-          reason: Nothing removes audit files. There is room for less than two more, or for less than a day.
-          action: Move audit files away.
+          reason: There is room for less than two more files, or for less than a day.
+          action: Run claviger audit prune, or move audit files away.
+
+      - alert: ClavigerAuditUnanchored
+        expr: claviger_audit_unanchored_seconds > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Audit records of {{ $labels.instance }} get no signed head"
+          reason: Until then a change of them is not found. A placement has no quorum, or the log was set back.
+          action: Read the node's log, and run claviger audit verify.
 
       - alert: ClavigerStoreDiskLow
         expr: claviger_storage_free_bytes < 2 * 2^30

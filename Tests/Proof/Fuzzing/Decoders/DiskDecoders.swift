@@ -6,7 +6,10 @@ import Storage
 
 /// What a node reads from its own disk, to which anybody may have written, and the rows of a snapshot.
 enum DiskDecoders {
-    static let all = [logRecord, durableMark, identity, hardState, membership, descriptor, snapshotRows, auditRecord]
+    static let all = [
+        logRecord, durableMark, identity, hardState, membership, descriptor, snapshotRows, auditRecord, auditHead,
+        auditLine,
+    ]
 
     private struct Record: Equatable {
         var group: UInt64
@@ -131,6 +134,21 @@ enum DiskDecoders {
         var sequence: Int64
         var record: AuditRecord
     }
+
+    private static let auditHead = FuzzedDecoder(
+        "audit-head", from: "a holder, or an auditor's file", isCanonical: true,
+        seeds: {
+            let start = AuditPosition(AuditHead(sequence: 7, hash: [UInt8](repeating: 1, count: 32)))
+            return [Array(HeadStatement(placement: "eu", node: "a", replica: 1, log: [2], start: start).text.utf8)]
+        }, decode: { HeadStatement(text: String(decoding: $0, as: UTF8.self)) }, encode: { Array($0.text.utf8) })
+
+    private static let auditLine = FuzzedDecoder(
+        "audit-line", from: "an export", isCanonical: true,
+        seeds: {
+            var record = AuditRecord(time: 0, action: "é", decision: .allow, outcome: .done, node: "a", region: "b")
+            record.change = AuditedChange(group: 2, term: 7, index: 43)
+            return [Array(ExportedRecord(log: "a", sequence: 9, record: record).json.utf8)]
+        }, decode: { ExportedRecord(json: $0) }, encode: { Array($0.json.utf8) })
 
     private static let auditRecord = FuzzedDecoder(
         "audit-record", from: "the disk", isCanonical: true,
