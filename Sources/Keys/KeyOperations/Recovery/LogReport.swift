@@ -14,7 +14,7 @@ package struct LogReport: Hashable, Sendable {
     package let last: LogPosition
     package let commit: LogIndex
     package let term: Term
-    package let hasLeader: Bool
+    package let isLeader: Bool
 
     /// Nil where the replica does not answer, is not there, or has stopped.
     static func ask(_ replica: ReplicaID, about group: GroupID, from service: KeyService) async -> LogReport? {
@@ -27,7 +27,7 @@ package struct LogReport: Hashable, Sendable {
         else { return nil }
         return LogReport(
             last: LogPosition(term: Term(numbers[0]), index: LogIndex(numbers[1])), commit: LogIndex(numbers[2]),
-            term: Term(numbers[3]), hasLeader: numbers[4] != 0)
+            term: Term(numbers[3]), isLeader: numbers[4] != 0)
     }
 
     static func serve(at service: KeyService) {
@@ -40,20 +40,18 @@ package struct LogReport: Hashable, Sendable {
             }
             return PeerBodyWriter(numbers: [
                 report.last.term.rawValue, report.last.index.rawValue, report.commit.rawValue, report.term.rawValue,
-                report.hasLeader ? 1 : 0,
+                report.isLeader ? 1 : 0,
             ]).bytes
         }
     }
 
     private static func own(_ group: GroupID, _ cluster: ClusterNode) async -> LogReport? {
         guard let status = cluster.publishedStatus(of: group), !status.isStopped else { return nil }
-        // A learner never stands for election, and so remembers a leader that fell silent.
-        let hasLeader = status.isLeader || status.leader != .none && cluster.network.isConnected(to: status.leader)
         return await cluster.inspect { store in
             guard let log = try? store.log(of: group), let term = try? log.term(at: log.lastIndex) else { return nil }
             return LogReport(
                 last: LogPosition(term: term, index: log.lastIndex), commit: status.commit, term: status.term,
-                hasLeader: hasLeader)
+                isLeader: status.isLeader)
         }
     }
 }

@@ -115,7 +115,7 @@ package final class RecoveryService: Sendable {
             throw KMSError(.invalidKeyState, "\(name) has its majority, and needs no recovery")
         }
         let age = cluster.freshness(of: group)
-        guard !plan.survivors.contains(where: \.log.hasLeader), age ?? .now - started >= Self.patience else {
+        guard !plan.survivors.contains(where: \.log.isLeader), age ?? .now - started >= Self.patience else {
             throw KMSError(.invalidKeyState, "\(name) had a quorum or was starting a moment ago: try again in 5 s")
         }
         plan.survivors.sort {

@@ -31,6 +31,6 @@ extension FailoverClient {
     ) async throws(ClientError) -> Response {
         try await send(
             method.path, request, route: node.map { .node($0) } ?? .holders(placement: placement, isWrite: true),
-            mayHedge: false, timeout: timeout, extraTime: .nanoseconds(timeout.nanoseconds / 2))
+            mayHedge: method == .getReleaseKey, timeout: timeout, extraTime: .nanoseconds(timeout.nanoseconds / 2))
     }
 }
