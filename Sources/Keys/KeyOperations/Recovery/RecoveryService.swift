@@ -68,6 +68,7 @@ package final class RecoveryService: Sendable {
             // Nothing shows a recovery that began without its record. The directory can fence only once it works.
             _ = try await service.audit.append([record])
             if runtime != nil { try await fence(lost, in: context) }
+            let voters = await federation.members().voters
             let term = plan.survivors.map(\.log.term).max() ?? best.log.term
             do throws(ClusterError) {
                 _ = try await service.cluster.forceSoleMember(of: group, after: term)
@@ -83,8 +84,21 @@ package final class RecoveryService: Sendable {
                         + plan.lost.joined(separator: ", "), cause: error)
             }
             (record.effect, plan.isDone) = (record.effect + ", done", true)
+            if runtime == nil { try await keepVotes(of: voters, in: context) }
             return plan
         }
+    }
+
+    /// Founders vote without being named in a row, so a recovered directory would keep its one voter for ever.
+    private func keepVotes(of voters: [UInt16], in context: RequestContext) async throws(KMSError) {
+        guard let cluster = federation.directory.cluster, cluster.voters.isEmpty,
+            cluster.featureLevel >= FeatureLevel.reconfiguration
+        else { return }
+        let known = Set(voters).filter { federation.directory.node($0)?.isRemoved == false }.sorted()
+        // In the midst of a change they are not a set that can be named: `topology apply` names them then.
+        guard !known.count.isMultiple(of: 2) else { return }
+        _ = try await federation.controller.propose(
+            .setVoters(known), principal: context.principal, deadline: context.deadline)
     }
 
     private func survey(_ group: GroupID, named name: String) async throws(KMSError) -> (RecoveryPlan, [ReplicaID]) {
