@@ -95,7 +95,8 @@ package struct BackupOperator: Sendable {
     /// Restores the newest backup into the empty placement.
     package func restore(at node: String, shares: [String]) async throws -> Restored {
         let options = ["--from", backups, "--node", node, "--yes"] + shares.flatMap { ["--share", $0] }
-        return try await answer(to: ["restore", placement] + options)
+        // It is refused until every holder has registered, and may be repeated.
+        return try await retrying("no restore") { try await answer(to: ["restore", placement] + options) }
     }
 
     /// Nodes need seconds to notice who is gone and who is back, and refuse until then.

@@ -27,11 +27,13 @@ extension FederationUnderTest {
         else { throw TestFailure(placement, "is restored after a backup, when all its holders are wiped") }
         let commands = backups(of: placement)
         try await commands.readmit(lost)
-        try await start(lost)
+        // Empty holders are ready only after the restore.
+        async let started: Void = start(lost)
         let restored = try await commands.restore(at: node, shares: try await commands.release(to: node))
         let restore = RunRecord.Restore(
             placement: placement, backupBegan: backupBegan, index: backup.index, began: began, ended: now)
         state.withLock { $0.restores.append(restore) }
+        try await started
         guard restored.backup == backup.backup, restored.keys == backup.keys else {
             throw TestFailure(placement, "got \(restored) from \(backup)")
         }
