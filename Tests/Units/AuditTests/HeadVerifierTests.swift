@@ -26,10 +26,10 @@ private final class SignedLog {
             var record = AuditFixture.record(0)
             (record.action, record.effect) = (HeadStatement.action, head.text)
             _ = try await log.append([record])
-            log.closeFile(beginningWith: try archive.firstOfOpenFile())
-            // The second has no record, and returns when the first has closed the file.
             _ = try await log.append([AuditFixture.record(99)])
-            _ = try await log.append([AuditRecord]())
+            log.closeFile(beginningWith: try archive.firstOfOpenFile())
+            // A file is closed after the replies of a commit, so the second returns when that is done.
+            for _ in 0..<2 { _ = try await log.append([AuditRecord]()) }
         }
     }
 
@@ -171,6 +171,49 @@ private final class SignedLog {
         }
         try log.archive.remove(try log.archive.oldest())
         #expect(try log.verifyFiles(heads: pruned).fault != nil && log.verify(log.lines(), heads: pruned).fault != nil)
+    }
+
+    @Test("Lines that no head covers are a fault, and those that are not asked for are counted")
+    func foreignLines() async throws {
+        let log = try await SignedLog()
+        let added = [("eu-south", "eu"), ("eu-west", "us"), ("eu-west", "")].map { node, placement in
+            var record = AuditFixture.record(1)
+            record.placement = placement
+            return ExportedRecord(log: node, sequence: 99, record: record).json
+        }
+        let path = log.files.directory + "/export"
+        try Data((try log.lines() + added).joined(separator: "\n").utf8).write(to: URL(fileURLWithPath: path))
+        let cases: [(node: String?, placement: String?, faults: [String], leftOut: Int)] = [
+            (nil, nil, ["eu-south/eu", "eu-west/us"], 0), (nil, "eu", ["eu-south/eu"], 2), ("eu-west", "eu", [], 3),
+        ]
+        for (node, placement, faults, leftOut) in cases {
+            var verifier = try HeadVerifier(
+                heads: [log.sign(log.latest)], keys: log.keys, node: node, placement: placement)
+            try verifier.read(export: path)
+            #expect(verifier.verdicts().filter { $0.fault != nil }.map { "\($0.node)/\($0.placement)" } == faults)
+            #expect(verifier.leftOut == leftOut)
+        }
+    }
+
+    @Test("A node's own answer neither replaces its log nor excuses it") func ownWord() async throws {
+        let (log, other) = (try await SignedLog(), try await SignedLog(seed: 2))
+        let real = HeadAgreement.Shown(key: log.keys[0], head: try log.sign(log.latest))
+        var (statement, key) = (try #require(other.latest), other.keys[0])
+        (statement.replica, key.replica) = (2, 2)
+        let invented = HeadAgreement.Shown(key: key, head: try other.sign(statement))
+        var agreed = HeadAgreement(answers: [[real, invented, invented], [real], [real]], holders: ["eu-west"])
+        #expect(agreed.keys == log.keys && agreed.heads == [real.head] && agreed.unconfirmed == [key])
+
+        var newer = try log.sign(log.latest?.successor)
+        newer.isHolder = false
+        let excuse = [HeadAgreement.Shown(key: real.key, head: newer)]
+        for (answers, holders, isExcused) in [
+            ([excuse], ["eu-west"], false), ([excuse, [real], [real]], [], false),
+            ([excuse, excuse, [real]], [], true),
+        ] {
+            agreed = HeadAgreement(answers: answers, holders: holders)
+            #expect(try (log.verify([String](), heads: agreed.heads).fault == nil) == isExcused)
+        }
     }
 
     @Test("A head counts only with both signatures of its own key") func signatures() async throws {

@@ -11,15 +11,20 @@ package struct HeadVerifier {
     private var checks: [Stream: HeadCheck] = [:]
     private var formerHolders: Set<Stream> = []
     private var withoutHead: [Stream: Int64] = [:]
-    private let node: String?
+    private let node, placement: String?
     private let isWholeLog: Bool
+    /// How many records were of another node or placement than the one that counts.
+    package private(set) var leftOut = 0
 
     /// Throws where a head is not signed by its key.
     /// - Parameters:
     ///   - node: the only node whose heads and records count.
+    ///   - placement: the only placement whose records count, unless they are a whole log.
     ///   - isWholeLog: whether the records are all of that node's, with their hashes.
-    package init(heads: [SignedHead], keys: [HeadKey], node: String?, isWholeLog: Bool = false) throws(EvidenceError) {
-        (self.node, self.isWholeLog) = (node, isWholeLog)
+    package init(
+        heads: [SignedHead], keys: [HeadKey], node: String?, placement: String? = nil, isWholeLog: Bool = false
+    ) throws(EvidenceError) {
+        (self.node, self.placement, self.isWholeLog) = (node, placement, isWholeLog)
         var streams: [Stream: [(head: HeadStatement, isHolder: Bool)]] = [:]
         for signed in heads {
             if let node, let named = HeadStatement(text: signed.statement), named.node != node { continue }
@@ -49,7 +54,9 @@ package struct HeadVerifier {
 
     /// The second pass.
     package mutating func check(_ stored: StoredRecord, of log: String) {
-        for stream in streams(for: stored, of: log) where checks[stream]?.check(stored) == nil {
+        let streams = streams(for: stored, of: log)
+        if streams.isEmpty { leftOut += 1 }
+        for stream in streams where checks[stream]?.check(stored) == nil {
             withoutHead[stream, default: 0] += 1
         }
     }
@@ -66,8 +73,14 @@ package struct HeadVerifier {
             return check.verdict
         }
         return checked
-            + withoutHead.sorted { $0.key < $1.key }.map {
-                HeadVerdict(node: $0.node, placement: $0.placement, unproven: $1, notes: ["there is no head for these"])
+            + withoutHead.sorted { $0.key < $1.key }.map { stream, count in
+                var verdict = HeadVerdict(node: stream.node, placement: stream.placement, unproven: count)
+                if stream.placement.isEmpty {
+                    verdict.notes = ["records of no placement are proven in the node's directory only: not examined"]
+                } else {
+                    verdict.fault = "there is no head for these records"
+                }
+                return verdict
             }
     }
 
@@ -87,6 +100,8 @@ package struct HeadVerifier {
 
     private func streams(for stored: StoredRecord, of log: String) -> [Stream] {
         guard node == nil || node == log else { return [] }
-        return isWholeLog ? Array(checks.keys) : [Stream(node: log, placement: stored.subject?.placement ?? "")]
+        if isWholeLog { return Array(checks.keys) }
+        let named = stored.subject?.placement ?? ""
+        return placement == nil || placement == named ? [Stream(node: log, placement: named)] : []
     }
 }

@@ -1,3 +1,4 @@
+import Bytes
 import Sovereignty
 
 extension KeyStateMachine {
@@ -43,7 +44,9 @@ extension KeyStateMachine {
     private static func put<Table: KeyTable>(
         _ anchor: AuditAnchor, by verifier: any ApprovalVerifier, in table: inout Table
     ) throws(KMSError) {
-        guard table.holder(anchor.replica) != nil else { throw KMSError(.sovereigntyViolation, "only holders anchor") }
+        guard let holder = table.holder(anchor.replica) else {
+            throw KMSError(.sovereigntyViolation, "only holders anchor")
+        }
         guard (1...1024).contains(anchor.statement.count),
             [anchor.publicKeys, anchor.signature].allSatisfy({ (1...4096).contains($0.count) })
         else { throw KMSError(.invalidRequest, "a part of the audit head is missing or too long") }
@@ -55,7 +58,32 @@ extension KeyStateMachine {
         guard anchor.previous == last.map({ verifier.digest($0.previous + $0.statement) }) ?? [] else {
             throw KMSError(.generationConflict, "the audit head does not follow the last one of this holder")
         }
+        guard continues(anchor, of: holder.node, after: last) else {
+            throw KMSError(.invalidRequest, "the text of the audit head does not continue the last one of this holder")
+        }
         table.put(anchor)
+    }
+
+    /// A verifier sees the statement alone, and may lack the one before. So the statement itself must say truly whose it
+    /// is, what it follows and where that ended, and must not end earlier.
+    private static func continues(_ anchor: AuditAnchor, of node: String, after last: AuditAnchor?) -> Bool {
+        // Of a position, only the record's number. Bytes are split, since that depends on no Unicode tables.
+        func field(_ name: String, of anchor: AuditAnchor) -> String {
+            let found = anchor.statement.split(separator: UInt8(ascii: " ")).first { $0.starts(with: "\(name)=".utf8) }
+            let value = found?.dropFirst(name.utf8.count + 1).prefix { $0 != UInt8(ascii: ":") }
+            return String(decoding: value ?? [], as: UTF8.self)
+        }
+        func number(_ name: String, of anchor: AuditAnchor?) -> UInt64? {
+            guard let anchor else { return 0 }
+            return UInt64(field(name, of: anchor))
+        }
+        guard let after = number("after", of: anchor), let end = number("end", of: anchor),
+            let count = number("number", of: anchor), count > 0
+        else { return false }
+        return field("node", of: anchor).utf8.elementsEqual(node.utf8)
+            && number("replica", of: anchor) == anchor.replica
+            && field("previous", of: anchor).utf8.elementsEqual(Hexadecimal.encode(anchor.previous).utf8)
+            && count - 1 == number("number", of: last) && after == number("end", of: last) && end >= after
     }
 
     // MARK: - Rewrapping

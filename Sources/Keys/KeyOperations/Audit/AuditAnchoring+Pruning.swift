@@ -19,7 +19,7 @@ extension AuditAnchoring {
         let starts = try await positions(at: last, in: file)
         let removed = file.start.sequence + 1...last
         let effect = "records \(removed.lowerBound) to \(last) pruned"
-        for name in starts.keys.sorted() {
+        for name in series.filter({ $1.next.start.sequence < last }).keys.sorted() {
             try await service.writeOwnRecord("audit.prune", in: name, effect: effect, for: context)
         }
         try await catchUp()
@@ -28,24 +28,27 @@ extension AuditAnchoring {
         return removed
     }
 
-    /// Where each placement stands at the end of the file, unless its head begins there already.
+    /// Where each placement stands at the end of the file, unless its head begins there already. Where earlier files were
+    /// moved away and this one has no head of a placement, nothing tells: its beginning moves with a later file.
     private func positions(at last: Int64, in file: AuditArchive.File) async throws(KMSError) -> [String: AuditPosition]
     {
-        var scan = AuditScan()
+        var (scan, unknown) = (AuditScan(), Set<String>())
         for (name, series) in series where series.next.start.sequence < last {
             let start = series.next.start
             let known = start.sequence >= file.start.sequence ? start : try await firstHead(of: name, in: file)
-            scan.placements[name] = AuditScan.Progress(position: known)
+            if known == nil { unknown.insert(name) }
+            // The chain is checked in any case.
+            scan.placements[name] = AuditScan.Progress(position: known ?? AuditPosition(file.start))
         }
         try await scan.advance(through: last, in: archive)
         if let fault = scan.placements.values.compactMap(\.fault).first {
             throw KMSError(.corruption, "a damaged audit file is not pruned: \(fault)")
         }
-        return scan.placements.mapValues(\.position)
+        return scan.placements.filter { !unknown.contains($0.key) }.mapValues(\.position)
     }
 
     /// A position inside the file, for when those before it were moved away.
-    private func firstHead(of name: String, in file: AuditArchive.File) async throws(KMSError) -> AuditPosition {
+    private func firstHead(of name: String, in file: AuditArchive.File) async throws(KMSError) -> AuditPosition? {
         let (start, last) = (file.start.sequence, file.last ?? 0)
         for after in stride(from: start, to: last, by: 2000) {
             let heads = try await archive.perform {
@@ -53,6 +56,6 @@ extension AuditAnchoring {
             }
             if let head = heads.first(where: { $0.placement == name && $0.end.sequence >= start }) { return head.end }
         }
-        throw KMSError(.invalidKeyState, "the audit files before record \(start + 1) were moved away: put them back")
+        return nil
     }
 }

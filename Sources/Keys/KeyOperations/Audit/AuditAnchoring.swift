@@ -40,8 +40,9 @@ struct AuditAnchoring: Sendable {
 
     private var replica: UInt64 { service.cluster.replica.rawValue }
 
-    /// Learns what the placements have, and reads the log to its end.
-    mutating func catchUp() async throws(KMSError) {
+    /// Learns what the placements have, and reads the log to its end. A placement that is far behind, as a new one is,
+    /// holds the others up only until `deadline`.
+    mutating func catchUp(until deadline: ContinuousClock.Instant? = nil) async throws(KMSError) {
         let held = runtimes
         for name in series.keys where !held.contains(where: { $0.name.rawValue == name }) {
             (series[name], scan.placements[name]) = (nil, nil)
@@ -56,7 +57,7 @@ struct AuditAnchoring: Sendable {
                 try await resume(runtime, from: stored)
             }
         }
-        try await scan.advance(through: service.audit.statistics.sequence, in: archive)
+        try await scan.advance(through: service.audit.statistics.sequence, in: archive, until: deadline)
         for (name, progress) in scan.placements where progress.fault != nil && progress.waitingSince == nil {
             scan.placements[name]?.waitingSince = series[name]?.next.time
         }
@@ -76,12 +77,30 @@ struct AuditAnchoring: Sendable {
             }
         } else {
             let earlier = runtime.view.auditAnchors.compactMap(HeadStatement.init).filter { $0.log == oldest.log }
-            if let head = earlier.max(by: { $0.end.sequence < $1.end.sequence }), try await contains(head, oldest) {
+            var head = earlier.max { $0.end.sequence < $1.end.sequence }
+            // A restored placement has no anchors, and saved heads count the records that are gone.
+            if head == nil, oldest.start.sequence > 0 { head = try await lastKeptHead(of: name, oldest) }
+            if let head, try await contains(head, oldest) {
                 (next.start, next.end) = (head.start, head.end)
             }
         }
         series[name] = Series(anchored: stored, next: next)
         scan.placements[name] = AuditScan.Progress(position: next.end, fault: fault)
+    }
+
+    /// Among the latest million records: a new placement has none, and the others wait meanwhile.
+    private func lastKeptHead(of name: String, _ oldest: AuditArchive.File) async throws(KMSError) -> HeadStatement? {
+        let last = service.audit.statistics.sequence
+        let start = max(oldest.start.sequence, last - 1_000_000)
+        for through in stride(from: last, to: start, by: -2000) {
+            guard !Task.isCancelled else { throw KMSError(.deadlineExceeded, "the audit log was not read in time") }
+            let heads = try await archive.perform {
+                try $0.rows(after: max(start, through - 2000), through: through, limit: 2000)
+                    .compactMap(HeadStatement.init(keptIn:))
+            }
+            if let head = heads.last(where: { $0.placement == name && $0.log == oldest.log }) { return head }
+        }
+        return nil
     }
 
     private func contains(_ head: HeadStatement, _ oldest: AuditArchive.File) async throws(KMSError) -> Bool {

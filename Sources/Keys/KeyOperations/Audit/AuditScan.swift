@@ -34,11 +34,20 @@ struct AuditScan: Sendable {
 
     var placements: [String: Progress] = [:]
 
-    /// Goes on up to a record that is durable.
-    mutating func advance(through last: Int64, in archive: AuditArchive) async throws(KMSError) {
+    /// Whether the placement is still on its way to where another one stands.
+    func isBehind(_ name: String) -> Bool {
+        guard let own = placements[name], own.fault == nil else { return false }
+        return placements.values.contains { $0.fault == nil && $0.position.sequence > own.position.sequence }
+    }
+
+    /// Goes on up to a record that is durable. After `deadline` only the foremost placements do.
+    mutating func advance(
+        through last: Int64, in archive: AuditArchive, until deadline: ContinuousClock.Instant? = nil
+    ) async throws(KMSError) {
         while true {
             let sound = placements.values.filter { $0.fault == nil }.map(\.position.sequence)
-            guard let from = sound.min(), from < last else { return }
+            let isLate = deadline.map { $0 <= .now } ?? false
+            guard let from = isLate ? sound.max() : sound.min(), from < last else { return }
             guard !Task.isCancelled else { throw KMSError(.deadlineExceeded, "the audit log was not read in time") }
             // Those that are behind catch up with the next one first.
             let end = min(last, from + 2000, sound.filter { $0 > from }.min() ?? .max)

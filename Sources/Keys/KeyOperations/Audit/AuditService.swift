@@ -45,8 +45,8 @@ package final class AuditService: Sendable {
             do throws(KMSError) {
                 let open = try await closeFile(begunBefore: service.wallClock() - schedule.fileAge)
                 try await withAnchoring { anchoring throws(KMSError) in
-                    try await anchoring.catchUp()
-                    for runtime in anchoring.runtimes {
+                    try await anchoring.catchUp(until: .now + schedule.headInterval)
+                    for runtime in anchoring.runtimes where !anchoring.scan.isBehind(runtime.name.rawValue) {
                         // With a head in the open file, the closed ones may be moved away.
                         do throws(KMSError) { try await anchoring.anchor(runtime, closed: open - 1) } catch {
                             observe(error)

@@ -104,7 +104,7 @@ package final class ReportService: Sendable {
         }
     }
 
-    /// This node's public keys and those in the placement's state, and the holders whose keys are not among them.
+    /// This node's public keys and the other present holders', and the holders whose keys the placement lacks.
     package func publicKeys(
         of placement: String, in context: RequestContext
     ) async throws(KMSError) -> (keys: [HolderKeys.Entry], missing: [String]) {
@@ -112,10 +112,10 @@ package final class ReportService: Sendable {
             let view = try await self.service.administered(placement, .createReport, in: context, record: &record).view
             record.effect = "public keys"
             let own = self.service.cluster.replica.rawValue
-            let (anchors, former) = (view.auditAnchors, view.lifecycle.formerHolders.map(\.wipe))
+            let anchors = view.auditAnchors
+            // A former holder's anchor stays, and its key must not verify the reports that it goes on to sign.
             let others = anchors.filter { $0.replica != own }.compactMap { anchor in
-                let node = view.holder(anchor.replica)?.node ?? former.first { $0.replica == anchor.replica }?.node
-                return node.map { HolderKeys.Entry(node: $0, publicKeys: anchor.publicKeys) }
+                view.holder(anchor.replica).map { HolderKeys.Entry(node: $0.node, publicKeys: anchor.publicKeys) }
             }
             let known = Set(anchors.map(\.replica) + [own])
             return (

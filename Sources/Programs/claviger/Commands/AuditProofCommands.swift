@@ -26,28 +26,21 @@ private struct Evidence {
         let holders = placements.filter { sources.map(\.placement).contains($0.name) }.flatMap { placement in
             placement.holders.map { AuditSource(node: $0, placement: placement.name) }
         }
-        var (answered, failed) = (Set<String>(), Set<AuditSource>())
-        for source in sources + (client.asksOthers ? holders.filter { !sources.contains($0) } : []) {
-            if fresh, sources.contains(source) {
-                do {
-                    try add(try await client.auditHeads(of: source.placement, node: source.node, fresh: true))
-                    answered.insert(source.placement)
-                    continue
-                } catch let error as ClientError {
-                    Console.complain("claviger: \(source): no fresh head: \(error)")
-                    failed.insert(source)
-                }
-            }
-            do {
-                try add(try await client.auditHeads(of: source.placement, node: source.node))
-                answered.insert(source.placement)
-            } catch let error as ClientError {
-                if !failed.contains(source) { Console.complain("claviger: \(source): \(error)") }
+        for source in sources where fresh {
+            do throws(ClientError) {
+                _ = try await client.auditHeads(of: source.placement, node: source.node, fresh: true)
+            } catch {
+                Console.complain("claviger: \(source): no fresh head: \(error)")
             }
         }
-        guard !heads.isEmpty, sources.allSatisfy({ answered.contains($0.placement) }) else {
-            throw CommandFailure("no holder has given a head")
+        let asked = sources + (client.asksOthers ? holders.filter { !sources.contains($0) } : [])
+        for name in Set(sources.map(\.placement)).sorted() {
+            let agreed = try await Self.agreement(
+                of: asked.filter { $0.placement == name }, holders: holders.filter { $0.placement == name }, by: client)
+            keys += agreed.keys.filter { !keys.contains($0) }
+            heads += agreed.heads
         }
+        guard !heads.isEmpty else { throw CommandFailure("no holder has given a head") }
         let signed = heads.filter(\.isHolder).compactMap { HeadStatement(text: $0.statement) }
         for holder in holders
         where !signed.contains(where: { $0.node == holder.node && $0.placement == holder.placement }) {
@@ -55,17 +48,45 @@ private struct Evidence {
         }
     }
 
-    private mutating func add(_ found: [Claviger_V1_AuditHeadsResponse.Head]) throws {
-        for head in found {
-            let text = String(decoding: head.statement, as: UTF8.self)
-            guard let statement = HeadStatement(text: text), statement.replica == head.replica else {
-                throw CommandFailure("the head of replica \(head.replica) is not of format 1, or names another")
+    /// Asks the nodes of one placement, and again while they differ in keys: a first head takes a moment to reach all.
+    private static func agreement(
+        of sources: [AuditSource], holders: [AuditSource], by client: FailoverClient
+    ) async throws -> HeadAgreement {
+        var (sources, agreed) = (sources, HeadAgreement(answers: [], holders: []))
+        for round in 0..<4 where round == 0 || !agreed.unconfirmed.isEmpty {
+            if round > 0 { try await Task.sleep(for: .milliseconds(500)) }
+            var answers: [[HeadAgreement.Shown]] = []
+            for source in sources {
+                do {
+                    let found = try await client.auditHeads(of: source.placement, node: source.node)
+                    answers.append(try found.map { try shown($0, by: source) })
+                } catch let error as ClientError {
+                    Console.complain("claviger: \(source): \(error)")
+                    sources.removeAll { $0 == source }
+                }
             }
-            let key = HeadKey(node: statement.node, replica: head.replica, publicKeys: Array(head.publicKeys))
-            let signed = SignedHead(statement: text, signature: Array(head.signature), isHolder: head.isHolder)
-            if !keys.contains(key) { keys.append(key) }
-            if !heads.contains(signed) { heads.append(signed) }
+            guard !answers.isEmpty else { throw CommandFailure("no holder has given a head") }
+            agreed = HeadAgreement(answers: answers, holders: holders.map(\.node))
         }
+        for key in agreed.unconfirmed {
+            let name = "replica \(key.replica) of node \(PrintableText.escaped(key.node))"
+            Console.complain("claviger: a head and key of \(name) are left out: too few holders show them")
+        }
+        return agreed
+    }
+
+    private static func shown(
+        _ head: Claviger_V1_AuditHeadsResponse.Head, by source: AuditSource
+    ) throws -> HeadAgreement.Shown {
+        let text = String(decoding: head.statement, as: UTF8.self)
+        guard let statement = HeadStatement(text: text), statement.replica == head.replica,
+            statement.placement == source.placement
+        else {
+            throw CommandFailure("\(source): the head of replica \(head.replica) is not of format 1, or names another")
+        }
+        return HeadAgreement.Shown(
+            key: HeadKey(node: statement.node, replica: head.replica, publicKeys: Array(head.publicKeys)),
+            head: SignedHead(statement: text, signature: Array(head.signature), isHolder: head.isHolder))
     }
 }
 
@@ -133,8 +154,11 @@ extension AuditCommand {
             }
             var verdicts: [HeadVerdict]
             if let file {
-                var verifier = try HeadVerifier(heads: heads, keys: keys, node: scope.node)
+                var verifier = try HeadVerifier(heads: heads, keys: keys, node: scope.node, placement: scope.placement)
                 try verifier.read(export: file)
+                if verifier.leftOut > 0 {
+                    Console.complain("claviger: lines of other nodes or placements, not examined: \(verifier.leftOut)")
+                }
                 verdicts = verifier.verdicts()
             } else if let files {
                 let directory = try LogDirectory(files)
