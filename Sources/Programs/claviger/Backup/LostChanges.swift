@@ -39,7 +39,8 @@ struct AuditFiles: ParsableArguments {
         var found: [UInt64: LostChange] = [:]
         for path in audit {
             try Self.read(path) { line in
-                guard let change = line.change, change.group == group, change.index > index, line.outcome != nil,
+                guard let change = line.change, change.group == group, change.index > index,
+                    line.action != "createBackup",
                     ["ok", "outcomeUnknown"].contains(line.outcome), change.term >= term || change.term == 0
                 else { return }
                 let plain = { (text: String?) in
