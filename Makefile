@@ -34,7 +34,7 @@ ROOT ?= /var/tmp/claviger-debian-12
 
 # Test targets that start programs. They run apart: the runner's watch over exit tests takes the first dead child of any kind
 # for its own and waits for ever behind one that is not.
-SPAWNING := ^(IdentityTests|LocalDeploymentTests|ChaosTests|SealingTests)\.
+SPAWNING := ^(IdentityTests|LocalDeploymentTests|ChaosTests|ObjectStorageTests|SealingTests)\.
 # Starts a federation for nearly every test: one at a time, so that each finds the machine free.
 FEDERATIONS := ^IntegrationTests\.
 # Test targets that hold real connections to deadlines: one after another, so that they do not starve each other.
@@ -52,11 +52,13 @@ deps: ## install the Debian packages that are missing
 deps-protos:
 	@$(call install,protobuf-compiler)
 
-# gRPC's own clients, Python's cryptography and SoftHSM: tests that judge by them say so where they are missing.
+# gRPC's own clients, Python's cryptography, moto and SoftHSM: tests that judge by them say so where they are missing.
 deps-interop:
 	@$(call install,golang-go golang-google-grpc-dev python3-grpcio python3-venv softhsm2 opensc)
 	@test -x .build/cryptography/bin/pip || python3 -m venv .build/cryptography
 	@.build/cryptography/bin/pip install --quiet --disable-pip-version-check 'cryptography==48.*'
+	@test -x .build/moto/bin/pip || python3 -m venv .build/moto
+	@.build/moto/bin/pip install --quiet --disable-pip-version-check 'moto[s3]==5.2.*' 'flask==3.*' 'flask-cors==6.*'
 
 # The measure for failover, and an HSM that can be taken away.
 deps-chaos:
