@@ -72,9 +72,7 @@ extension FederationUnderTest {
         let own = search.search(of: placement)
         var (onDisk, inMemory) = (false, false)
         for holder in nodes(of: placement) {
-            if !onDisk, !state.withLock({ $0.wiped.contains(holder) }) {
-                onDisk = try await !searchDisk(of: holder, own).isEmpty
-            }
+            if !onDisk { onDisk = try await !searchDisk(of: holder, own).isEmpty }
             if !inMemory { inMemory = try await !searchMemory(of: holder, own).isEmpty }
             if onDisk, inMemory { return }
         }
