@@ -53,7 +53,8 @@ struct RecoveryTests {
         try await shell.run(
             """
             for name in ann bob eve; do claviger approval sign request --key $name --out $name.signed --yes; done
-            sed 's/eu-central/eu-north/' request > other; claviger approval sign other --key bob --out other.signed --yes
+            sed 's/eu-central/eu-north/' request > other
+            claviger approval sign other --key bob --out other.signed --yes
             """)
         // One that is good, and beside it the same again, one by no approver, and one for another recovery.
         let approvals = ["ann", "ann", "eve", "other"].map { " --approval \($0).signed" }

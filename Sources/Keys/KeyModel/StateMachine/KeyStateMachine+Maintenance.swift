@@ -64,8 +64,8 @@ extension KeyStateMachine {
         table.put(anchor)
     }
 
-    /// A verifier sees the statement alone, and may lack the one before. So the statement itself must say truly whose it
-    /// is, what it follows and where that ended, and must not end earlier.
+    /// A verifier sees the statement alone, and may lack the one before. So the statement itself must say truly whose
+    /// it is, what it follows and where that ended, and must not end earlier.
     private static func continues(_ anchor: AuditAnchor, of node: String, after last: AuditAnchor?) -> Bool {
         // Of a position, only the record's number. Bytes are split, since that depends on no Unicode tables.
         func field(_ name: String, of anchor: AuditAnchor) -> String {

@@ -28,8 +28,8 @@ extension AuditAnchoring {
         return removed
     }
 
-    /// Where each placement stands at the end of the file, unless its head begins there already. Where earlier files were
-    /// moved away and this one has no head of a placement, nothing tells: its beginning moves with a later file.
+    /// Where each placement stands at the end of the file, unless its head begins there already. Where earlier files
+    /// were moved away and this one has no head of a placement, nothing tells: its beginning moves with a later file.
     private func positions(at last: Int64, in file: AuditArchive.File) async throws(KMSError) -> [String: AuditPosition]
     {
         var (scan, unknown) = (AuditScan(), Set<String>())

@@ -37,7 +37,8 @@ struct ScheduleRules {
         return missingLoad(for: item.step.fault)
     }
 
-    /// What a restore may lose is known only of keys that are made once, and of versions, in the log that was backed up.
+    /// What a restore may lose is known only of keys that are made once, and of versions, in the log that was backed
+    /// up.
     private func problem(restoring placement: String, after earlier: [Fault]) -> String? {
         let (backUp, restore) = (
             Fault.change(.backUp(placement: placement)), Fault.change(.restore(placement: placement))
