@@ -110,29 +110,43 @@ struct AuditFollower {
             (last.newestFirst, last.limit) = (true, 1)
             cursor[source] = try await source.read(last, by: client) { _ in false }
         }
-        request.after = cursor[source]?.sequence ?? 0
-        let (page, records) = try await source.page(request, by: client)
-        if let place = cursor[source] {
-            guard place.log == Hexadecimal.encode(page.log) else {
-                Console.complain("claviger: \(source): the log is a new one; the former ended after \(place.sequence)")
-                cursor[source] = nil
-                return try await step(source)
-            }
-            guard page.last >= place.sequence else {
-                throw ClientError(.corruption, "the log ends at \(page.last), and had record \(place.sequence) before")
-            }
-            if page.first - 1 > place.sequence {
-                Console.complain("claviger: \(source): records \(place.sequence + 1) to \(page.first - 1) are gone")
-            }
+        while true {
+            request.after = cursor[source]?.sequence ?? 0
+            let (page, records) = try await source.page(request, by: client)
+            guard try continues(with: page, of: source) else { continue }
+            progress[source, default: Progress()].lag = page.last - request.after
+            if !records.isEmpty { try await destination.deliver(records) }
+            try advance(behind: page, of: source)
+            return page
         }
-        progress[source, default: Progress()].lag = page.last - request.after
-        if !records.isEmpty { try await destination.deliver(records) }
+    }
+
+    /// False for a new log, which is then read from its beginning. Inlined into `step`, this and the next function
+    /// crash the optimizer (Swift 6.3).
+    @inline(never)
+    private mutating func continues(with page: AuditSource.Page, of source: AuditSource) throws -> Bool {
+        guard let place = cursor[source] else { return true }
+        guard place.log == Hexadecimal.encode(page.log) else {
+            Console.complain("claviger: \(source): the log is a new one; the former ended after \(place.sequence)")
+            cursor[source] = nil
+            return false
+        }
+        guard page.last >= place.sequence else {
+            throw ClientError(.corruption, "the log ends at \(page.last), and had record \(place.sequence) before")
+        }
+        if page.first - 1 > place.sequence {
+            Console.complain("claviger: \(source): records \(place.sequence + 1) to \(page.first - 1) are gone")
+        }
+        return true
+    }
+
+    @inline(never)
+    private mutating func advance(behind page: AuditSource.Page, of source: AuditSource) throws {
         let before = cursor
         (cursor[source], cursor.file) = (AuditCursor.Place(page, sequence: page.next), destination.end)
         if let cursorPath, cursor != before { try cursor.write(to: cursorPath) }
         progress[source]?.lag = page.last - page.next
         if !page.truncated { progress[source]?.caughtUp = Int64(Date().timeIntervalSince1970) }
-        return page
     }
 
     /// For the textfile collector of a node exporter.
