@@ -40,6 +40,8 @@ struct AuditCursor: Codable, Equatable {
         set { places["\(source.node)/\(source.placement)"] = newValue }
     }
 
+    // Inlined into an async function this crashes the optimizer (Swift 6.3).
+    @inline(never)
     func write(to path: String) throws {
         try PrivateFile.write(try Output.json(self) + "\n", to: path, replacing: true)
     }

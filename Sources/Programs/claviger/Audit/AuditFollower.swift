@@ -121,9 +121,7 @@ struct AuditFollower {
         }
     }
 
-    /// False for a new log, which is then read from its beginning. Inlined into `step`, this and the next function
-    /// crash the optimizer (Swift 6.3).
-    @inline(never)
+    /// False for a new log, which is then read from its beginning.
     private mutating func continues(with page: AuditSource.Page, of source: AuditSource) throws -> Bool {
         guard let place = cursor[source] else { return true }
         guard place.log == Hexadecimal.encode(page.log) else {
@@ -140,7 +138,6 @@ struct AuditFollower {
         return true
     }
 
-    @inline(never)
     private mutating func advance(behind page: AuditSource.Page, of source: AuditSource) throws {
         let before = cursor
         (cursor[source], cursor.file) = (AuditCursor.Place(page, sequence: page.next), destination.end)
