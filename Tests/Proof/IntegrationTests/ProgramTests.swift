@@ -76,7 +76,8 @@ struct ProgramTests {
     func variables() async throws {
         let named = try await dump("claviger").matches(of: /CLAVIGER_[A-Z_]+/).map { String($0.output) }
         #expect(named.count >= 3)
-        #expect(try CommandLinePage().variables == Set(named).union(["CLAVIGER_BENCH_PROGRESS"]))
+        let others = ["CLAVIGER_ANOMALY_LEARNING", "CLAVIGER_BENCH_PROGRESS"]
+        #expect(try CommandLinePage().variables == Set(named).union(others))
     }
 
     private func dump(_ program: String) async throws -> String {

@@ -92,12 +92,15 @@ struct RollingRestartTests {
         var runs: [String: [String]] = [:]
         for name in TestFederation.holders {
             let directory = "\(federation.files(name).dataPath)/audit"
-            var last: Int64 = 0
+            var (last, attempts) = (Int64(0), Set<AuditRecord>())
             while true {
                 let entries = try AuditReader.entries(directory: directory, after: last, limit: 5000)
                 guard let end = entries.last?.sequence else { break }
                 last = end
-                for record in entries.map(\.record) where !record.requestID.hasPrefix("#") {
+                // Every holder has the row of a change, once for each entry that one attempt of the call proposed.
+                for var record in entries.map(\.record) where !record.requestID.hasPrefix("#") && record.node == name {
+                    record.change = nil
+                    guard attempts.insert(record).inserted else { continue }
                     runs[record.requestID, default: []].append(
                         "\(record.action) at \(name): \(record.outcome.rawValue)")
                 }
