@@ -67,10 +67,10 @@ extension KeyService {
     func amend(_ record: inout AuditRecord, effect: String) {
         record.effect = effect
         guard record.isInLog else { return }
+        // The call succeeds although its last entry may have been refused, and this record says so.
+        record.outcome = .done
         var second = record
-        (second.outcome, second.change) = (
-            .done, record.change.map { .init(group: $0.group, term: 0, index: $0.index) }
-        )
+        second.change?.term = 0
         audit.append(batch: [second]) { _ in }
     }
 
