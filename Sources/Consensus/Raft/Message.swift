@@ -89,10 +89,9 @@ extension Message {
 
     private var isInRange: Bool {
         let snapshotPosition = snapshot?.metadata.position ?? .zero
-        return [
-            term.rawValue, logTerm.rawValue, index.rawValue, commit.rawValue, rejectHint.rawValue,
-            snapshotPosition.term.rawValue, snapshotPosition.index.rawValue,
-        ].allSatisfy { $0 < Self.plausibleLimit }
+        let term = max(term, logTerm, snapshotPosition.term)
+        let index = max(max(index, commit), rejectHint, snapshotPosition.index)
+        return max(term.rawValue, index.rawValue) < Self.plausibleLimit
     }
 
     /// Whether the entries continue at `index` with terms that never fall and never exceed the sender's.

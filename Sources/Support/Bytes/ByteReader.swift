@@ -1,10 +1,13 @@
 /// Reads a value from front to back. Every read answers nil when too few bytes are left; nothing traps.
 ///
 /// Generic, so that a secret is read where it stands, in locked memory, and is copied nowhere else.
+///
+/// Other modules specialize it only with `@usableFromInline`; the code for any collection is far slower.
+@usableFromInline
 package struct ByteReader<Source: RandomAccessCollection> where Source.Element == UInt8, Source.Index == Int {
     @usableFromInline let bytes: Source
     /// How many bytes were read.
-    package var offset = 0
+    @usableFromInline package var offset = 0
 
     @inlinable package init(_ bytes: Source) { self.bytes = bytes }
 

@@ -5,25 +5,27 @@ package import Wire
 extension ClusterNode: PeerNetworkDelegate {
     package func peerWillConnect(_ peer: PeerIdentity, hello: PeerHello) -> String? {
         let (refusal, isNew) = peerDisks.judge(hello)
-        if isNew { post(.fact(key: PeerDiskRegistry.key(hello.replica), value: hello.store)) }
+        if isNew { shards.all[0].post(.fact(key: PeerDiskRegistry.key(hello.replica), value: hello.store)) }
         return refusal?.text
     }
 
     package func peerDidConnect(_ peer: PeerIdentity, hello: PeerHello) {
         diskAcceptance.accepted(by: peer)
         gate.connected(peer)
-        post(.peerUp(peer.replica))
+        shards.broadcast { .peerUp(peer.replica) }
+        watchers.tell(nil)
     }
 
     package func peerDidDisconnect(_ peer: PeerIdentity, because reason: PeerDisconnect) {
         gate.disconnected(peer)
         if case .refused(let text) = reason { diskAcceptance.refused(text, by: peer.name) }
-        post(.peerDown(peer.replica, died: reason == .reset))
+        shards.broadcast { .peerDown(peer.replica, died: reason == .reset) }
+        watchers.tell(nil)
     }
 
     package func peer(_ peer: PeerIdentity, sent frames: [PeerFrame]) {
         let permitted = gate.incoming(frames, from: peer)
-        if !permitted.isEmpty { post(.frames(permitted)) }
+        if !permitted.isEmpty { shards.deliver(permitted) }
     }
 
     package func peerDidRefuse(_ peer: PeerAddress, because reason: String) {

@@ -6,13 +6,14 @@ import Wire
 
 /// A node's part in every group it holds: proposals, reads, membership and snapshots.
 ///
-/// The thread-safe face of one shard. Nothing here knows what the groups replicate.
+/// The thread-safe face of its shards. Nothing here knows what the groups replicate.
 package final class ClusterNode: Sendable {
     package let identity: StoreIdentity
     package let network: any PeerNetwork
     /// This node in every group it belongs to.
     package var replica: ReplicaID { identity.replica }
-    private let shard: GroupShard<NetworkOutbox>
+    let shards: ShardSet
+    let watchers = Watchers()
     private let published = Mutex<[GroupID: PublishedGroupStatus]>([:])
     package let peerDisks: PeerDiskRegistry
     package let diskAcceptance: DiskAcceptance
@@ -41,36 +42,54 @@ package final class ClusterNode: Sendable {
             throw .storage("\(error)")
         }
         diskAcceptance = DiskAcceptance(own: identity.replica)
-        // SAFETY: used here until the shard has it, and by the shard's thread alone once that starts.
-        nonisolated(unsafe) let core = ShardCore(
-            configuration: configuration, store: store, outbox: NetworkOutbox(network: network, gate: gate),
-            fatal: fatal)
-        let loaded = try core.load(machineFor: machineFor)
-        published.withLock { published in for status in loaded { published[status.group] = status } }
-        let inbox = LateInbox()
-        snapshots = SnapshotSender(network: network, gate: gate) { inbox.post($0) }
-        let sender = snapshots
-        shard = GroupShard(core: core) { effects in
-            for completion in effects.completions { completion() }
-            for notice in effects.notices { observer(notice) }
-            for dispatch in effects.snapshots { sender.send(dispatch) }
+        let late = LateShards()
+        let sender = SnapshotSender(network: network, gate: gate) { event in
+            if case .snapshotSent(let group, let replica, let succeeded) = event {
+                late.shards?[group].post(.snapshotSent(group, to: replica, succeeded: succeeded))
+            }
         }
-        inbox.attach(shard)
-        space = volume.map { SpaceMonitor($0) { inbox.post(.space($0)) } }
+        snapshots = sender
+        let stores = [store] + (1..<max(1, configuration.threads)).compactMap { _ in store.makeHandle() }
+        var all: [ShardSet.Shard] = []
+        for (place, store) in stores.enumerated() {
+            // SAFETY: used here until the shard has it, and by the shard's thread alone once that starts.
+            nonisolated(unsafe) let core = ShardCore(
+                configuration: configuration, store: store, outbox: NetworkOutbox(network: network, gate: gate),
+                fatal: fatal)
+            let loaded = try core.load(
+                where: { ShardSet.place(of: $0, among: stores.count) == place }, machineFor: machineFor)
+            published.withLock { published in for status in loaded { published[status.group] = status } }
+            all.append(
+                GroupShard(core: core) { [watchers] effects in
+                    for completion in effects.completions { completion() }
+                    for notice in effects.notices { observer(notice) }
+                    for dispatch in effects.snapshots { sender.send(dispatch) }
+                    for group in effects.changed { watchers.tell(group) }
+                })
+        }
+        let shards = ShardSet(all: all)
+        self.shards = shards
+        late.attach(shards)
+        space = volume.map { [watchers] volume in
+            SpaceMonitor(volume) { level in
+                shards.broadcast { .space(level) }
+                watchers.tell(nil)
+            }
+        }
         serveSnapshots()
     }
 
-    /// Starts the shard's thread. Call once, before the network starts.
+    /// Starts the shards' threads. Call once, before the network starts.
     package func start() {
         // First of all, so that a node that starts on a full disk takes nothing.
         space?.begin()
-        shard.start()
+        for shard in shards.all { shard.start() }
     }
 
-    /// Ends the shard's thread and closes the store. Waiting callers are answered first. Blocks.
+    /// Ends the shards' threads and closes the store. Waiting callers are answered first. Blocks.
     package func stop() {
         space?.stop()
-        shard.stop()
+        shards.stop()
     }
 
     /// The group's status as of its last turn; nil when this node does not hold it.
@@ -79,7 +98,9 @@ package final class ClusterNode: Sendable {
         published.withLock { $0.values.sorted { $0.group < $1.group } }
     }
 
-    func post(_ event: sending ShardEvent) { shard.post(event) }
+    /// Tells `body` of a group that came, went or stopped here, or has another leader, term or applied index; with nil,
+    /// that a peer came or went or the level of free space changed. It is called on any thread and must return at once.
+    package func watch(_ body: @escaping @Sendable (GroupID?) -> Void) { watchers.add(body) }
 
     /// Lets a guard decide which peers get a group's bytes and which groups this node takes in. Set before `start`.
     package func guardGroups(by rule: any GroupGuard) { gate.setRule(rule) }
@@ -94,22 +115,24 @@ package final class ClusterNode: Sendable {
         throws(ClusterError) -> PublishedGroupStatus
     {
         let handover = Handover(machine)
-        let status = try await shard.ask { .createGroup(specification, handover.machine, $0) }
+        let status = try await shards[specification.group].ask { .createGroup(specification, handover.machine, $0) }
         published.withLock { $0[specification.group] = status }
+        watchers.tell(specification.group)
         return status
     }
 
     package func removeGroup(_ group: GroupID) async throws(ClusterError) {
         let error: ClusterError? = await withCheckedContinuation { continuation in
-            shard.post(.removeGroup(group) { continuation.resume(returning: $0) })
+            shards[group].post(.removeGroup(group) { continuation.resume(returning: $0) })
         }
         published.withLock { $0[group] = nil }
+        watchers.tell(group)
         if let error { throw error }
     }
 
     /// Says which replicas should lead a group, best first.
     package func preferLeaders(_ replicas: [ReplicaID], of group: GroupID) {
-        shard.post(.preferLeaders(group, replicas))
+        shards[group].post(.preferLeaders(group, replicas))
     }
 
     // MARK: Writes
@@ -118,14 +141,28 @@ package final class ClusterNode: Sendable {
     package func propose(_ payload: [UInt8], to group: GroupID, timeout: Duration) async throws(ClusterError)
         -> AppliedProposal
     {
-        try await shard.ask { .propose(group, payload, deadline: timeout.fromNow, $0) }
+        try await shards[group].ask { .propose(group, payload, deadline: timeout.fromNow, $0) }
     }
 
     /// As `propose`, for callers that have no task. The completion comes on the shard's thread and must return at once.
     package func propose(
         _ payload: [UInt8], to group: GroupID, timeout: Duration, completion: @escaping ProposalCompletion
     ) {
-        shard.post(.propose(group, payload, deadline: timeout.fromNow, completion))
+        shards[group].post(.propose(group, payload, deadline: timeout.fromNow, completion))
+    }
+
+    /// Proposes commands in one turn, so that they share appends and syncs, and waits for the outcome of each.
+    package func propose(
+        _ payloads: [[UInt8]], to group: GroupID, timeout: Duration
+    ) async -> [Result<AppliedProposal, ClusterError>] {
+        guard !payloads.isEmpty else { return [] }
+        return await withCheckedContinuation { continuation in
+            let (outcomes, deadline) = (Outcomes(count: payloads.count, continuation), timeout.fromNow)
+            shards[group].post(
+                payloads.enumerated().map { place, payload in
+                    .propose(group, payload, deadline: deadline) { outcomes.set($0, at: place) }
+                })
+        }
     }
 
     /// Changes the members of a group. Returns whether the state machine admitted it.
@@ -133,21 +170,21 @@ package final class ClusterNode: Sendable {
         async
         throws(ClusterError) -> Bool
     {
-        let applied = try await shard.ask { .changeMembership(group, change, deadline: timeout.fromNow, $0) }
+        let applied = try await shards[group].ask { .changeMembership(group, change, deadline: timeout.fromNow, $0) }
         return applied.outcome as? Bool ?? false
     }
 
     /// Hands the group's leadership to `target`, or to the best successor when it is nil. Only a leader can.
     package func transferLeadership(of group: GroupID, to target: ReplicaID?) async throws(ClusterError) {
         let error: ClusterError? = await withCheckedContinuation { continuation in
-            shard.post(.transferLeadership(group, to: target) { continuation.resume(returning: $0) })
+            shards[group].post(.transferLeadership(group, to: target) { continuation.resume(returning: $0) })
         }
         if let error { throw error }
     }
 
     /// Has every replica compare the digest of its rows with this leader's. Returns the digest they agree on.
     package func verifyDigests(of group: GroupID, timeout: Duration) async throws(ClusterError) -> [UInt8] {
-        let applied = try await shard.ask { .verifyDigests(group, deadline: timeout.fromNow, $0) }
+        let applied = try await shards[group].ask { .verifyDigests(group, deadline: timeout.fromNow, $0) }
         guard let digest = applied.outcome as? [UInt8] else { throw .refused("no digest was compared") }
         return digest
     }
@@ -155,7 +192,7 @@ package final class ClusterNode: Sendable {
     /// Goes on with a group whose majority is gone for good: commits this replica's whole log, in a term beyond
     /// `term`, and makes it the only member. Returns the place where the new history begins.
     package func forceSoleMember(of group: GroupID, after term: Term) async throws(ClusterError) -> LogPosition {
-        try await shard.ask { .forceSoleMember(group, after: term, $0) }
+        try await shards[group].ask { .forceSoleMember(group, after: term, $0) }
     }
 
     // MARK: Reads
@@ -163,13 +200,13 @@ package final class ClusterNode: Sendable {
     /// Waits until everything that was acknowledged anywhere before the call is applied here (ReadIndex, Ongaro's
     /// thesis 6.4).
     package func barrier(_ group: GroupID, timeout: Duration) async throws(ClusterError) -> LogIndex {
-        try await shard.ask { .read(group, deadline: timeout.fromNow, $0) }
+        try await shards[group].ask { .read(group, deadline: timeout.fromNow, $0) }
     }
 
     /// Waits until `index` is applied here: how a read honours a consistency token.
     package func waitApplied(_ index: LogIndex, of group: GroupID, timeout: Duration) async throws(ClusterError) {
         if let status = publishedStatus(of: group), status.applied >= index { return }
-        _ = try await shard.ask { .waitApplied(group, index, deadline: timeout.fromNow, $0) }
+        _ = try await shards[group].ask { .waitApplied(group, index, deadline: timeout.fromNow, $0) }
     }
 
     /// How long ago the group's state here was confirmed by a quorum; nil if never, or if the replica must not serve.
@@ -180,22 +217,26 @@ package final class ClusterNode: Sendable {
 
     /// Every group's condition in full.
     package func statuses() async -> [GroupStatus] {
-        await withCheckedContinuation { continuation in
-            shard.post(.status { continuation.resume(returning: $0) })
+        var statuses: [GroupStatus] = []
+        for each in shards.all {
+            statuses += await withCheckedContinuation { continuation in
+                each.post(.status { continuation.resume(returning: $0) })
+            }
         }
+        return statuses.sorted { $0.group < $1.group }
     }
 
-    /// Runs `body` with the store on the shard's thread.
-    package func inspect<Value: Sendable>(_ body: @escaping @Sendable (any NodeStore) -> Value) async -> Value {
+    /// Runs `body` with the store on the thread of the group's shard. It must not use another group.
+    package func inspect<Value: Sendable>(_ group: GroupID, _ body: @escaping @Sendable (any NodeStore) -> Value) async -> Value {
         await withCheckedContinuation { continuation in
-            shard.post(.inspect { continuation.resume(returning: body($0)) })
+            shards[group].post(.inspect { continuation.resume(returning: body($0)) })
         }
     }
 
     /// Hands every leadership to another node, takes none from now on, and waits until none is left or `timeout` has
     /// passed.
     package func drain(timeout: Duration) async {
-        shard.post(.drain)
+        shards.broadcast { .drain }
         let deadline = ContinuousClock.now + timeout
         while ContinuousClock.now < deadline, publishedStatuses.contains(where: { $0.isLeader && !$0.isStopped }) {
             try? await Task.sleep(for: .milliseconds(20))
@@ -203,24 +244,24 @@ package final class ClusterNode: Sendable {
     }
 
     /// May lead again after `drain`.
-    package func endDrain() { shard.post(.endDrain) }
+    package func endDrain() { shards.broadcast { .endDrain } }
 
     // MARK: Snapshots coming in
 
     private func serveSnapshots() {
-        let shard = shard
+        let shards = shards
         let gate = gate
         network.serve(.snapshotOffer) { peer, bytes in
             let offer = try SnapshotOffer(decoding: bytes)
             guard offer.from == peer.replica else { throw ClusterError.refused("the offer names another sender") }
             guard gate.mayReceive(offer.group, from: peer) else { throw SnapshotSender.outside(offer.group) }
-            return SnapshotWire.encode(next: try await shard.ask { .snapshotOffer(offer, $0) })
+            return SnapshotWire.encode(next: try await shards[offer.group].ask { .snapshotOffer(offer, $0) })
         }
         network.serve(.snapshotChunk) { peer, bytes in
             let (offer, chunk) = try SnapshotWire.decodeChunk(bytes)
             guard offer.from == peer.replica else { throw ClusterError.refused("the chunk names another sender") }
             guard gate.mayReceive(offer.group, from: peer) else { throw SnapshotSender.outside(offer.group) }
-            return SnapshotWire.encode(next: try await shard.ask { .snapshotChunk(offer, chunk, $0) })
+            return SnapshotWire.encode(next: try await shards[offer.group].ask { .snapshotChunk(offer, chunk, $0) })
         }
     }
 }
@@ -245,11 +286,40 @@ private final class Handover: Sendable {
     init(_ machine: sending any ReplicatedStateMachine) { self.machine = machine }
 }
 
-/// Lets the snapshot sender be made before the shard that it reports to.
-private final class LateInbox: Sendable {
-    private let shard = Mutex<GroupShard<NetworkOutbox>?>(nil)
-    func attach(_ shard: GroupShard<NetworkOutbox>) { self.shard.withLock { $0 = shard } }
-    func post(_ event: sending ShardEvent) { shard.withLock { $0 }?.post(event) }
+/// Lets the snapshot sender be made before the shards that it reports to.
+private final class LateShards: Sendable {
+    private let state = Mutex<ShardSet?>(nil)
+    var shards: ShardSet? { state.withLock { $0 } }
+    func attach(_ shards: ShardSet) { state.withLock { $0 = shards } }
+}
+
+/// Collects the outcomes of proposals, and hands them over with the last one.
+private final class Outcomes: Sendable {
+    typealias Outcome = Result<AppliedProposal, ClusterError>
+
+    private let state: Mutex<(all: [Outcome], open: Int)>
+    private let continuation: CheckedContinuation<[Outcome], Never>
+
+    init(count: Int, _ continuation: CheckedContinuation<[Outcome], Never>) {
+        state = Mutex((Array(repeating: .failure(.outcomeUnknown), count: count), count))
+        self.continuation = continuation
+    }
+
+    func set(_ outcome: Outcome, at place: Int) {
+        let all = state.withLock { state in
+            state.all[place] = outcome
+            state.open -= 1
+            return state.open == 0 ? state.all : nil
+        }
+        if let all { continuation.resume(returning: all) }
+    }
+}
+
+/// Who wants to hear of changes.
+final class Watchers: Sendable {
+    private let bodies = Mutex<[@Sendable (GroupID?) -> Void]>([])
+    func add(_ body: @escaping @Sendable (GroupID?) -> Void) { bodies.withLock { $0.append(body) } }
+    func tell(_ group: GroupID?) { for body in bodies.withLock({ $0 }) { body(group) } }
 }
 
 extension Duration {

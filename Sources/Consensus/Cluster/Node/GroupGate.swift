@@ -34,6 +34,7 @@ package final class GroupGate: Sendable {
             switch frame {
             case .message(let group, _): permits(group, ask)
             case .beats(let beats, _, _): beats.allSatisfy { permits($0.group, ask) }
+            case .nodeHeartbeat(let heartbeat): heartbeat.groups.allSatisfy { permits($0.group, ask) }
             }
         }
 
@@ -43,20 +44,11 @@ package final class GroupGate: Sendable {
         ) {
             if frames.allSatisfy({ permits($0, ask) }) { return (frames, 0) }
             var withheld: UInt64 = 0
-            var selected: [PeerFrame] = []
-            selected.reserveCapacity(frames.count)
-            for frame in frames {
-                switch frame {
-                case .message(let group, _):
-                    if permits(group, ask) { selected.append(frame) } else { withheld += 1 }
-                case .beats(let beats, let from, let to):
-                    let kept = beats.filter { permits($0.group, ask) }
-                    withheld += UInt64(beats.count - kept.count)
-                    if kept.count == beats.count {
-                        selected.append(frame)
-                    } else if !kept.isEmpty {
-                        selected.append(.beats(kept, from: from, to: to))
-                    }
+            let selected = frames.compactMap { frame in
+                frame.filter { group in
+                    if permits(group, ask) { return true }
+                    withheld += 1
+                    return false
                 }
             }
             return (selected, withheld)
@@ -155,4 +147,19 @@ package final class GroupGate: Sendable {
 package struct WithheldFrames: Hashable, Sendable {
     package var sent: UInt64 = 0
     package var received: UInt64 = 0
+}
+
+extension PeerFrame {
+    /// The frame with only what is about these groups; nil if that is nothing.
+    func filter(_ isIncluded: (GroupID) -> Bool) -> PeerFrame? {
+        switch self {
+        case .message(let group, _): return isIncluded(group) ? self : nil
+        case .beats(let beats, let from, let to):
+            let kept = beats.filter { isIncluded($0.group) }
+            return kept.isEmpty ? nil : .beats(kept, from: from, to: to)
+        case .nodeHeartbeat(var heartbeat):
+            heartbeat.groups.removeAll { !isIncluded($0.group) }
+            return heartbeat.groups.isEmpty ? nil : .nodeHeartbeat(heartbeat)
+        }
+    }
 }

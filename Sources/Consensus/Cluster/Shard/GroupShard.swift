@@ -31,10 +31,23 @@ final class GroupShard<Outbox: ShardOutbox & Sendable>: Sendable {
     /// Adds an event; wakes the thread if it sleeps. After `stop` events are dropped and their completions never
     /// called.
     func post(_ event: sending ShardEvent) {
+        postWithoutWaking(event)
+        signal.wake()
+    }
+
+    /// Adds events for one turn.
+    func post(_ events: sending [ShardEvent]) {
+        signal.locked {
+            if !inbox.isStopping { inbox.events += events }
+        }
+        signal.wake()
+    }
+
+    /// Adds an event that can wait for the next turn.
+    func postWithoutWaking(_ event: sending ShardEvent) {
         signal.locked {
             if !inbox.isStopping { inbox.events.append(event) }
         }
-        signal.wake()
     }
 
     /// Posts the event that is made with a completion, and waits for what that is given.

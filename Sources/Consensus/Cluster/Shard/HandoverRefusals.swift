@@ -26,7 +26,7 @@ struct HandoverRefusals {
             pause = isOver ? min(before.pause, configuration.longestUnwillingPause / 2) * 2 : before.pause
         }
         forget(replica)
-        let timeout = configuration.tick * UInt64(configuration.electionTicks)
+        let timeout = configuration.electionTimeout
         known.append(
             Refusal(
                 replica: replica, pause: pause, preferredFrom: now + pause,

@@ -7,6 +7,12 @@ package struct ShardConfiguration: Sendable {
     package var tick: UInt64 = 10_000_000
     package var heartbeatTicks = 10
     package var electionTicks = 100
+    /// Shards of the node, each a thread with its share of the groups.
+    package var threads = 1
+    /// Whether groups without work do without ticks and heartbeats of their own.
+    package var quiesces = true
+    /// How long an append without entries waits for one with entries, which tells the commit index too.
+    package var commitDelay: UInt64 = 0
     package var seed: UInt64
     /// Random per process start.
     package var session: UInt64
@@ -50,8 +56,14 @@ package struct ShardConfiguration: Sendable {
     /// Applied entries between two comparisons of the replicas' digests.
     package var digestInterval: UInt64 = 4_096
 
+    var electionTimeout: UInt64 { tick * UInt64(electionTicks) }
+
+    /// The time between two node heartbeats. It is short enough that a follower finds one overdue before its election
+    /// timeout, and that two of them confirm a state as often as rounds would.
+    var nodeHeartbeatInterval: UInt64 { max(tick, min(electionTimeout / 4, freshnessInterval / 2)) }
+
     /// From here on a synced write is slow, in nanoseconds: an eighth of the time in which an election would be over.
-    package var slowSync: UInt64 { max(50_000_000, tick * UInt64(electionTicks) / 8) }
+    package var slowSync: UInt64 { max(50_000_000, electionTimeout / 8) }
 
     package init(replica: ReplicaID, seed: UInt64, session: UInt64) {
         self.replica = replica

@@ -6,12 +6,8 @@ extension ShardCore {
     func handle(_ event: ShardEvent) {
         switch event {
         case .frames(let frames): for frame in frames { receive(frame) }
-        case .peerUp(let replica):
-            // It may be another process, or one whose trouble is over.
-            for group in groups {
-                group.refusals.forget(replica)
-                group.forgetAnswer(of: replica)
-            }
+        case .nodeHeartbeat(let heartbeat, let time): receive(heartbeat, at: min(time, now))
+        case .peerUp(let replica): found(replica)
         case .peerDown(let replica, let died): lost(replica, died: died)
         case .fact(let key, let value): _ = mustSucceed { try store.setFact(value, for: key) }
         case .space(let level): space = level
@@ -100,6 +96,7 @@ extension ShardCore {
                         commit: beat.commit, context: beat.context),
                     on: group)
             }
+        case .nodeHeartbeat(let heartbeat): receive(heartbeat, at: now)
         }
     }
 
@@ -117,6 +114,7 @@ extension ShardCore {
     func step(_ message: Message, on group: ShardGroup) {
         guard group.stopped == nil, message.to == configuration.replica else { return }
         if let former = group.former, former.isAddressed(by: message) { return }
+        wake(group)
         if message.kind == .heartbeat, message.term >= group.core.term, message.commit > group.core.summary().last {
             // A leader never lets its heartbeat's commit exceed what this replica acknowledged in the leader's own
             // term.
@@ -127,8 +125,11 @@ extension ShardCore {
             stop(group, because: .quarantined(text))
             return
         }
+        group.hear(message.from, at: now)
         if group.isLeader {
-            group.hear(message.from, at: now)
+            if message.kind == .propose || message.kind == .readIndex {
+                group.commitNotices.noteRequest(of: message.from, at: now)
+            }
             if isAnswer(message, in: group) { group.noteAnswer(of: message.from) }
         }
         do {
@@ -152,10 +153,23 @@ extension ShardCore {
         return message.kind == .heartbeatResponse || message.kind == .appendResponse && !message.reject
     }
 
+    /// A peer has connected. It may be another process, or one whose trouble is over.
+    private func found(_ replica: ReplicaID) {
+        connected.removeAll { $0.sharesNode(with: replica) }
+        connected.append(replica)
+        for group in groups {
+            group.refusals.forget(replica)
+            group.forgetAnswer(of: replica)
+            if group.isLeader, group.isMember(replica) { wake(group) }
+        }
+    }
+
     /// A peer's connection ended. If its process died and it led, nobody need wait for the election timeout.
     private func lost(_ replica: ReplicaID, died: Bool) {
+        connected.removeAll { $0 == replica }
         for group in groups where group.stopped == nil {
             if group.isLeader {
+                guard group.isMember(replica) else { continue }
                 group.core.reportUnreachable(replica)
                 group.forgetAnswer(of: replica)
             } else if died, group.core.leader == replica {
@@ -170,89 +184,10 @@ extension ShardCore {
         }
     }
 
-    // MARK: Proposals
-
-    private func enqueue(
-        _ body: PendingProposal.Body, on id: GroupID, deadline: UInt64, _ completion: @escaping ProposalCompletion
-    ) {
-        guard let group = group(id) else { return complete(completion, .failure(.noSuchGroup(id))) }
-        if let stopped = group.stopped { return complete(completion, .failure(stopped)) }
-        if case .command(_, let payload) = body,
-            payload.count + ProposalEnvelope.headerLength > configuration.maxEntryBytes
-        {
-            return complete(completion, .failure(.tooLarge(bytes: payload.count, limit: configuration.maxEntryBytes)))
-        }
-        if space != .good { return complete(completion, .failure(.noSpace)) }
-        guard group.parked.count + group.proposed.count < configuration.maxPendingProposals else {
-            return complete(completion, .failure(.overloaded))
-        }
-        propose(PendingProposal(body: body, deadline: deadline, completion: completion), on: group)
-    }
-
-    /// Hands a write to consensus, or parks it until there is a leader.
-    func propose(_ proposal: PendingProposal, on group: ShardGroup) {
-        guard group.core.leader != .none else {
-            group.parked.append(proposal)
-            return
-        }
-        // Consensus would put an empty entry in its place, and the caller would wait for nothing until the deadline.
-        if case .membership(let change) = proposal.body, group.isLeader, group.core.leadTransferee == .none,
-            let refusal = group.core.membershipRefusal(of: change)
-        {
-            return complete(proposal.completion, .failure(.refused(refusal.text)))
-        }
-        var proposal = proposal
-        sequence += 1
-        do {
-            switch proposal.body {
-            case .command(let kind, let payload):
-                try group.core.propose(envelope(kind).encoded(body: payload))
-            case .membership(var change):
-                change.context = envelope(.command).encoded(body: change.context)
-                try group.core.propose(change)
-            }
-            proposal.proposedAs = sequence
-            group.proposed[sequence] = proposal
-        } catch {
-            group.parked.append(proposal)
-        }
-    }
-
-    /// Hands on what was parked although the leader stayed the same: a transfer of leadership came to nothing, a false
-    /// alarm of the leader's death passed, or the uncommitted tail has become shorter.
-    func retryParked(of group: ShardGroup) {
-        guard !group.parked.isEmpty, group.core.leader != .none, group.core.leadTransferee == .none else { return }
-        let waiting = group.parked
-        group.parked = []
-        for (place, proposal) in waiting.enumerated() {
-            propose(proposal, on: group)
-            guard group.parked.isEmpty else {
-                group.parked += waiting[(place + 1)...]
-                return
-            }
-        }
-    }
-
-    private func envelope(_ kind: ProposalEnvelope.Kind) -> ProposalEnvelope {
-        ProposalEnvelope(
-            kind: kind, replica: configuration.replica, session: configuration.session, sequence: sequence)
-    }
-
-    private func verifyDigests(_ id: GroupID, deadline: UInt64, _ completion: @escaping ProposalCompletion) {
-        guard let group = group(id) else { return complete(completion, .failure(.noSuchGroup(id))) }
-        if let stopped = group.stopped { return complete(completion, .failure(stopped)) }
-        guard group.isLeader else {
-            return complete(completion, .failure(.refused("this node does not lead group \(id.rawValue)")))
-        }
-        group.digestWatchers.append(
-            PendingProposal(body: .command(.digestVerify, []), deadline: deadline, completion: completion))
-        propose(
-            PendingProposal(body: .command(.digestMark, []), deadline: deadline, completion: { _ in }), on: group)
-    }
-
     private func transfer(_ id: GroupID, to target: ReplicaID?) -> ClusterError? {
         guard let group = group(id) else { return .noSuchGroup(id) }
         guard group.isLeader else { return .refused("this node does not lead group \(id.rawValue)") }
+        proposeQueued(of: group)
         guard let target = target ?? bestSuccessor(of: group) else { return .refused("no other voter is up to date") }
         guard group.core.membership.allVoters.contains(target) else {
             return .refused("replica \(target.rawValue) is no voter of group \(id.rawValue)")

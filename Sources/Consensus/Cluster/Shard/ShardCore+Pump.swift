@@ -20,6 +20,7 @@ extension ShardCore {
             var round = Round()
             var worked = false
             for group in touched.groups where group.stopped == nil {
+                wake(group)
                 guard let ready = group.core.nextReady() else { continue }
                 worked = true
                 collect(ready, of: group, into: &round)
@@ -63,7 +64,7 @@ extension ShardCore {
                 if message.kind == .snapshot {
                     dispatchSnapshot(message, of: group)
                 } else {
-                    round.outgoing.add(message, of: group.id)
+                    add(message, of: group, to: &round.outgoing)
                 }
             }
         }
@@ -74,6 +75,16 @@ extension ShardCore {
                 group.rounds[earlier].confirmed = state.index
             }
         }
+    }
+
+    private func add(_ message: Message, of group: ShardGroup, to outgoing: inout OutgoingFrames) {
+        if message.kind == .append {
+            if group.commitNotices.holds(message, at: now, for: configuration.commitDelay) { return }
+        } else if message.kind == .timeoutNow || message.kind == .readIndexResponse {
+            // Both count on the commit index that was sent before them.
+            for held in group.commitNotices.release() { outgoing.add(held, of: group.id) }
+        }
+        outgoing.add(message, of: group.id)
     }
 
     private func carryOut(_ work: [Application], into outgoing: inout OutgoingFrames) {
@@ -127,7 +138,7 @@ extension ShardCore {
 
     /// After the work of a turn: publishes the group's condition and answers whom it satisfies.
     private func settle(_ group: ShardGroup) {
-        group.publish()
+        if group.publish() { effects.changed.append(group.id) }
         guard group.stopped == nil else { return }
         noticeLeader(of: group)
         while let round = group.rounds.first(where: { $0.confirmed.map { $0 <= group.applied.index } ?? false }) {
@@ -161,9 +172,7 @@ extension ShardCore {
             guard let proposal = group.proposed.removeValue(forKey: sequence) else { continue }
             complete(proposal.completion, .failure(.outcomeUnknown))
         }
-        let parked = group.parked
-        group.parked = []
-        for proposal in parked { propose(proposal, on: group) }
+        propose(exchange(&group.parked, with: []), on: group)
         if group.core.hasReady { pump() }
     }
 

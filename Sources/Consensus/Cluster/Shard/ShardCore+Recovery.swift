@@ -9,6 +9,8 @@ extension ShardCore {
     /// know that no majority of the former members ever runs again.
     func forceSoleMember(of id: GroupID, after term: Term) throws(ClusterError) -> LogPosition {
         guard let group = group(id) else { throw .noSuchGroup(id) }
+        proposeQueued(of: group)
+        wake(group)
         pump()
         if let stopped = group.stopped { throw stopped }
         // A learner remembers its leader however long that is silent.

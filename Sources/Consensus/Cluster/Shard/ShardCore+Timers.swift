@@ -1,14 +1,20 @@
 import Bytes
 import Raft
 import Storage
+import Wire
 
 extension ShardCore {
-    /// What is due by the clock: candidacies after a crash, read rounds.
+    /// What is due by the clock: candidacies after a crash, commit notices, read rounds.
     func runTimers() {
         for group in touched.groups where group.stopped == nil {
             if let due = group.candidacyAt, now >= due {
                 group.candidacyAt = nil
                 if group.core.leader == .none, group.core.role == .follower { group.core.campaign() }
+            }
+            if let due = group.commitNotices.due, now >= due {
+                for message in group.commitNotices.release() {
+                    outbox.send([.message(group: group.id, message)], to: message.to)
+                }
             }
             beginReadRounds(group)
         }
@@ -52,7 +58,7 @@ extension ShardCore {
 
     /// Answers what waited too long.
     func sweepDeadlines() {
-        for group in groups where group.stopped == nil && group.hasWaiters {
+        for group in groups where !group.quiescence.isQuiescent && group.stopped == nil && group.hasWaiters {
             for proposal in group.parked where proposal.deadline <= now {
                 complete(proposal.completion, .failure(.noLeader))
             }
@@ -125,7 +131,7 @@ extension ShardCore {
 
     /// Whether the leader has heard of the replica within an election timeout.
     func isActive(_ replica: ReplicaID, in group: ShardGroup) -> Bool {
-        let timeout = configuration.tick * UInt64(configuration.electionTicks)
+        let timeout = configuration.electionTimeout
         return group.hasHeard(replica, since: now > timeout ? now - timeout : 0)
     }
 
@@ -143,8 +149,8 @@ extension ShardCore {
 
     /// Hands leadership to a more preferred replica once that has been ready for the whole hysteresis.
     private func followPreference(_ group: ShardGroup) {
-        let ready = readySuccessors(of: group).filter { group.refusals.mayBePreferred($0, at: now) }
         let own = group.preference.firstIndex(of: configuration.replica) ?? group.preference.count
+        let ready = own == 0 ? [] : readySuccessors(of: group).filter { group.refusals.mayBePreferred($0, at: now) }
         guard let better = group.preference.prefix(own).first(where: ready.contains) else {
             group.preferred = nil
             return

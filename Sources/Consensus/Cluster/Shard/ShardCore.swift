@@ -20,9 +20,11 @@ package final class ShardCore<Outbox: ShardOutbox> {
     var effects = ShardEffects()
     var now: UInt64 = 0
     var isDraining = false
-    private var lastTick: UInt64 = 0
-    private var lastSweep: UInt64 = 0
-    private var lastSecond: UInt64 = 0
+    var schedule = Schedule()
+    /// Peers with a connection.
+    var connected: [ReplicaID] = []
+    /// Of each peer the stamp of its last node heartbeat.
+    var stamps: [(replica: ReplicaID, stamp: NodeHeartbeat.Stamp)] = []
     var sequence: UInt64 = 0
     var contextSequence: UInt64 = 0
     /// How much may still be written. Somebody else looks at the disk and tells.
@@ -42,12 +44,14 @@ package final class ShardCore<Outbox: ShardOutbox> {
         self.fatal = fatal
     }
 
-    /// Takes up the groups that are on disk. Called once, before the first turn.
-    package func load(machineFor: (StoredGroup) throws(ClusterError) -> (any ReplicatedStateMachine, [ReplicaID]))
-        throws(ClusterError) -> [PublishedGroupStatus]
-    {
+    /// Takes up the groups that are on disk, or those among them that are this shard's. Called once, before the first
+    /// turn.
+    package func load(
+        where isOwn: (GroupID) -> Bool = { _ in true },
+        machineFor: (StoredGroup) throws(ClusterError) -> (any ReplicatedStateMachine, [ReplicaID])
+    ) throws(ClusterError) -> [PublishedGroupStatus] {
         do {
-            for stored in try store.groups() {
+            for stored in try store.groups() where isOwn(stored.group) {
                 let (machine, preference) = try machineFor(stored)
                 try open(stored, machine: machine, preference: preference)
             }
@@ -63,11 +67,14 @@ package final class ShardCore<Outbox: ShardOutbox> {
     /// them. `lastSync` is how long a synced write of the turn before took; nil if it had none.
     package func turn(_ events: [ShardEvent], now: UInt64, lastSync: UInt64? = nil) -> ShardEffects {
         self.now = max(now, self.now)
+        let ticks = catchUp()
         for event in events { handle(event) }
+        for group in touched.groups { proposeQueued(of: group) }
         if let lastSync { noteSync(lastSync) }
         writtenGroups.removeAll(keepingCapacity: true)
-        tick()
+        advance(by: ticks)
         pump()
+        planNextTurn()
         touched.clear()
         let result = effects
         effects = ShardEffects()
@@ -75,33 +82,11 @@ package final class ShardCore<Outbox: ShardOutbox> {
     }
 
     /// When the next turn is due even if nothing happens.
-    package var nextTurn: UInt64 { lastTick + configuration.tick }
+    package var nextTurn: UInt64 { min(schedule.groupsDue, schedule.timerDue, schedule.nodeHeartbeatDue) }
 
     func group(_ id: GroupID) -> ShardGroup? {
         let place = partition(count: groups.count) { groups[$0].id < id }
         return place < groups.count && groups[place].id == id ? groups[place] : nil
-    }
-
-    /// Advances every group's clock. Time that passed while the process was stopped is not made up for: a replica that
-    /// slept must first hear from others before it thinks of an election.
-    private func tick() {
-        if lastTick == 0 { lastTick = now }
-        let elapsed = (now - lastTick) / configuration.tick
-        if elapsed > 0 {
-            lastTick += elapsed * configuration.tick
-            for group in groups where group.stopped == nil {
-                for _ in 0..<min(elapsed, 3) { group.core.tick() }
-            }
-        }
-        runTimers()
-        if now - lastSweep >= 50_000_000 {
-            lastSweep = now
-            sweepDeadlines()
-        }
-        if now - lastSecond >= 1_000_000_000 {
-            lastSecond = now
-            onceASecond()
-        }
     }
 
     func complete(_ completion: @escaping ProposalCompletion, _ result: Result<AppliedProposal, ClusterError>) {
@@ -133,6 +118,7 @@ package final class ShardCore<Outbox: ShardOutbox> {
     func stop(_ group: ShardGroup, because error: ClusterError) {
         guard group.stopped == nil else { return }
         group.stopped = error
+        group.touch()
         group.published.publishStopped()
         let waiting = group.drainWaiters()
         for proposal in waiting.proposals {

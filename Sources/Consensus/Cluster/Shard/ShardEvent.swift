@@ -7,6 +7,8 @@ package import Wire
 /// done; they must not call back.
 package enum ShardEvent {
     case frames([PeerFrame])
+    /// A frame that waited for the next turn, since it wakes no shard.
+    case nodeHeartbeat(NodeHeartbeat, receivedAt: UInt64)
     case peerUp(ReplicaID)
     /// `died` when the connection was reset: the peer's process is gone.
     case peerDown(ReplicaID, died: Bool)
@@ -42,9 +44,11 @@ package struct ShardEffects {
     package var snapshots: [SnapshotDispatch] = []
     /// Lines for the log: changes of leader, halted groups.
     package var notices: [ShardNotice] = []
+    /// Groups with another leader, term or applied index than before the turn, and those that stopped.
+    package var changed: [GroupID] = []
     /// Synced writes of entries that the turn waited for.
     package var syncs: UInt64 = 0
-    package var isIdle: Bool { completions.isEmpty && snapshots.isEmpty && notices.isEmpty }
+    package var isIdle: Bool { completions.isEmpty && snapshots.isEmpty && notices.isEmpty && changed.isEmpty }
 }
 
 /// Something an operator wants to read.

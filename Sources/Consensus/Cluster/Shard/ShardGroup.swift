@@ -17,6 +17,11 @@ final class ShardGroup {
     /// Set while the group is back on this node and has no snapshot yet.
     var former: FormerReplica?
 
+    var quiescence = Quiescence()
+    var commitNotices = CommitNotices()
+
+    /// Commands of this turn, which go to consensus together.
+    var queued: [PendingProposal] = []
     /// Writes that wait for a leader.
     var parked: [PendingProposal] = []
     /// Writes handed to consensus, by sequence.
@@ -27,8 +32,8 @@ final class ShardGroup {
     var waits: [(index: LogIndex, read: PendingRead)] = []
     var lastRoundAt: UInt64 = 0
 
-    /// On the leader: when each replica was last heard of. `recentActive` of consensus does not do: each check of the
-    /// quorum clears it, and whoever asks once a second could find it cleared every time.
+    /// When each replica was last heard of. `recentActive` of consensus does not do: each check of the quorum clears
+    /// it, and whoever asks once a second could find it cleared every time.
     private var heard: [(replica: ReplicaID, at: UInt64)] = []
     /// On the leader: replicas that answered it in this term and since they connected.
     private var answering: [ReplicaID] = []
@@ -55,6 +60,8 @@ final class ShardGroup {
     var stopped: ClusterError?
     var knownLeader = ReplicaID.none
     var knownTerm = Term.zero
+    /// What watchers were last told of.
+    private var told = (leader: ReplicaID.none, term: Term.zero, applied: LogIndex.zero, isStopped: false)
 
     init(
         id: GroupID, core: RaftCore, machine: any ReplicatedStateMachine, applied: LogPosition,
@@ -74,11 +81,14 @@ final class ShardGroup {
 
     /// Whether the group must be looked at in the next turn, whatever that is about. What else is due by the clock is
     /// seen to at every tick.
-    var isDueByClock: Bool { stopped == nil && (candidacyAt != nil || !reads.isEmpty) }
+    var isDueByClock: Bool { stopped == nil && (candidacyAt != nil || !reads.isEmpty || commitNotices.due != nil) }
     /// Whether anyone waits for anything of this group.
-    var hasWaiters: Bool {
-        !(parked.isEmpty && proposed.isEmpty && digestWatchers.isEmpty && reads.isEmpty && rounds.isEmpty
-            && waits.isEmpty)
+    var hasWaiters: Bool { hasCallers || !rounds.isEmpty }
+
+    /// As `hasWaiters`, without the rounds that the replica began of its own accord.
+    var hasCallers: Bool {
+        !(parked.isEmpty && proposed.isEmpty && digestWatchers.isEmpty && reads.isEmpty && waits.isEmpty
+            && rounds.allSatisfy(\.reads.isEmpty))
     }
 
     /// Something happened to the group: this turn looks at it.
@@ -86,19 +96,33 @@ final class ShardGroup {
         if !isTouched { touched.add(self) }
     }
 
-    func publish() {
+    /// Returns whether watchers have something to look at.
+    @discardableResult
+    func publish() -> Bool {
         let now = core.summary()
         published.publish(leader: now.leader, term: now.term, commit: now.commit, last: now.last, isLeader: isLeader)
+        let present = (now.leader, now.term, applied.index, stopped != nil)
+        defer { told = present }
+        return told != present
+    }
+
+    /// Consensus has taken the write: from now on a failure means "unknown".
+    func noteProposed(_ proposal: PendingProposal, as sequence: UInt64) {
+        var proposal = proposal
+        proposal.proposedAs = sequence
+        proposed[sequence] = proposal
     }
 
     /// Notes a message of another replica.
     func hear(_ replica: ReplicaID, at now: UInt64) {
         if let place = heard.firstIndex(where: { $0.replica == replica }) {
-            heard[place].at = now
+            heard[place].at = max(now, heard[place].at)
         } else {
             heard.append((replica, now))
         }
     }
+
+    func lastHeard(_ replica: ReplicaID) -> UInt64? { heard.first { $0.replica == replica }?.at }
 
     func hasHeard(_ replica: ReplicaID, since time: UInt64) -> Bool {
         heard.contains { $0.replica == replica && $0.at >= time }
@@ -137,9 +161,10 @@ final class ShardGroup {
 
     /// Takes everything that waits, in a fixed order, to be answered with a failure.
     func drainWaiters() -> (proposals: [PendingProposal], reads: [PendingRead]) {
-        let proposals = parked + proposed.keys.sorted().compactMap { proposed[$0] } + digestWatchers
+        let proposals = parked + queued + proposed.keys.sorted().compactMap { proposed[$0] } + digestWatchers
         let waiting = reads + rounds.flatMap(\.reads) + waits.map(\.read)
         parked = []
+        queued = []
         proposed = [:]
         digestWatchers = []
         reads = []

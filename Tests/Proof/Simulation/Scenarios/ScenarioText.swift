@@ -92,6 +92,9 @@ enum ScenarioText {
     static func frame(_ frame: PeerFrame) -> String {
         switch frame {
         case .message(let group, let message): "group \(group.rawValue) \(self.message(message))"
+        case .nodeHeartbeat(let heartbeat):
+            "settled: "
+                + heartbeat.groups.map { "group \($0.group.rawValue) at \($0.index.rawValue)" }.joined(separator: ", ")
         case .beats(let beats, _, _):
             "one frame of beats: "
                 + beats.map { beat in

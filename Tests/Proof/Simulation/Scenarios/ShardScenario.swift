@@ -141,6 +141,8 @@ struct ScriptedSettings {
     var preference: [UInt64] = []
     private var changes: [(WritableKeyPath<ShardConfiguration, UInt64>, UInt64)] = []
     private var maxPendingProposals: Int?
+    /// Off unless asked for: most scenarios are about the heartbeats and rounds of a group at work.
+    private var quiesces = false
 
     init(_ directive: ScenarioDirective) throws(ScenarioError) {
         guard let count = directive.arguments.first.flatMap({ UInt64($0.key) }), (1...9).contains(count) else {
@@ -171,6 +173,7 @@ struct ScriptedSettings {
         case "read-retry": changes.append((\.readRetry, try Self.number(values) * 1_000_000))
         case "unwilling-pause": changes.append((\.unwillingPause, try Self.number(values) * 1_000_000))
         case "stagger": changes.append((\.crashStagger, try Self.number(values) * 1_000_000))
+        case "quiesce": quiesces = true
         case "max-pending": maxPendingProposals = Int(clamping: try Self.number(values))
         default: throw ScenarioError("unknown setting \(key)")
         }
@@ -179,6 +182,7 @@ struct ScriptedSettings {
     /// A replica's shard. The seed decides about nothing but its election timeouts.
     func configuration(of replica: ReplicaID, session: UInt64) -> ShardConfiguration {
         var configuration = ShardConfiguration(replica: replica, seed: replica.rawValue, session: session)
+        configuration.quiesces = quiesces
         for (path, value) in changes { configuration[keyPath: path] = value }
         if let maxPendingProposals { configuration.maxPendingProposals = maxPendingProposals }
         return configuration

@@ -215,6 +215,7 @@ extension SimulatedFederation {
                 steps += 1
                 if message.kind == .appendResponse, !message.reject { checker.groups[group]?.hear(message) }
             case .beats(let beats, _, _): steps += UInt64(beats.count)
+            case .nodeHeartbeat(let heartbeat): steps += UInt64(heartbeat.groups.count)
             }
         }
         record(
@@ -229,7 +230,7 @@ extension SimulatedFederation {
     private static func areRoutine(_ frames: [PeerFrame]) -> Bool {
         frames.allSatisfy { frame in
             switch frame {
-            case .beats: true
+            case .beats, .nodeHeartbeat: true
             case .message(_, let message): message.kind == .readIndex || message.kind == .readIndexResponse
             }
         }
@@ -247,6 +248,8 @@ extension SimulatedFederation {
             case .beats(let beats, _, _):
                 trace.absorb(UInt64(beats.count))
                 for beat in beats { trace.absorb(beat.commit.rawValue << 1 | (beat.isResponse ? 1 : 0)) }
+            case .nodeHeartbeat(let heartbeat):
+                for state in heartbeat.groups { trace.absorb(state.index.rawValue << 16 ^ state.group.rawValue) }
             }
         }
     }
@@ -258,6 +261,7 @@ extension SimulatedFederation {
                 "g\(group.rawValue) \(message.kind) t\(message.term.rawValue) i\(message.index.rawValue)"
                     + (message.reject ? " no" : "") + (message.entries.isEmpty ? "" : " +\(message.entries.count)")
             case .beats(let beats, _, _): "\(beats.count) beats"
+            case .nodeHeartbeat(let heartbeat): "\(heartbeat.groups.count) settled"
             }
         }.joined(separator: ", ")
     }

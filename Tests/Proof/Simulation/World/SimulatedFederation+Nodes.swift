@@ -64,6 +64,9 @@ extension SimulatedFederation {
         configuration.tick = 20_000_000
         configuration.heartbeatTicks = 5
         configuration.electionTicks = 50
+        configuration.commitDelay = 3_000_000
+        // Some processes are like those of a release without node heartbeats.
+        configuration.quiesces = configuration.seed % 8 != 0
         configuration.preferenceHysteresis = 3_000_000_000
         configuration.unwillingPause = 5_000_000_000
         // However long the trouble was, who is preferred leads again long before patience ends.
