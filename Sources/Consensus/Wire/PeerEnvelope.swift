@@ -31,6 +31,7 @@ extension PeerFrame {
         switch self {
         case .message(_, let message): message.from
         case .beats(_, let from, _): from
+        case .nodeHeartbeat(let heartbeat): heartbeat.from
         }
     }
 
@@ -39,6 +40,7 @@ extension PeerFrame {
         switch self {
         case .message(_, let message): message.to
         case .beats(_, _, let to): to
+        case .nodeHeartbeat(let heartbeat): heartbeat.to
         }
     }
 
@@ -56,6 +58,8 @@ extension PeerFrame {
             return total
         case .beats(let beats, _, _):
             return beats.reduce(64) { $0 + 48 + $1.context.count }
+        case .nodeHeartbeat(let heartbeat):
+            return 96 + 48 * heartbeat.groups.count
         }
     }
 }

@@ -15,7 +15,7 @@ package struct PeerHello: Hashable, Sendable {
 
     package init(
         cluster: [UInt8], replica: ReplicaID, store: [UInt8], node: String, region: String,
-        protocolRange: ClosedRange<UInt32> = 1...1, sealingKey: [UInt8] = []
+        protocolRange: ClosedRange<UInt32> = 1...2, sealingKey: [UInt8] = []
     ) {
         self.cluster = cluster
         self.replica = replica
@@ -50,4 +50,6 @@ package enum PeerFrame: Hashable, Sendable {
     case message(group: GroupID, Message)
     /// Coalesced heartbeats of many groups from `from` to `to`.
     case beats([Heartbeat], from: ReplicaID, to: ReplicaID)
+    /// The groups at rest. The network drops it for a peer whose protocol does not have it.
+    case nodeHeartbeat(NodeHeartbeat)
 }

@@ -47,6 +47,11 @@ final class PeerConnection: @unchecked Sendable {
 
     var isOpen: Bool { state == .open }
     var isWritable: Bool { pipe?.isWritable ?? false }
+    /// Whether both ends speak a protocol that has node heartbeats.
+    var carriesNodeHeartbeats: Bool {
+        min(hello?.protocolRange.upperBound ?? 0, engine.configuration.hello.protocolRange.upperBound)
+            >= NodeHeartbeat.firstProtocol
+    }
     /// The address that was dialed, or the one that the peer came from.
     var address: String {
         dialed.map { ConnectionFailure.address($0.host, $0.port) } ?? pipe?.remoteAddress ?? "unknown"

@@ -135,7 +135,9 @@ extension PeerEngine {
             guard !frames.isEmpty else { return }
             var buffer = ByteBufferAllocator().buffer(capacity: 4096)
             var sent: UInt64 = 0
+            var dropped: UInt64 = 0
             for frame in frames {
+                if case .nodeHeartbeat = frame, !connection.carriesNodeHeartbeats { continue }
                 do throws(WireError) {
                     let bytes = try frame.wireBytes()
                     guard bytes.count <= configuration.limits.consensusFrameBytes else {
@@ -145,11 +147,11 @@ extension PeerEngine {
                     FrameReader.write(bytes, into: &buffer)
                     sent += 1
                 } catch {
+                    dropped += 1
                     logger.error("Frame not sent", metadata: ["error.type": "\(error)"])
                 }
             }
-            let dropped = UInt64(frames.count) - sent
-            meter.update { [sent] in
+            meter.update { [sent, dropped] in
                 $0.framesSent += sent
                 $0.framesDropped += dropped
             }

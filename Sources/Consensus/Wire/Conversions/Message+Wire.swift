@@ -30,8 +30,7 @@ extension Raft.Message {
     }
 
     func proto() throws(WireError) -> ProtoMessage {
-        guard responses.isEmpty else { throw .inconsistent("responses are for storage, not for the network") }
-        try checkShape()
+        try checkForSending()
         var proto = ProtoMessage()
         proto.kind = UInt32(kind.rawValue)
         proto.to = to.rawValue
@@ -67,8 +66,17 @@ extension Raft.Message {
         try checkShape()
     }
 
+    /// Throws for what must not leave this node.
+    func checkForSending() throws(WireError) {
+        guard responses.isEmpty else { throw .inconsistent("responses are for storage, not for the network") }
+        try checkShape()
+        for entry in entries {
+            try Check.size(entry.payload.count, atMost: WireLimits.entryPayloadBytes, "entry payload")
+        }
+    }
+
     /// What holds for every message between nodes, whoever made it.
-    private func checkShape() throws(WireError) {
+    func checkShape() throws(WireError) {
         guard kind.crossesNetwork else { throw .unknownKind(UInt32(kind.rawValue)) }
         _ = try Check.nonzero(to.rawValue, "to")
         _ = try Check.nonzero(from.rawValue, "from")

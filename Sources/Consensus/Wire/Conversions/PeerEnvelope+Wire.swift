@@ -26,6 +26,7 @@ extension PeerEnvelope {
     private static let bounded: [(path: [UInt64], limit: Int, field: String)] = [
         ([6, 2, 7], WireLimits.entries, "entries"),
         ([7, 3], WireLimits.beats, "beats"),
+        ([10, 5], WireLimits.quiescentGroups, "groups"),
     ]
 
     private func content() throws(WireError) -> ProtoEnvelope.OneOf_Content {
@@ -82,6 +83,7 @@ extension PeerEnvelope {
         case .probe(let proto): self = .probe(isAnswer: proto.isAnswer)
         case .message(let proto): self = .frame(try PeerFrame(proto))
         case .beats(let proto): self = .frame(try PeerFrame(proto))
+        case .nodeHeartbeat(let proto): self = .frame(.nodeHeartbeat(try NodeHeartbeat(proto)))
         case .call(let proto):
             guard let service = UInt16(exactly: proto.service) else { throw .outOfRange("service") }
             try Check.size(proto.body.count, atMost: WireLimits.callBytes, "call body")

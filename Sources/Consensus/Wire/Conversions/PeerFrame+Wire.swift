@@ -25,10 +25,19 @@ extension Heartbeat {
 
 extension PeerFrame {
     /// The frame as the bytes that follow the length prefix. Throws for what a receiver would refuse.
-    package func wireBytes() throws(WireError) -> [UInt8] { try PeerEnvelope.frame(self).wireBytes() }
+    package func wireBytes() throws(WireError) -> [UInt8] {
+        let encoder = try FrameEncoder(self)
+        return [UInt8](unsafeUninitializedCapacity: encoder.size) { buffer, count in
+            count = encoder.write(to: UnsafeMutableRawBufferPointer(buffer))
+        }
+    }
 
     /// Decodes a frame; other envelopes are `malformed`.
     package init(wireBytes bytes: [UInt8]) throws(WireError) {
+        if let frame = bytes.withUnsafeBytes(FrameDecoder.frame(from:)) {
+            self = frame
+            return
+        }
         guard case .frame(let frame) = try PeerEnvelope(wireBytes: bytes) else { throw .malformed }
         self = frame
     }
@@ -47,6 +56,7 @@ extension PeerFrame {
             proto.to = try Check.nonzero(to.rawValue, "to")
             proto.beats = try beats.map { beat throws(WireError) in try beat.proto() }
             return .beats(proto)
+        case .nodeHeartbeat(let heartbeat): return .nodeHeartbeat(try heartbeat.proto())
         }
     }
 
