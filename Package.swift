@@ -393,6 +393,12 @@ for target in package.targets where target.type != .system {
     ]
 }
 
+// Their small functions and generic state machines run for every write. Other modules can inline and specialize what
+// is `package` only with this flag.
+for target in package.targets where ["Bytes", "KeyModel", "Raft"].contains(target.name) {
+    target.swiftSettings?.append(.unsafeFlags(["-enable-cmo-everything"]))
+}
+
 // Tests that wait for sockets and processes gain nothing from the optimizer, which takes minutes for them and crashes
 // on some (Swift 6.3).
 let waiting = [

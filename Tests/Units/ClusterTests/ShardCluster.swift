@@ -93,6 +93,8 @@ final class ShardCluster {
     private(set) var snapshots: [SnapshotDispatch] = []
     /// When each replica was asked to take leadership, in virtual milliseconds.
     private(set) var asked: [ReplicaID: [UInt64]] = [:]
+    /// Every frame that was sent.
+    var frames: [PeerFrame] = []
     /// Frames, by receiver, that stay under way in `late`.
     var holds: (ReplicaID, PeerFrame) -> Bool = { _, _ in false }
     private(set) var late: [(to: ReplicaID, frame: PeerFrame)] = []
@@ -129,6 +131,7 @@ final class ShardCluster {
                     if frames.contains(where: { $0.kind == .timeoutNow }), asked[receiver]?.last != now / 1_000_000 {
                         asked[receiver, default: []].append(now / 1_000_000)
                     }
+                    self.frames += frames
                     late += frames.filter { holds(receiver, $0) }.map { (receiver, $0) }
                     deliveries.append((node.replica, receiver, frames.filter { !holds(receiver, $0) }))
                 }
@@ -150,6 +153,22 @@ final class ShardCluster {
             settle()
             if condition() { return }
         }
+    }
+
+    /// Lets virtual time pass, and gives each shard only the turns that it asks for. Returns how many that were.
+    @discardableResult
+    func sleep(milliseconds: UInt64, until condition: () -> Bool = { false }) -> Int {
+        let end = now + milliseconds * 1_000_000
+        var turns = 0
+        while now < end, !condition() {
+            now = max(now + 1, min(end, nodes.filter(\.isUp).map(\.core.nextTurn).min() ?? end))
+            for node in nodes where node.isUp && node.core.nextTurn <= now {
+                turn(node)
+                turns += 1
+            }
+            settle()
+        }
+        return turns
     }
 
     // MARK: Leaders
@@ -199,7 +218,7 @@ final class ShardCluster {
 }
 
 extension PeerFrame {
-    /// Of a message of consensus; nil for beats.
+    /// Of a message of consensus; nil for heartbeats.
     var kind: MessageKind? {
         if case .message(_, let message) = self { message.kind } else { nil }
     }

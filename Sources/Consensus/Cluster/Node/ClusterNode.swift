@@ -227,7 +227,9 @@ package final class ClusterNode: Sendable {
     }
 
     /// Runs `body` with the store on the thread of the group's shard. It must not use another group.
-    package func inspect<Value: Sendable>(_ group: GroupID, _ body: @escaping @Sendable (any NodeStore) -> Value) async -> Value {
+    package func inspect<Value: Sendable>(_ group: GroupID, _ body: @escaping @Sendable (any NodeStore) -> Value) async
+        -> Value
+    {
         await withCheckedContinuation { continuation in
             shards[group].post(.inspect { continuation.resume(returning: body($0)) })
         }

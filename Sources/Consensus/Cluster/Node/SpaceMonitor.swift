@@ -8,6 +8,8 @@ import Synchronization
 package final class SpaceMonitor: Sendable {
     /// Nanoseconds between two measurements. What is written meanwhile must fit into what is left at a level.
     private static let interval: UInt64 = 250_000_000
+    /// With so many free bytes a measurement holds for eight intervals: no disk takes them in that time.
+    private static let plenty: UInt64 = 16 << 30
     private let volume: StoreVolume
     private let changed: @Sendable (SpaceLevel) -> Void
     private let signal = ThreadSignal()
@@ -43,7 +45,8 @@ package final class SpaceMonitor: Sendable {
 
     private func run() {
         while true {
-            let isOver = signal.wait(until: monotonicNanoseconds() + Self.interval) { isStopping ? true : nil } ?? false
+            let pause = level == .good && free >= Self.plenty ? 8 * Self.interval : Self.interval
+            let isOver = signal.wait(until: monotonicNanoseconds() + pause) { isStopping ? true : nil } ?? false
             if isOver { return }
             measure(isFirst: false)
         }

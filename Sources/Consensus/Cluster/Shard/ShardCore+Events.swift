@@ -127,9 +127,7 @@ extension ShardCore {
         }
         group.hear(message.from, at: now)
         if group.isLeader {
-            if message.kind == .propose || message.kind == .readIndex {
-                group.commitNotices.noteRequest(of: message.from, at: now)
-            }
+            if message.kind == .propose { group.commitNotices.noteProposal(of: message.from, at: now) }
             if isAnswer(message, in: group) { group.noteAnswer(of: message.from) }
         }
         do {

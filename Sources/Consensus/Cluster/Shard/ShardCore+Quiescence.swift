@@ -32,7 +32,7 @@ extension ShardCore {
             }
             for peer in group.quiescence.peers {
                 if let place = lists.lastIndex(where: { $0.to == peer }),
-                    lists[place].groups.count < WireLimits.heartbeatGroups
+                    lists[place].groups.count < WireLimits.quiescentGroups
                 {
                     lists[place].groups.append(state)
                 } else {
