@@ -3,15 +3,13 @@ package import KeyModel
 
 /// A placement's rows as the items of a backup, cut into chunks that mostly stay the same from backup to backup.
 package enum BackupChunks {
-    /// Keys stand by age in runs of this many: new keys change the last run only, and a changed key its own.
-    private static let keysInRun = 512
     /// A chunk ends once it has this many bytes.
     private static let chunkBytes = 256 << 10
     /// Bytes of wraps in one item, far below the limit of a log entry.
     private static let itemBytes = 16 << 10
 
     /// Runs of items, in the order of a restore. `issued` is a later image, which has the shares of this backup.
-    package static func runs(of image: KeyImage, issued: KeyImage) -> [[BackupItem]] {
+    package static func runs(of image: KeyImage, issued: KeyImage) -> BackupRuns {
         let lifecycle = image.lifecycle
         // A restore takes the holders for lost, and their disks for not wiped.
         let holders = image.holders.map { Wipe(replica: $0.replica, node: $0.node, region: $0.region) }
@@ -20,20 +18,10 @@ package enum BackupChunks {
             + (lifecycle.formerHolders.map(\.wipe) + holders).map {
                 .formerHolder(FormerHolder($0, oldestEpoch: EpochNumber(0)))
             } + issued.escrows.map { .escrow($0) }
-        let keys = image.keys.sorted { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
-        let keyRuns = stride(from: 0, to: keys.count, by: keysInRun).map { keys[$0...].prefix(keysInRun) }
-        let (grants, usage) = (image.grants, image.usage)
         let access: [BackupItem] =
             image.limits.all.map { .limit($0) } + image.policies.policies.map { .policy($0) }
             + (image.approvers.isEmpty ? [] : [.approvers(image.approvers)])
-        let body = keyRuns.flatMap { run in
-            [
-                run.flatMap { key in items(of: key) + (grants[key.id] ?? []).map { .grant(key.id, $0) } },
-                // Uses change hourly, so they stand apart.
-                run.compactMap { usage[$0.id] }.flatMap(items),
-            ]
-        }
-        return ([head, image.tenants.flatMap(items)] + body + [access]).filter { !$0.isEmpty }
+        return BackupRuns(of: image, before: [head, image.tenants.flatMap(items)], after: access)
     }
 
     /// The plaintexts of the chunks of one run.
@@ -57,7 +45,7 @@ package enum BackupChunks {
         return items
     }
 
-    private static func items(of key: Key) -> [BackupItem] {
+    static func items(of key: Key) -> [BackupItem] {
         cut(key.versions) { ($0.wrapped?.bytes.count ?? 0) + 100 }.map { versions in
             var part = key
             part.versions = versions
@@ -73,7 +61,7 @@ package enum BackupChunks {
         }
     }
 
-    private static func items(of usage: KeyUsage) -> [BackupItem] {
+    static func items(of usage: KeyUsage) -> [BackupItem] {
         cut(usage.callers) { $0.principal.utf8.count + 100 }.enumerated().map { place, callers in
             .usage(KeyUsage(key: usage.key, callers: callers, totals: place == 0 ? usage.totals : []))
         }

@@ -8,16 +8,13 @@ extension IdempotencyRecord: StoredRow {
             outcome: try CommandOutcome(proto.outcome, of: [UInt8](proto.subject)), index: proto.index, at: proto.at)
     }
 
-    package var proto: ProtoIdempotencyRow { proto(subject: outcome.subject) }
-
-    /// As `proto`, for a caller that has the bytes of what the outcome is about.
-    func proto(subject: [UInt8]) -> ProtoIdempotencyRow {
+    package var proto: ProtoIdempotencyRow {
         var row = ProtoIdempotencyRow()
         row.principal = principal
         row.key = .init(key)
         row.requestDigest = .init(requestDigest)
         row.outcome = outcome.kind
-        row.subject = .init(subject)
+        row.subject = .init(outcome.subject)
         row.index = index
         row.at = at
         return row
@@ -38,7 +35,7 @@ extension CommandOutcome {
         }
     }
 
-    fileprivate var kind: UInt32 {
+    var kind: UInt32 {
         switch self {
         case .created: 1
         case .updated: 2
@@ -48,7 +45,7 @@ extension CommandOutcome {
         }
     }
 
-    fileprivate var subject: [UInt8] {
+    var subject: [UInt8] {
         switch self {
         case .created(let key), .updated(let key): key.bytes
         case .accepted: []

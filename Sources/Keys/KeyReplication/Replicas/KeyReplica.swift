@@ -51,7 +51,7 @@ package final class KeyReplica: ReplicatedStateMachine {
             command, at: (position.term.rawValue, position.index.rawValue), to: &table, enforcement: enforcement,
             verifier: P256ApprovalVerifier())
         swap(&table.rows.transaction, &tables)
-        if let damage = table.rows.damage { return .halt(damage) }
+        if let damage = table.rows.damage ?? cache.damage { return .halt(damage) }
         if observer != nil, !command.header.auditRecord.isEmpty {
             changes.append(AppliedChange(position: position, header: command.header, outcome: outcome))
         }

@@ -9,6 +9,8 @@ import Storage
 final class ApplyCache {
     let view: KeyView
     var clock: Int64 = 0
+    /// As it stands in the table, so that the store need not read it for its digest.
+    var clockRow: [UInt8]?
     var idempotency = IdempotencyTable()
     /// Why rows cannot be trusted: the group must stop.
     private(set) var damage: String?
@@ -16,27 +18,43 @@ final class ApplyCache {
     /// Changed since the last commit.
     private(set) var keys: [KeyID: KeyEntry] = [:]
     var tenants: [TenantName: Tenant] = [:]
-    var epochs = SortedRows<EpochNumber, Epoch>()
-    var usage: [KeyID: KeyUsage] = [:]
+    var epochs: [EpochNumber: Epoch] = [:]
+    private var usage: [KeyID: KeyUsage] = [:]
+    /// Of new keys only.
     private var names: [KeyName: KeyID] = [:]
     /// Kinds of rarely changed rows that were changed since the last commit: these are read from the transaction.
     private var changed: [RowKey.Kind] = []
 
     init(view: KeyView) { self.view = view }
 
-    func key(_ id: KeyID) -> Key? { (keys[id] ?? view.key(id))?.key }
-    func key(named name: KeyName) -> Key? { names[name].flatMap { key($0) } ?? view.key(named: name)?.key }
+    func key(_ id: KeyID) -> Key? { (keys[id] ?? checked(view.key(id)))?.key }
 
-    func put(_ key: Key) {
-        keys[key.id] = KeyEntry(key)
-        names[key.name] = key.id
+    func key(named name: KeyName) -> Key? {
+        guard let committed = checked(view.key(named: name)) else { return names[name].flatMap { keys[$0] }?.key }
+        return (keys[committed.key.id] ?? committed).key
     }
+
+    /// Gives back what the key was before; nil for a new one.
+    func put(_ entry: KeyEntry) -> KeyEntry? {
+        let old = keys.updateValue(entry, forKey: entry.key.id) ?? checked(view.key(entry.key.id))
+        if old == nil { names[entry.key.name] = entry.key.id }
+        return old
+    }
+
+    func usage(of key: KeyID) -> KeyUsage? { usage[key] ?? checked(view.usage(of: key)) }
+    func put(_ row: KeyUsage) { usage[row.key] = row }
 
     func versionCount(under number: TenantKeyNumber, of tenant: TenantName) -> Int {
         let count = { (entry: KeyEntry?) in entry?.key.versions.count { $0.tenantKey == number } ?? 0 }
         return keys.values.reduce(view.versionCount(under: number, of: tenant)) { sum, entry in
-            entry.key.tenant == tenant ? sum + count(entry) - count(view.key(entry.key.id)) : sum
+            entry.key.tenant == tenant ? sum + count(entry) - count(checked(view.key(entry.key.id))) : sum
         }
+    }
+
+    /// The view gives nil for a row that it cannot decode, too. Apply must not take that for a row that is absent.
+    private func checked<Row>(_ row: Row?) -> Row? {
+        if row == nil { damage = damage ?? view.damage }
+        return row
     }
 
     func hasChanged(_ kind: RowKey.Kind) -> Bool { changed.contains(kind) }
@@ -46,7 +64,7 @@ final class ApplyCache {
     func committed() {
         keys.removeAll(keepingCapacity: true)
         names.removeAll(keepingCapacity: true)
-        (tenants, epochs, usage) = ([:], SortedRows(), [:])
+        (tenants, epochs, usage) = ([:], [:], [:])
         changed.removeAll(keepingCapacity: true)
         damage = damage ?? view.damage
     }
@@ -56,10 +74,10 @@ final class ApplyCache {
         committed()
         damage = view.damage
         idempotency = IdempotencyTable()
-        clock = 0
+        (clock, clockRow) = (0, nil)
         do throws(CodecError) {
             if let row = try read({ () throws(StorageError) in try table.value(for: RowKey.single(.clock)) }) {
-                clock = try Counter(bytes: row).value
+                (clock, clockRow) = (try Counter(bytes: row).value, row)
             }
             let prefix = [RowKey.Kind.idempotency.rawValue]
             var after: [UInt8]?

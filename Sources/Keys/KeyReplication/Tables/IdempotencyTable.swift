@@ -1,5 +1,4 @@
 import KeyModel
-import Sovereignty
 
 /// The idempotency records of a group, decoded: found by principal and key, and known in the order of their log
 /// indexes. Every command looks one up and makes one, so none of them may cost a read of the store.
@@ -22,17 +21,19 @@ struct IdempotencyTable {
         }
 
         static func == (a: Self, b: Self) -> Bool {
-            a.digest == b.digest && a.key == b.key && NameRules.same(a.principal, b.principal)
+            // Principals are ASCII, or their commands are refused.
+            a.digest == b.digest && a.key == b.key && a.principal == b.principal
         }
 
         func hash(into hasher: inout Hasher) { hasher.combine(digest) }
     }
 
-    private final class Entry: Sendable {
+    private final class Entry {
         let record: IdempotencyRecord
         /// As it stands in the table.
         let row: [UInt8]
         let name: Name
+        var hasLeft = false
 
         init(_ record: IdempotencyRecord, row: [UInt8]) {
             self.record = record
@@ -62,10 +63,12 @@ struct IdempotencyTable {
     /// Gives back the record's row; nil when there is no such record.
     mutating func remove(_ record: IdempotencyRecord) -> [UInt8]? {
         let isOldest = head < order.count && order[head].record.index == record.index
-        let name = isOldest ? order[head].name : Name(principal: record.principal, key: record.key)
-        guard let entry = entries[name], entry.record.index == record.index else { return nil }
-        entries[name] = nil
-        while head < order.count, entries[order[head].name] !== order[head] { head += 1 }
+        guard let entry = isOldest ? order[head] : entries[Name(principal: record.principal, key: record.key)],
+            entry.record.index == record.index
+        else { return nil }
+        entries[entry.name] = nil
+        entry.hasLeft = true
+        while head < order.count, order[head].hasLeft { head += 1 }
         if head > 1024, head > order.count / 2 {
             order.removeFirst(head)
             head = 0

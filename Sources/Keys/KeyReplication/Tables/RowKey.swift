@@ -1,4 +1,4 @@
-import Bytes
+import KeyModel
 
 /// Where rows stand. The first byte is the kind; what follows is a number or a digest, never a name: RocksDB copies
 /// keys into its own files, which outlive the rows.
@@ -14,14 +14,32 @@ enum RowKey {
 
     /// Big-endian, so that the order of keys is the order of numbers.
     static func number(_ kind: Kind, _ number: some FixedWidthInteger & UnsignedInteger) -> [UInt8] {
-        [kind.rawValue] + [UInt8](bigEndian: number)
+        withUnsafeBytes(of: number.bigEndian) { key(kind, $0) }
     }
 
     static func digest(_ kind: Kind, _ name: some Sequence<UInt8>) -> [UInt8] {
-        [kind.rawValue] + [UInt8](bigEndian: fnv(name))
+        number(kind, fnv(name))
     }
 
     static func id(_ kind: Kind, _ bytes: [UInt8]) -> [UInt8] { [kind.rawValue] + bytes }
+
+    static func id(_ kind: Kind, _ id: KeyID) -> [UInt8] {
+        withUnsafeBytes(of: (id.high.bigEndian, id.low.bigEndian)) { key(kind, $0) }
+    }
+
+    /// The id in a key that `id` has made, or nil.
+    static func id(in key: [UInt8]) -> KeyID? { key.count == 17 ? key.withUnsafeBytes { KeyID(in: $0, at: 1) } : nil }
+
+    /// Sorts behind every row of the kind.
+    static func end(of kind: Kind) -> [UInt8] { [kind.rawValue] + [UInt8](repeating: 0xff, count: 17) }
+
+    private static func key(_ kind: Kind, _ rest: UnsafeRawBufferPointer) -> [UInt8] {
+        [UInt8](unsafeUninitializedCapacity: 1 + rest.count) { key, count in
+            key[0] = kind.rawValue
+            for place in 0..<rest.count { key[1 + place] = rest[place] }
+            count = 1 + rest.count
+        }
+    }
 
     /// FNV-1a, 128 bit (IETF draft-eastlake-fnv). Spreads names over buckets; rows in a bucket are told apart by name,
     /// so a collision, even a wanted one, costs time and nothing else.

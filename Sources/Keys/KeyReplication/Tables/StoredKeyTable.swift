@@ -7,14 +7,15 @@ struct StoredKeyTable: KeyTable {
     var rows = StoredRows()
     private let cache: ApplyCache
     /// The key that this command wrote, as a row: its outcome has the same bytes.
-    private var written: (id: KeyID, generation: UInt64, bytes: [UInt8])?
+    private var written: KeyEntry?
 
     init(_ cache: ApplyCache) { self.cache = cache }
 
     mutating func clock() -> Int64 { cache.clock }
     mutating func setClock(_ now: Int64) {
-        cache.clock = now
-        rows.setCounter(now, .clock)
+        let bytes = Counter(value: now).bytes
+        rows.put(bytes, at: RowKey.single(.clock), before: cache.clockRow.map { .value($0) } ?? .absent)
+        (cache.clock, cache.clockRow) = (now, bytes)
     }
 
     mutating func featureLevel() -> UInt32 {
@@ -60,7 +61,7 @@ struct StoredKeyTable: KeyTable {
     mutating func epoch(_ number: EpochNumber) -> Epoch? { cache.epochs[number] ?? cache.view.epoch(number) }
     mutating func openEpochs() -> [Epoch] {
         let unchanged = cache.view.openEpochs.filter { cache.epochs[$0.number] == nil }
-        return (unchanged + cache.epochs.rows.filter(\.isOpen)).sorted { $0.number < $1.number }
+        return (unchanged + cache.epochs.values.filter(\.isOpen)).sorted { $0.number < $1.number }
     }
     mutating func put(_ epoch: Epoch) {
         cache.epochs[epoch.number] = epoch
@@ -80,14 +81,19 @@ struct StoredKeyTable: KeyTable {
     mutating func hasKeys() -> Bool { !(rows.rows(.key, limit: 1) as [Key]).isEmpty }
 
     mutating func put(_ key: Key) {
-        let isNew = cache.key(key.id) == nil
-        cache.put(key)
-        let bytes = key.bytes
-        written = (key.id, key.generation, bytes)
-        rows.put(bytes, at: RowKey.id(.key, key.id.bytes), before: isNew ? .absent : .unread)
-        guard isNew else { return }
-        let named = NamedKey(name: key.name, id: key.id)
-        rows.put(named, inBucket: RowKey.digest(.keyNames, key.name.description.utf8)) { $0.name == key.name }
+        let entry = KeyEntry(key, row: key.bytes)
+        let old = cache.put(entry)
+        written = entry
+        rows.put(entry.row, at: RowKey.id(.key, key.id), before: old.map { .value($0.row) } ?? .absent)
+        guard old == nil else { return }
+        let (named, bucket) = (
+            NamedKey(name: key.name, id: key.id), RowKey.digest(.keyNames, key.name.description.utf8)
+        )
+        if rows.transaction.value(for: bucket) == nil {
+            rows.put(named.bucketBytes, at: bucket, before: .absent)
+        } else {
+            rows.put(named, inBucket: bucket) { $0.name == key.name }
+        }
     }
 
     mutating func versionCount(under number: TenantKeyNumber, of tenant: TenantName) -> Int {
@@ -105,10 +111,10 @@ struct StoredKeyTable: KeyTable {
         rows.put(record, at: RowKey.single(.lifecycle))
     }
 
-    mutating func usage(of key: KeyID) -> KeyUsage? { cache.usage[key] ?? cache.view.usage(of: key) }
+    mutating func usage(of key: KeyID) -> KeyUsage? { cache.usage(of: key) }
     mutating func put(_ usage: KeyUsage) {
-        cache.usage[usage.key] = usage
-        rows.put(usage, at: RowKey.id(.usage, usage.key.bytes))
+        cache.put(usage)
+        rows.put(usage, at: RowKey.id(.usage, usage.key))
     }
 
     mutating func auditAnchor(of replica: UInt64) -> AuditAnchor? { rows.row(RowKey.number(.auditAnchor, replica)) }
@@ -152,9 +158,9 @@ struct StoredKeyTable: KeyTable {
         rows.delete(RowKey.number(.approvalRequest, request.nonce))
     }
 
-    mutating func grants(on key: KeyID) -> [Grant] { rows.bucket(RowKey.id(.grants, key.bytes)) }
+    mutating func grants(on key: KeyID) -> [Grant] { rows.bucket(RowKey.id(.grants, key)) }
     mutating func setGrants(_ grants: [Grant], on key: KeyID) {
-        rows.setBucket(grants, at: RowKey.id(.grants, key.bytes))
+        rows.setBucket(grants, at: RowKey.id(.grants, key))
     }
 
     mutating func limit(_ scope: RateLimit.Scope, subject: String) -> RateLimit? {
@@ -189,8 +195,9 @@ struct StoredKeyTable: KeyTable {
     }
 
     private func row(of record: IdempotencyRecord) -> [UInt8] {
-        guard let key = record.outcome.key, let written, written.id == key.id, written.generation == key.generation
+        guard let key = record.outcome.key, let written, written.key.id == key.id,
+            written.key.generation == key.generation
         else { return record.bytes }
-        return IdempotencyRecord.bytes(of: record.proto(subject: written.bytes))
+        return record.bytes(subject: written.row)
     }
 }

@@ -6,6 +6,9 @@ package import KeyModel
 /// The count is never more than one tick ahead of the log's, and grows no faster than time passes. So a deadline, which
 /// lies one tick further than its waiting period, is never reached early.
 package struct DeadlineTimer: Sendable {
+    /// Most destructions at a time; the others are due at the next call too.
+    private static let mostDue = 1024
+
     private var count: Int64 = 0
     private var last: (monotonic: Int64, elapsed: Int64)?
 
@@ -17,9 +20,8 @@ package struct DeadlineTimer: Sendable {
         if let last { count = min(count + max(0, monotonic - last.monotonic), last.elapsed + Deadline.longestTick) }
         count = max(count, elapsed)
         last = (monotonic, elapsed)
-        let keys = view.keysWithDeadline
-        let isTickDue = !keys.isEmpty && count - elapsed >= Deadline.longestTick / 2
+        let isTickDue = view.hasDeadlines && count - elapsed >= Deadline.longestTick / 2
         return (isTickDue ? [.tick(count)] : [])
-            + keys.filter { !$0.dueVersions(now: now, elapsed: elapsed).isEmpty }.map { .destroyDue($0.name) }
+            + view.dueKeys(now: now, elapsed: elapsed, limit: Self.mostDue).map { .destroyDue($0.name) }
     }
 }

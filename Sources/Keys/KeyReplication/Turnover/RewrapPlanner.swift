@@ -53,7 +53,12 @@ package struct RewrapPlanner: Sendable {
                 if let old = current.epoch, old < epoch {
                     move(current, of: name, isOutgoing: record.isOutgoing(current), to: epoch, by: wrapping)
                 } else if tenant.keys.count > 1 {
-                    guard moveVersions(of: name, to: current.number, in: view, by: wrapping) else { continue }
+                    let isMoved = tenant.keys.dropLast().allSatisfy {
+                        view.versionCount(under: $0.number, of: name) == 0
+                    }
+                    guard isMoved || moveVersions(of: name, to: current.number, in: view, by: wrapping) else {
+                        continue
+                    }
                     batch += tenant.keys.dropLast().map { .dropTenantKey(name, $0.number) }
                     bytes += Self.tenantOverhead * tenant.keys.count
                 }

@@ -12,36 +12,91 @@ package final class KeyView: Sendable {
 
     // MARK: - Keys
 
-    package func key(named name: KeyName) -> KeyEntry? { state.withLock { $0.names[name] } }
-    package func key(_ id: KeyID) -> KeyEntry? { state.withLock { $0.keys[id] } }
+    /// Nil also for a row that cannot be read, which sets `damage`.
+    @inline(never)
+    package func key(named name: KeyName) -> KeyEntry? { state.withLock { $0.key(named: name) } }
+    /// The same by id.
+    @inline(never)
+    package func key(_ id: KeyID) -> KeyEntry? { state.withLock { $0.key(id) } }
+    package var keyCount: Int { state.withLock { $0.keys.count } }
+
     /// Keys with a version that waits for its activation, by name.
-    package var pendingKeys: [Key] { state.withLock { $0.pending.rows } }
-    package var keyCount: Int { state.withLock { $0.order.count } }
+    package var pendingKeys: [Key] {
+        entries { $0.summaries.pending.map($0.found) }.map(\.key).sorted { $0.name < $1.name }
+    }
 
     /// At most `limit` keys in order of their names, after `after` where given, whose full name begins with `prefix`.
     package func keys(withPrefix prefix: String = "", after: KeyName? = nil, limit: Int) -> [KeyEntry] {
-        state.withLock { $0.page(prefix: prefix, after: after, limit: limit) }
+        let (prefix, after) = (SortName(prefix: prefix), after.map { SortName($0) })
+        return entries { $0.page(prefix: prefix, after: after, limit: limit) }
     }
 
     /// At most `limit` keys of a tenant in order of their names, after `after` where given.
     package func keys(of tenant: TenantName, after: KeyName?, limit: Int) -> [KeyEntry] {
-        state.withLock { $0.page(of: tenant, after: after, limit: limit) }
+        guard let placement = state.withLock({ $0.keys.placement }) else { return [] }
+        return keys(withPrefix: "\(placement)/\(tenant)/", after: after, limit: limit)
+    }
+
+    /// Finds keys under the lock, and decodes them outside.
+    private func entries(_ find: (KeyIndex) -> [KeyIndex.Found]) -> [KeyEntry] {
+        state.withLock { find($0.keys) }.compactMap(entry)
+    }
+
+    private func entry(_ found: KeyIndex.Found) -> KeyEntry? {
+        switch found {
+        case .entry(let entry): entry
+        case .row(let row): decode(row).map { KeyEntry($0, row: row) }
+        }
+    }
+
+    /// Sets `damage` for a row that cannot be read. Not to be called under the lock.
+    @inline(never)
+    func decode<Row: StoredRow>(_ row: [UInt8]) -> Row? {
+        do {
+            return try Row(bytes: row)
+        } catch {
+            state.withLock { $0.note(error) }
+            return nil
+        }
     }
 
     // MARK: - Lifecycle
 
     package var lifecycle: LifecycleRecord { state.withLock { $0.lifecycle } }
-    /// Keys with a version that waits for its destruction or has an end date, by id.
-    package var keysWithDeadline: [Key] { state.withLock { $0.withDeadline.rows } }
+    /// Whether a version waits for its destruction or has an end date.
+    package var hasDeadlines: Bool { state.withLock { !$0.keys.summaries.deadlines.isEmpty } }
+    /// The keys with such a version, by id. Decodes all of them.
+    package var keysWithDeadline: [Key] {
+        entries { $0.summaries.deadlines.slots.map($0.found) }.map(\.key).sorted { $0.id < $1.id }
+    }
+    /// How many versions are scheduled for destruction.
+    package var versionsPendingDestruction: Int { state.withLock { $0.keys.summaries.versionsPendingDestruction } }
+
+    /// At most `limit` keys with a version that has reached a deadline, the earliest first.
+    package func dueKeys(now: Int64, elapsed: Int64, limit: Int) -> [Key] {
+        // Copies, since it takes the decoded key to tell whether both clocks have reached the same deadline.
+        let (deadlines, rows) = state.withLock { ($0.keys.summaries.deadlines, $0.keys.rows) }
+        var due: [Key] = []
+        deadlines.walkDue(now: now, elapsed: elapsed) { slot in
+            if let key: Key = decode(rows[slot]), !key.dueVersions(now: now, elapsed: elapsed).isEmpty {
+                due.append(key)
+            }
+            return due.count < limit
+        }
+        return due
+    }
+
     /// Those whose key a holder may still have, by number.
     package var openEpochs: [Epoch] { state.withLock { $0.openEpochs.rows } }
     /// Whether a key or tenant has had one since the rows were loaded.
-    package var hasRotationPolicies: Bool { state.withLock { $0.hasRotationPolicies } }
-    package func usage(of key: KeyID) -> KeyUsage? { state.withLock { $0.usage[key] } }
+    package var hasRotationPolicies: Bool {
+        state.withLock { $0.hasTenantRotation || $0.keys.summaries.hasRotationPolicies }
+    }
+    package func usage(of key: KeyID) -> KeyUsage? { state.withLock { $0.usage.row(of: key) }.flatMap { decode($0) } }
 
     /// How many versions are wrapped under a tenant's key.
     package func versionCount(under number: TenantKeyNumber, of tenant: TenantName) -> Int {
-        state.withLock { $0.versionCounts[.init(tenant: tenant, number: number)] ?? 0 }
+        state.withLock { $0.keys.summaries.versionCount(under: number, of: tenant) }
     }
 
     /// Nil unless the version is destroyed or scheduled for that.
@@ -66,7 +121,7 @@ package final class KeyView: Sendable {
     package var backupSettings: BackupSettings { state.withLock { $0.backupSettings } }
     package var escrows: [EpochEscrow] { state.withLock { $0.escrows.rows } }
     /// All rows as they are now, in constant time.
-    package func image() -> KeyImage { state.withLock { KeyImage($0) } }
+    package func image() -> KeyImage { state.withLock { KeyImage($0, of: self) } }
 
     // MARK: - Access
 
@@ -77,7 +132,7 @@ package final class KeyView: Sendable {
 
     /// The grants on a key, oldest first.
     package func grants(on name: KeyName) -> [Grant] {
-        state.withLock { state in state.names[name].flatMap { state.access.grants[$0.key.id] } ?? [] }
+        key(named: name).flatMap { entry in state.withLock { $0.access.grants[entry.key.id] } } ?? []
     }
 
     // MARK: - The rest
@@ -121,25 +176,15 @@ package final class KeyView: Sendable {
                 let rows = try table.rows(withPrefix: [], after: after, limit: 1024)
                 for row in rows { fresh.take(row.key, row.value) }
                 guard rows.count == 1024, let last = rows.last else { break }
-                after = last.key
+                // A view has no use for the index of names, which has as many rows as there are keys.
+                after = last.key.first == RowKey.Kind.keyNames.rawValue ? RowKey.end(of: .keyNames) : last.key
             }
         } catch {
             fresh.damage = "the table cannot be read"
         }
         fresh.finish(at: position)
+        // The old rows are freed outside the lock.
         let loaded = fresh
-        state.withLock { $0 = loaded }
-    }
-}
-
-/// One key as of one commit: immutable, shared by all who look it up.
-package final class KeyEntry: Sendable {
-    package let key: Key
-    /// What policies are asked about.
-    package let target: AccessTarget
-
-    package init(_ key: Key) {
-        self.key = key
-        target = AccessTarget(key.name, tags: key.tags)
+        withExtendedLifetime(state.withLock { exchange(&$0, with: loaded) }) {}
     }
 }

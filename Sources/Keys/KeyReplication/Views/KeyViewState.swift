@@ -2,26 +2,14 @@ import Bytes
 import KeyModel
 import Raft
 
-/// What stands behind a `KeyView`'s lock. Dictionaries answer look-ups; whatever is listed is sorted.
+/// What stands behind a `KeyView`'s lock. Keys and their usage are many, and stay bytes; all other rows are decoded.
 struct KeyViewState: Sendable {
-    struct TenantKeyName: Hashable {
-        let tenant: TenantName
-        let number: TenantKeyNumber
-    }
-
-    private(set) var keys: [KeyID: KeyEntry] = [:]
-    private(set) var names: [KeyName: KeyEntry] = [:]
-    /// Keys with a version that waits for its activation: few, and only for a moment.
-    private(set) var pending = SortedRows<KeyName, Key>()
-    /// Every name, in order.
-    private(set) var order: [KeyName] = []
+    private(set) var keys = KeyIndex()
+    private(set) var usage = RowsByID()
     private(set) var tenants: [TenantName: Tenant] = [:]
     private(set) var epochs = SortedRows<EpochNumber, Epoch>()
     private(set) var openEpochs = SortedRows<EpochNumber, Epoch>()
-    private(set) var withDeadline = SortedRows<KeyID, Key>()
-    private(set) var versionCounts: [TenantKeyName: Int] = [:]
-    private(set) var usage: [KeyID: KeyUsage] = [:]
-    private(set) var hasRotationPolicies = false
+    private(set) var hasTenantRotation = false
     private(set) var lifecycle = LifecycleRecord()
     private(set) var backupSettings = BackupSettings()
     private(set) var escrows = SortedRows<RowBytes, EpochEscrow>()
@@ -41,27 +29,25 @@ struct KeyViewState: Sendable {
     private var policyBuckets = SortedRows<RowBytes, [Policy]>()
     private var policiesChanged = false
 
-    func page(prefix: String, after: KeyName?, limit: Int) -> [KeyEntry] {
-        var page: [KeyEntry] = []
-        var place = after.map { self.place(of: $0) } ?? 0
-        if place < order.count, order[place] == after { place += 1 }
-        while place < order.count, page.count < limit {
-            if prefix.isEmpty || order[place].description.utf8.starts(with: prefix.utf8),
-                let entry = names[order[place]]
-            {
-                page.append(entry)
-            } else if !page.isEmpty {
-                break  // Names with the same beginning stand together.
-            }
-            place += 1
+    mutating func key(_ id: KeyID) -> KeyEntry? {
+        do {
+            return try keys.entry(id)
+        } catch {
+            note(error)
+            return nil
         }
-        return page
     }
 
-    func page(of tenant: TenantName, after: KeyName?, limit: Int) -> [KeyEntry] {
-        let start = firstPlace { name in after.map { name <= $0 } ?? (name.tenant < tenant) }
-        return order[start...].prefix(limit).prefix { $0.tenant == tenant }.compactMap { names[$0] }
+    mutating func key(named name: KeyName) -> KeyEntry? {
+        do {
+            return try keys.entry(named: name)
+        } catch {
+            note(error)
+            return nil
+        }
     }
+
+    mutating func note(_ error: CodecError) { damage = damage ?? "a written row cannot be read: \(error.reason)" }
 
     // MARK: - Following
 
@@ -73,7 +59,7 @@ struct KeyViewState: Sendable {
         do throws(CodecError) {
             try take(kind, key, value, decoded)
         } catch {
-            damage = damage ?? "a written row cannot be read: \(error.reason)"
+            note(error)
         }
     }
 
@@ -81,7 +67,7 @@ struct KeyViewState: Sendable {
     mutating func finish(at position: LogPosition) {
         self.position = position
         if isLoading {
-            order.sort()
+            keys.finishLoading()
             isLoading = false
         }
         access.finish()
@@ -96,12 +82,13 @@ struct KeyViewState: Sendable {
         switch kind {
         case .key:
             guard let value else { break }
-            let known = decoded.isEmpty ? nil : KeyID(key[1...]).flatMap { decoded[$0] }
-            if let known { put(known) } else { put(KeyEntry(try Key(bytes: value))) }
+            if isLoading { return try keys.load(value) }
+            if let known = RowKey.id(in: key).flatMap({ decoded[$0] }) { return try keys.put(known) }
+            try keys.put(KeyEntry(row: value))
         case .tenants:
             for tenant: Tenant in try rows(inBucket: value) {
                 tenants[tenant.name] = tenant
-                if tenant.rotation != nil { hasRotationPolicies = true }
+                if tenant.rotation != nil { hasTenantRotation = true }
             }
         case .epoch:
             if let value {
@@ -110,10 +97,7 @@ struct KeyViewState: Sendable {
                 openEpochs[epoch.number] = epoch.isOpen ? epoch : nil
             }
         case .lifecycle: if let value { lifecycle = try LifecycleRecord(bytes: value) }
-        case .usage:
-            guard let value else { break }
-            let row = try KeyUsage(bytes: value)
-            usage[row.key] = row
+        case .usage: if let value { usage.put(value, of: try KeyUsage(bytes: value).key) }
         case .backupSettings: backupSettings = try BackupSettings(bytes: value ?? [])
         case .escrow: escrows[RowBytes(key)] = try value.map(EpochEscrow.init(bytes:))
         case .auditAnchor: auditAnchors[RowBytes(key)] = try value.map(AuditAnchor.init(bytes:))
@@ -144,41 +128,5 @@ struct KeyViewState: Sendable {
             var number = ByteReader(key.dropFirst())
             if let replica = number.integer(UInt64.self) { holders[replica] = nil }
         }
-    }
-
-    private mutating func put(_ entry: KeyEntry) {
-        let name = entry.key.name
-        count(entry.key, by: 1)
-        if let before = names.updateValue(entry, forKey: name) {
-            count(before.key, by: -1)
-        } else {
-            if isLoading { order.append(name) } else { order.insert(name, at: place(of: name)) }
-        }
-        keys[entry.key.id] = entry
-        if entry.key.rotation != nil { hasRotationPolicies = true }
-        pending[name] = entry.key.pendingVersion == nil ? nil : entry.key
-        withDeadline[entry.key.id] = entry.key.versions.allSatisfy(\.deadlines.isEmpty) ? nil : entry.key
-    }
-
-    private mutating func count(_ key: Key, by step: Int) {
-        for version in key.versions {
-            guard let number = version.tenantKey else { continue }
-            let name = TenantKeyName(tenant: key.tenant, number: number)
-            let sum = versionCounts[name, default: 0] + step
-            versionCounts[name] = sum == 0 ? nil : sum
-        }
-    }
-
-    /// Position of the first name that is not before `name`.
-    private func place(of name: KeyName) -> Int { firstPlace { $0 < name } }
-
-    private func firstPlace(behind isBefore: (KeyName) -> Bool) -> Int {
-        var low = 0
-        var high = order.count
-        while low < high {
-            let middle = low + (high - low) / 2
-            if isBefore(order[middle]) { low = middle + 1 } else { high = middle }
-        }
-        return low
     }
 }

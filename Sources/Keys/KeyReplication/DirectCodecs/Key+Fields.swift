@@ -1,0 +1,192 @@
+package import KeyModel
+
+// The numbers are those of `KeyRow` and its parts in key_model.proto and lifecycle.proto.
+
+extension Key {
+    /// Reads any row whose tags are ASCII.
+    @inline(never)
+    package static func direct(from bytes: [UInt8]) -> Key? { FieldReader.read(bytes) { $0.key() } }
+
+    package var directBytes: [UInt8]? { FieldWriter.bytes { $0.write(self) } }
+}
+
+extension FieldReader {
+    fileprivate mutating func key() -> Key? {
+        guard let id = id(1), let name = keyName(from: 2), let algorithm = algorithm(5) else { return nil }
+        var key = Key(
+            id: id, name: name, algorithm: algorithm, createdAt: int64(6), generation: uint64(7),
+            primary: KeyVersionNumber(uint32(8)), versions: messages(9) { $0.version() }, tags: tags(10),
+            isEnabled: bool(11))
+        if let specification = specification(12, of: algorithm) { key.specification = specification }
+        if let floor = optionalUInt32(13) {
+            require(floor > 1)
+            key.floor = KeyVersionNumber(floor)
+        }
+        key.rotation = message(14) { RotationPolicy(age: $0.uint64(1), uses: $0.uint64(2), bytes: $0.uint64(3)) }
+        return key
+    }
+
+    /// Three fields, of which `first` is the placement.
+    mutating func keyName(from first: UInt64) -> KeyName? {
+        try? KeyName(
+            placement: PlacementName(string(first)), tenant: TenantName(string(first + 1)), key: string(first + 2))
+    }
+
+    mutating func algorithm(_ field: UInt64) -> Algorithm? { try? Algorithm(number: uint32(field)) }
+
+    mutating func tags(_ field: UInt64) -> [KeyTag] {
+        messages(field) { KeyTag(key: $0.string(1), value: $0.string(2)) }
+    }
+
+    mutating func specification(_ field: UInt64, of algorithm: Algorithm) -> KeySpecification? {
+        message(field) { row in
+            guard let purpose = KeyPurpose(rawValue: row.string(1)) else { return nil }
+            let read = KeySpecification(algorithm, purpose: purpose, isExportable: row.bool(2), isImported: row.bool(3))
+            return read == KeySpecification(algorithm) ? nil : read
+        }
+    }
+
+    mutating func wrapped(_ field: UInt64) -> WrappedKeyMaterial? {
+        message(field) { row in
+            let bytes = row.bytes(1)
+            if let epoch = row.optionalUInt32(2) {
+                return WrappedKeyMaterial(bytes: bytes, wrapping: .epoch(EpochNumber(epoch)))
+            }
+            return row.optionalUInt32(3).map { .init(bytes: bytes, wrapping: .tenantKey(TenantKeyNumber($0))) }
+        }
+    }
+
+    private mutating func version() -> KeyVersion? {
+        let number = KeyVersionNumber(uint32(1))
+        guard let state = message(2, { $0.state() }) else { return nil }
+        var version = KeyVersion(
+            number: number, state: state, wrapped: wrapped(3), createdAt: int64(4), activatedAt: optionalInt64(5))
+        version.deactivatedAt = optionalInt64(6)
+        version.compromisedAt = optionalInt64(7)
+        version.expiry = message(8) { Deadline(date: $0.int64(1), elapsed: $0.int64(2)) }
+        version.destruction = message(9) { $0.destruction() }
+        return version
+    }
+
+    private mutating func state() -> KeyState? {
+        switch uint32(1) {
+        case 1: .preActive
+        case 2: .active
+        case 3: .suspended
+        case 4: .deactivated
+        case 5: .compromised
+        case 6: .pendingDestruction(deadline: int64(2), compromised: bool(3))
+        case 7: .destroyed
+        default: nil
+        }
+    }
+
+    private mutating func destruction() -> Destruction? {
+        var destruction = Destruction(unusableSince: int64(1))
+        destruction.dueElapsed = int64(2)
+        destruction.wasActive = bool(3)
+        destruction.destroyedAt = optionalInt64(4)
+        destruction.lastEpoch = EpochNumber(uint32(5))
+        destruction.backupRetention = int64(6)
+        let times = 0...Milliseconds.latest
+        require(times.contains(destruction.destroyedAt ?? 0) && times.contains(destruction.backupRetention))
+        return destruction
+    }
+}
+
+extension FieldWriter {
+    fileprivate mutating func write(_ key: Key) {
+        put(1, key.id)
+        put(key.name, from: 2)
+        put(5, key.algorithm.number)
+        put(6, key.createdAt)
+        put(7, key.generation)
+        put(8, key.primary.rawValue)
+        for version in key.versions { message(9) { $0.write(version) } }
+        put(10, key.tags)
+        put(11, key.isEnabled)
+        put(12, key.specification)
+        if key.floor.rawValue != 1 { put(13, key.floor.rawValue) }
+        guard let rotation = key.rotation else { return }
+        message(14) {
+            $0.put(1, rotation.age)
+            $0.put(2, rotation.uses)
+            $0.put(3, rotation.bytes)
+        }
+    }
+
+    /// Three fields, of which `first` is the placement.
+    mutating func put(_ name: KeyName, from first: UInt64) {
+        put(first, name.placement.rawValue)
+        put(first + 1, name.tenant.rawValue)
+        put(first + 2, name.key)
+    }
+
+    mutating func put(_ field: UInt64, _ tags: [KeyTag]) {
+        for tag in tags {
+            message(field) {
+                $0.put(1, tag.key)
+                $0.put(2, tag.value)
+            }
+        }
+    }
+
+    mutating func put(_ field: UInt64, _ specification: KeySpecification) {
+        guard specification != KeySpecification(specification.algorithm) else { return }
+        message(field) {
+            $0.put(1, specification.purpose.rawValue)
+            $0.put(2, specification.isExportable)
+            $0.put(3, specification.isImported)
+        }
+    }
+
+    mutating func put(_ field: UInt64, _ wrapped: WrappedKeyMaterial) {
+        message(field) {
+            $0.put(1, wrapped.bytes)
+            switch wrapped.wrapping {
+            case .epoch(let number): $0.put(2, present: UInt64(number.rawValue))
+            case .tenantKey(let number): $0.put(3, present: UInt64(number.rawValue))
+            }
+        }
+    }
+
+    private mutating func write(_ version: KeyVersion) {
+        put(1, version.number.rawValue)
+        message(2) { $0.write(version.state) }
+        if let wrapped = version.wrapped { put(3, wrapped) }
+        put(4, version.createdAt)
+        put(5, optional: version.activatedAt)
+        put(6, optional: version.deactivatedAt)
+        put(7, optional: version.compromisedAt)
+        if let expiry = version.expiry {
+            message(8) {
+                $0.put(1, expiry.date)
+                $0.put(2, expiry.elapsed)
+            }
+        }
+        guard let destruction = version.destruction else { return }
+        message(9) {
+            $0.put(1, destruction.unusableSince)
+            $0.put(2, destruction.dueElapsed)
+            $0.put(3, destruction.wasActive)
+            $0.put(4, optional: destruction.destroyedAt)
+            $0.put(5, destruction.lastEpoch.rawValue)
+            $0.put(6, destruction.backupRetention)
+        }
+    }
+
+    private mutating func write(_ state: KeyState) {
+        switch state {
+        case .preActive: put(1, present: 1)
+        case .active: put(1, present: 2)
+        case .suspended: put(1, present: 3)
+        case .deactivated: put(1, present: 4)
+        case .compromised: put(1, present: 5)
+        case .pendingDestruction(let deadline, let compromised):
+            put(1, present: 6)
+            put(2, deadline)
+            put(3, compromised)
+        case .destroyed: put(1, present: 7)
+        }
+    }
+}
