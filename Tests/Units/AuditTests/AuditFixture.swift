@@ -15,6 +15,7 @@ final class AuditFixture {
         directory = "\(folder.path)/audit"
         configuration = AuditConfiguration(directory: directory, node: "eu-west", region: "west")
         configuration.reserve = 0
+        configuration.spaceInterval = .zero
         configuration.probeInterval = .milliseconds(20)
     }
 

@@ -64,6 +64,27 @@ struct AuditLogTests {
                 == Array(991...1010))
     }
 
+    @Test("Encoded records take their places in the chain, and borrowed rows are the stored ones over all files")
+    func encodedAndBorrowed() async throws {
+        let fixture = try AuditFixture()
+        fixture.configuration.fileLimit = 32 << 10
+        let log = try fixture.open()
+        for start in stride(from: 0, to: 600, by: 100) {
+            try await log.append(start..<start + 10)
+            let head = try await log.append(encoded: AuditFixture.records(start + 10..<start + 100).map { .init($0) })
+            #expect(head.sequence == start + 100)
+        }
+        log.close()
+        #expect(try fixture.files().count > 1 && fixture.verify().isIntact)
+        #expect(try fixture.tail(1000).map(\.record) == AuditFixture.records(0..<600))
+        let archive = AuditArchive(directory: fixture.directory)
+        var seen: [StoredRecord] = []
+        try archive.visitRows(after: 5, through: 590) {
+            seen.append(StoredRecord(sequence: $0.sequence, bytes: Array($0.record), hash: Array($0.hash)))
+        }
+        #expect(try seen.count == 585 && seen == archive.rows(after: 5, through: 590, limit: 1000))
+    }
+
     @Test("Without space every batch fails, and the log recovers by itself when space returns")
     func noSpace() async throws {
         let fixture = try AuditFixture()

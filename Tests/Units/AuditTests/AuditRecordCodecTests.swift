@@ -36,6 +36,37 @@ struct AuditRecordCodecTests {
         #expect(decoded.record == full)
     }
 
+    @Test("Patching gives what decoding and encoding give, and takes nothing that does not decode")
+    func patching() {
+        let change = AuditedChange(group: 7, term: 8, index: .max)
+        var plain = full
+        plain.principal = "spiffe://claviger.local/workload/shop"
+        var bare = plain
+        (bare.change, bare.keyID, bare.freshnessMilliseconds) = (nil, [], nil)
+        for (record, keyID) in [(plain, nil), (plain, [1, 200]), (bare, [3])] as [(AuditRecord, [UInt8]?)] {
+            let whole = AuditRecordCodec.encode(record, sequence: 0)
+            #expect(whole.withUnsafeBytes { RecordLayout.change(of: $0) } == record.change)
+            var sources = [whole, whole + [0]] + whole.indices.map { Array(whole[..<$0]) }
+            for index in whole.indices {
+                for mask in [1, 2, 0x80] as [UInt8] {
+                    sources.append(whole)
+                    sources[sources.count - 1][index] ^= mask
+                }
+            }
+            for source in sources {
+                var expected = AuditRecordCodec.decode(source)?.record
+                expected?.change = change
+                if let keyID { expected?.keyID = keyID }
+                let found = EncodedRecord(patching: source, change: change, keyID: keyID).map { patched in
+                    var bytes: [UInt8] = [9]
+                    patched.append(to: &bytes, sequence: 42)
+                    return bytes
+                }
+                #expect(found == expected.map { [9] + AuditRecordCodec.encode($0, sequence: 42) })
+            }
+        }
+    }
+
     @Test("The bytes of format 1 do not change")
     func golden() {
         var record = AuditRecord(time: 2, action: "a", decision: .allow, outcome: .done, node: "n", region: "r")

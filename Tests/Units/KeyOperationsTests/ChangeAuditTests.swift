@@ -1,7 +1,9 @@
 import Audit
+import Cluster
 import KeyModel
 import KeyOperations
 import KeyReplication
+import Raft
 import TestSupport
 import Testing
 
@@ -37,6 +39,54 @@ extension Operations {
                 }
                 #expect(try rows("createKey", at: federation.outsider).isEmpty)
             }
+        }
+
+        @Test("More changes than a commit takes get one row each, in their order") func burst() async throws {
+            try await Federation.run { federation in
+                let node = federation.nodes[0]
+                _ = try await node.directoryController.propose(.raiseFeatureLevel(FeatureLevel.keyLifecycle))
+                try await eventually("the level is in force") {
+                    node.runtime?.view.featureLevel == FeatureLevel.keyLifecycle
+                }
+                let group = try #require(node.runtime).group
+                let changes = [try await change("a", in: group, at: node), try await change("b", in: group, at: node)]
+                var configuration = AuditConfiguration(directory: node.auditDirectory + "2", node: "n", region: "r")
+                configuration.reserve = 0
+                let log = try AuditLog(configuration)
+                defer { log.close() }
+                let auditor = ChangeAuditor(audit: log, configuration: configuration)
+                let observer = auditor.observer(of: group, placement: "eu")
+                let start = changes[1].position.index
+                observer.didLoad(at: start, featureLevel: 0)
+                let running = Task { await auditor.run(on: node.cluster) }
+                defer { running.cancel() }
+                try await eventually("the log's own entries are noted") { observer.compactionLimit == start }
+                let batches = (0..<50).map { Array(repeating: changes[$0 % 2], count: 70 + $0) }
+                for (batch, index) in zip(batches, (start.rawValue + 1)...) {
+                    observer.didApply(batch, through: LogIndex(index), featureLevel: 0)
+                }
+                try await eventually("all are noted") { observer.compactionLimit.rawValue == start.rawValue + 50 }
+                let found = try AuditReader.tail(directory: configuration.directory, limit: 6000).map(\.record.action)
+                #expect(found == (changes + batches.joined()).map { $0.position.index == start ? "b" : "a" })
+                running.cancel()
+                await running.value
+            }
+        }
+
+        /// An entry with a record of this action, as the log has it.
+        private func change(_ action: String, in group: GroupID, at node: FederationNode) async throws -> AppliedChange
+        {
+            var header = CommandHeader(proposedAt: 1, principal: "p")
+            header.auditRecord = AuditRecordCodec.encode(
+                AuditRecord(time: 1, action: action, decision: .allow, outcome: .done, node: "n", region: "r"),
+                sequence: 0)
+            let anchor = AuditAnchor(replica: 0, publicKeys: [], previous: [], statement: [], signature: [])
+            let payload = KeyCommandCodec.encode(KeyCommand(.maintenance(.anchorAudit(anchor)), header: header))
+            let index = try await node.cluster.propose(payload, to: group, timeout: .seconds(20)).position.index
+            let found = await node.cluster.inspect {
+                try? AppliedChange.read(of: group, from: index, to: index, in: $0)
+            }
+            return try #require(found?.changes.first)
         }
     }
 }

@@ -1,5 +1,6 @@
 import FoundationEssentials
 import GRDB
+import GRDBSQLite
 
 /// The files of a log beside its writer: their rows as they are stored, and the removal of closed ones. Every call
 /// blocks on the disk.
@@ -35,10 +36,7 @@ package struct AuditArchive: Sendable {
     package func rows(
         after: Int64, through: Int64, limit: Int, newestFirst: Bool = false
     ) throws(AuditError) -> [StoredRecord] {
-        guard after < through else { return [] }
-        let files = try directory.files()
-        let lasts = files.dropFirst().map { $0.first - 1 } + [.max]
-        let wanted = zip(files, lasts).filter { $0.first <= through && $1 > after }.map(\.0.path)
+        let wanted = try paths(after: after, through: through)
         let order = newestFirst ? "DESC" : "ASC"
         let sql = "SELECT seq, record, hash FROM record WHERE seq > ? AND seq <= ? ORDER BY seq \(order) LIMIT ?"
         var rows: [StoredRecord] = []
@@ -55,6 +53,44 @@ package struct AuditArchive: Sendable {
             }
         }
         return rows
+    }
+
+    /// Shows the rows with numbers above `after` up to `through` in their order, without a copy of any.
+    package func visitRows(after: Int64, through: Int64, _ body: (BorrowedRow) -> Void) throws(AuditError) {
+        for path in try paths(after: after, through: through) {
+            try AuditReader.read(path) { db in
+                guard try AuditFile.readHeader(db) != nil else { return }
+                let query = try db.makeStatement(
+                    sql: "SELECT seq, record, hash FROM record WHERE seq > ? AND seq <= ? ORDER BY seq")
+                try query.setArguments([after, through])
+                let statement = query.sqliteStatement
+                defer { withExtendedLifetime(query) { _ = sqlite3_reset(statement) } }
+                while true {
+                    let code = sqlite3_step(statement)
+                    if code == SQLITE_DONE { return }
+                    guard code == SQLITE_ROW else { throw DatabaseError(lastOf: db.sqliteConnection) }
+                    guard let record = Self.blob(1, of: statement), let hash = Self.blob(2, of: statement) else {
+                        throw AuditError.damaged(path: path, reason: "a row is not a record; verify the log")
+                    }
+                    body(BorrowedRow(sequence: sqlite3_column_int64(statement, 0), record: record, hash: hash))
+                }
+            }
+        }
+    }
+
+    private static func blob(_ column: Int32, of statement: OpaquePointer) -> UnsafeRawBufferPointer? {
+        guard sqlite3_column_type(statement, column) == SQLITE_BLOB else { return nil }
+        let start = sqlite3_column_blob(statement, column)
+        return UnsafeRawBufferPointer(
+            start: start, count: start == nil ? 0 : Int(sqlite3_column_bytes(statement, column)))
+    }
+
+    /// The files that may have such rows.
+    private func paths(after: Int64, through: Int64) throws(AuditError) -> [String] {
+        guard after < through else { return [] }
+        let files = try directory.files()
+        let lasts = files.dropFirst().map { $0.first - 1 } + [.max]
+        return zip(files, lasts).filter { $0.first <= through && $1 > after }.map(\.0.path)
     }
 
     /// The row with this number, if it is here.

@@ -6,6 +6,8 @@ final class AuditFile {
     let path: String
     let header: AuditFileHeader
     private let queue: DatabaseQueue
+    /// Made for the first rows, and dropped before the connection is closed.
+    private var inserter: RowInserter?
 
     /// Makes the tables and the header in an empty file.
     static func make(_ path: String, _ header: AuditFileHeader) throws -> AuditFile {
@@ -57,18 +59,9 @@ final class AuditFile {
     }
 
     /// Appends rows in one transaction. When it returns they are durable; when it throws none of them counts.
-    func append(_ rows: [AuditRow], hook: (@Sendable () throws -> Void)?) throws {
-        try write { db in
-            try db.inTransaction(.immediate) {
-                let statement = try db.cachedStatement(sql: "INSERT INTO record (seq, record, hash) VALUES (?, ?, ?)")
-                for row in rows {
-                    statement.setUncheckedArguments([row.sequence, Data(row.record), Data(row.hash)])
-                    try statement.execute()
-                }
-                try hook?()
-                return .commit
-            }
-        }
+    func append(_ rows: AuditRows, hook: (@Sendable () throws -> Void)?) throws {
+        if inserter == nil { inserter = try write(RowInserter.init) }
+        try inserter?.append(rows, hook: hook)
     }
 
     /// Makes a transaction as durable as that of a record, which leaves no trace but the file's user version.
@@ -90,6 +83,7 @@ final class AuditFile {
 
     /// Ends writing: the file stands alone afterwards, where no reader is in the way.
     func finish() throws {
+        inserter = nil
         try write { db in
             do {
                 _ = try db.checkpoint(.truncate)
@@ -104,7 +98,10 @@ final class AuditFile {
     }
 
     /// Closes without a checkpoint, after a failure.
-    func abandon() { try? queue.close() }
+    func abandon() {
+        inserter = nil
+        try? queue.close()
+    }
 
     /// Runs SQLite's own check and then checks the end of the chain. Returns the head.
     func verifyTail(rows limit: Int) throws -> AuditHead {

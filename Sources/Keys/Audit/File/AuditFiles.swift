@@ -1,4 +1,6 @@
 import Glibc
+import Synchronization
+import Telemetry
 
 /// What a log does with names and files beside SQLite. A simulation puts a disk in its place that forgets what was not
 /// synced. Each call returns the error number of what failed, 0 where nothing did.
@@ -16,7 +18,21 @@ package protocol AuditFiles: Sendable {
 }
 
 /// The files of the kernel.
-struct SystemAuditFiles: AuditFiles {
+final class SystemAuditFiles: AuditFiles {
+    private final class OpenFile: Sendable {
+        let path: String
+        let descriptor: Int32
+        let openedAt = MonotonicTime.now()
+
+        init(path: String, descriptor: Int32) { (self.path, self.descriptor) = (path, descriptor) }
+        deinit { close(descriptor) }
+    }
+
+    /// A file is opened anew after this many nanoseconds, in case somebody has removed it.
+    private static let longestOpen: Int64 = 1_000_000_000
+    /// The file of the last write that was not synced: every commit makes one, and opening costs more than writing.
+    private let kept = Mutex<OpenFile?>(nil)
+
     func makeDirectory(_ path: String) -> Int32 {
         guard mkdir(path, 0o700) == 0 else { return errno == EEXIST ? 0 : errno }
         return syncDirectory(path + "/..")
@@ -30,12 +46,22 @@ struct SystemAuditFiles: AuditFiles {
     }
 
     func write(_ bytes: [UInt8], to path: String, synced: Bool) -> Int32 {
-        let file = open(path, O_CREAT | O_WRONLY | O_CLOEXEC, 0o600)
-        guard file >= 0 else { return errno }
-        defer { close(file) }
-        let wrote = bytes.withUnsafeBytes { pwrite(file, $0.baseAddress, $0.count, 0) }
+        let file: OpenFile
+        if let last = kept.withLock({ $0.take() }), !synced, last.path == path,
+            MonotonicTime.now() - last.openedAt < Self.longestOpen
+        {
+            file = last
+        } else {
+            let descriptor = open(path, O_CREAT | O_WRONLY | O_CLOEXEC, 0o600)
+            guard descriptor >= 0 else { return errno }
+            file = OpenFile(path: path, descriptor: descriptor)
+        }
+        defer { withExtendedLifetime(file) {} }
+        let wrote = bytes.withUnsafeBytes { pwrite(file.descriptor, $0.baseAddress, $0.count, 0) }
         guard wrote == bytes.count else { return wrote < 0 ? errno : ENOSPC }
-        return !synced || fdatasync(file) == 0 ? 0 : errno
+        if synced { return fdatasync(file.descriptor) == 0 ? 0 : errno }
+        kept.withLock { $0 = file }
+        return 0
     }
 
     func remove(_ path: String) -> Int32 { unlink(path) == 0 ? 0 : errno }

@@ -34,10 +34,17 @@ struct AuditHeadFile {
 
     /// Notes a head. Where that fails the note is only older than it could be.
     func write(_ head: AuditHead, synced: Bool = false) {
-        var bytes = [UInt8](bigEndian: head.sequence) + head.hash
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(8 + Self.hashSize + Self.sumSize)
+        bytes.append(bigEndian: head.sequence)
+        bytes += head.hash
         bytes += Self.sum(bytes)
         _ = system.write(bytes, to: path, synced: synced)
     }
 
-    private static func sum(_ body: [UInt8]) -> [UInt8] { Array(SHA256.hash(data: body).prefix(sumSize)) }
+    private static func sum(_ body: [UInt8]) -> [UInt8] {
+        var hasher = SHA256()
+        body.withUnsafeBytes { hasher.update(bufferPointer: $0) }
+        return hasher.finalize().withUnsafeBytes { Array($0.prefix(sumSize)) }
+    }
 }

@@ -10,6 +10,8 @@ final class AuditCommitter {
     private var failure: AuditFailure?
     /// Records refused since the log began to fail: the first record after the recovery tells their number.
     private var refused: UInt64 = 0
+    /// Commits before this `MonotonicTime` rely on the last look at the free space.
+    private var nextSpaceCheck = Int64.min
 
     init(_ configuration: AuditConfiguration, health: AuditHealth) throws(AuditError) {
         self.configuration = configuration
@@ -50,35 +52,34 @@ final class AuditCommitter {
     /// One transaction for everything that waited, then the completions.
     private func commit(_ batches: [AuditQueue.Batch]) {
         if let failure { return refuse(batches, failure.error) }
-        let rows = store.rows(for: batches.lazy.map(\.records))
-        guard write(rows) else { return refuse(batches, failure?.error ?? .unavailable("the commit failed")) }
-        var position = 0
-        var head = AuditHead(sequence: store.head.sequence - Int64(rows.count), hash: [])
-        for batch in batches {
-            position += batch.records.count
-            if position > 0 { head = AuditHead(sequence: rows[position - 1].sequence, hash: rows[position - 1].hash) }
-            batch.completion(.success(position > 0 ? head : store.head))
+        var rows = AuditRows(after: store.head, capacity: batches.reduce(0) { $0 + $1.count })
+        let heads = batches.map { batch in
+            for record in batch.records { rows.append(record) }
+            for record in batch.encoded { rows.append(record) }
+            return rows.head
         }
+        guard write(rows) else { return refuse(batches, failure?.error ?? .unavailable("the commit failed")) }
+        for (batch, head) in zip(batches, heads) { batch.completion(.success(head)) }
         for observer in health.observers.withLock({ $0 }) {
-            for batch in batches { observer(batch.records) }
+            for batch in batches where !batch.records.isEmpty { observer(batch.records) }
         }
         maintain()
     }
 
     private func refuse(_ batches: [AuditQueue.Batch], _ error: AuditError) {
         for batch in batches {
-            refused += UInt64(batch.records.count)
-            health.refused.add(UInt64(batch.records.count))
+            refused += UInt64(batch.count)
+            health.refused.add(UInt64(batch.count))
             batch.completion(.failure(error))
         }
     }
 
     /// Makes the rows durable. False where they are not, with `failure` set.
-    private func write(_ rows: [AuditRow]) -> Bool {
-        guard !rows.isEmpty else { return true }
+    private func write(_ rows: AuditRows) -> Bool {
+        guard rows.count > 0 else { return true }
         health.commitBegins()
         do {
-            try requireSpace()
+            if MonotonicTime.now() >= nextSpaceCheck { try requireSpace() }
             try store.append(rows)
             health.commitEnded(records: rows.count, head: store.head)
             return true
@@ -126,7 +127,9 @@ final class AuditCommitter {
             node: configuration.node, region: configuration.region)
         record.effect = "\(refused) records were refused"
         failure = nil
-        guard write(store.rows(for: CollectionOfOne([record]))) else { return }
+        var rows = AuditRows(after: store.head, capacity: 1)
+        rows.append(record)
+        guard write(rows) else { return }
         refused = 0
         health.isFailing.store(false, ordering: .relaxed)
     }
@@ -143,5 +146,6 @@ final class AuditCommitter {
         guard let free = configuration.freeBytes(configuration.directory) else { return }
         health.freeBytes.store(free, ordering: .relaxed)
         if free < configuration.reserve { throw .noSpace }
+        nextSpaceCheck = MonotonicTime.now() + configuration.spaceInterval.nanoseconds
     }
 }

@@ -12,6 +12,8 @@ package struct AuditConfiguration: Sendable {
     package var fileLimit: UInt64 = 1 << 30
     /// With less free space than this, in bytes, the log refuses, so that the disk never runs full under a write.
     package var reserve: UInt64 = 64 << 20
+    /// How long a look at the free space counts. The log writes far less than the reserve in this time.
+    package var spaceInterval: Duration = .milliseconds(50)
     /// Batches are refused while this many records wait.
     package var backlogLimit = 65_536
     /// A commit that takes longer marks the log as degraded.

@@ -51,10 +51,7 @@ package final class AuditLog: Sendable {
     package func append(
         batch: [AuditRecord], completion: @escaping @Sendable (Result<AuditHead, AuditError>) -> Void
     ) {
-        let count = batch.count
-        guard let refusal = queue.put(AuditQueue.Batch(records: batch, completion: completion)) else { return }
-        health.refused.add(UInt64(count))
-        completion(.failure(refusal))
+        put(AuditQueue.Batch(records: batch, completion: completion))
     }
 
     /// Appends records and waits until they are durable. For callers outside of the hot path.
@@ -63,6 +60,20 @@ package final class AuditLog: Sendable {
             append(batch: records) { continuation.resume(returning: $0) }
         }
         return try result.get()
+    }
+
+    /// As above for records that are encoded already. Subscribers do not see them.
+    package func append(encoded: [EncodedRecord]) async throws(AuditError) -> AuditHead {
+        let result = await withCheckedContinuation { continuation in
+            put(AuditQueue.Batch(encoded: encoded) { continuation.resume(returning: $0) })
+        }
+        return try result.get()
+    }
+
+    private func put(_ batch: AuditQueue.Batch) {
+        guard let refusal = queue.put(batch) else { return }
+        health.refused.add(UInt64(batch.count))
+        batch.completion(.failure(refusal))
     }
 
     /// Shows each batch to the observer once it is durable, on the commit thread: the observer must return quickly.

@@ -4,8 +4,11 @@ import Synchronization
 /// Batches on their way to the commit thread. Many threads put, one takes everything at once.
 final class AuditQueue: Sendable {
     struct Batch: Sendable {
-        var records: [AuditRecord]
+        var records: [AuditRecord] = []
+        var encoded: [EncodedRecord] = []
         var completion: @Sendable (Result<AuditHead, AuditError>) -> Void
+
+        var count: Int { records.count + encoded.count }
     }
 
     private struct State {
@@ -29,11 +32,11 @@ final class AuditQueue: Sendable {
         let (refusal, mustWake) = state.withLock { state -> (AuditError?, Bool) in
             if state.closed { return (.closed, false) }
             // One batch always fits, however large: else it could never be taken.
-            if state.records > 0, state.records + batch.records.count > limit {
+            if state.records > 0, state.records + batch.count > limit {
                 return (.overloaded(limit: limit), false)
             }
             state.batches.append(batch)
-            state.records += batch.records.count
+            state.records += batch.count
             defer { state.sleeping = false }
             return (nil, state.sleeping)
         }

@@ -31,27 +31,12 @@ final class AuditStore {
         }
     }
 
-    /// The rows for records that follow the head.
-    func rows(for batches: some Sequence<[AuditRecord]>) -> [AuditRow] {
-        var rows: [AuditRow] = []
-        var head = head
-        for batch in batches {
-            for record in batch {
-                let bytes = AuditRecordCodec.encode(record, sequence: head.sequence + 1)
-                head = AuditHead(sequence: head.sequence + 1, hash: AuditChain.hash(after: head.hash, bytes))
-                rows.append(AuditRow(sequence: head.sequence, record: bytes, hash: head.hash))
-            }
-        }
-        return rows
-    }
-
     /// Makes rows that follow the head durable and moves the head.
-    func append(_ rows: [AuditRow]) throws {
-        guard let last = rows.last else { return }
+    func append(_ rows: AuditRows) throws {
         try file.append(rows, hook: configuration.commitHook)
-        head = AuditHead(sequence: last.sequence, hash: last.hash)
+        head = rows.head
         note.write(head)
-        walBytes += 3 * 4096 + rows.reduce(0) { $0 + $1.record.count + 64 }
+        walBytes += 3 * 4096 + rows.byteCount + 32 * rows.count
     }
 
     /// Makes a synced transaction without a record.

@@ -15,9 +15,12 @@ package struct AuditPosition: Hashable, Sendable {
     package var sequence: Int64 { head.sequence }
 
     /// Takes in the next record of the placement.
-    package mutating func add(_ record: [UInt8]) {
+    package mutating func add(_ record: [UInt8]) { record.withUnsafeBytes { add(borrowed: $0) } }
+
+    /// As `add`, for bytes where they stand.
+    package mutating func add(borrowed record: UnsafeRawBufferPointer) {
         count &+= 1
-        digest = AuditChain.hash(after: digest, record)
+        AuditChain.advance(&digest, by: record)
     }
 
     fileprivate var text: String {

@@ -22,9 +22,17 @@ package enum AuditChain {
 
     /// The value after a record.
     package static func hash(after previous: [UInt8], _ record: [UInt8]) -> [UInt8] {
+        var value = previous
+        record.withUnsafeBytes { advance(&value, by: $0) }
+        return value
+    }
+
+    /// Replaces the value before a record by that after it, in its own storage.
+    package static func advance(_ value: inout [UInt8], by record: UnsafeRawBufferPointer) {
         var hasher = SHA256()
-        previous.withUnsafeBytes { hasher.update(bufferPointer: $0) }
-        record.withUnsafeBytes { hasher.update(bufferPointer: $0) }
-        return hasher.finalize().withUnsafeBytes { Array($0) }
+        value.withUnsafeBytes { hasher.update(bufferPointer: $0) }
+        hasher.update(bufferPointer: record)
+        value.removeAll(keepingCapacity: true)
+        hasher.finalize().withUnsafeBytes { value.append(contentsOf: $0) }
     }
 }

@@ -13,8 +13,15 @@ package enum AuditRecordCodec {
 
     /// The canonical bytes of a record at its place in the log.
     package static func encode(_ record: AuditRecord, sequence: Int64) -> [UInt8] {
-        var bytes = [format]
+        var bytes: [UInt8] = []
         bytes.reserveCapacity(384)
+        append(record, sequence: sequence, to: &bytes)
+        return bytes
+    }
+
+    /// Appends what `encode` makes.
+    package static func append(_ record: AuditRecord, sequence: Int64, to bytes: inout [UInt8]) {
+        bytes.append(format)
         bytes.append(bigEndian: sequence)
         bytes.append(bigEndian: record.time)
         bytes.append(text: record.requestID)
@@ -48,7 +55,6 @@ package enum AuditRecordCodec {
             bytes.append(bigEndian: change.index)
         }
         bytes.append(text: record.effect)
-        return bytes
     }
 
     /// The record and sequence in canonical bytes. Nil where they are not what `encode` makes.

@@ -1,5 +1,3 @@
-import Bytes
-
 /// A record as bytes that nobody has judged yet.
 package struct StoredRecord: Hashable, Sendable {
     package var sequence: Int64
@@ -21,12 +19,7 @@ package struct StoredRecord: Hashable, Sendable {
 
     /// Two fields without the cost of the others, for those who look at every record of a node.
     package var subject: (action: String, placement: String)? {
-        var reader = ByteReader(bytes)
-        func field() -> ArraySlice<UInt8>? { reader.integer(UInt16.self).flatMap { reader.slice(Int($0)) } }
-        // Format, sequence and time; then request id, principal, authentication, source and door.
-        guard reader.slice(17) != nil, (0..<5).allSatisfy({ _ in field() != nil }), let action = field(),
-            let placement = field()
-        else { return nil }
-        return (String(decoding: action, as: UTF8.self), String(decoding: placement, as: UTF8.self))
+        guard let (action, placement) = bytes.withUnsafeBytes({ RecordLayout.subject(of: $0) }) else { return nil }
+        return (String(decoding: bytes[action], as: UTF8.self), String(decoding: bytes[placement], as: UTF8.self))
     }
 }

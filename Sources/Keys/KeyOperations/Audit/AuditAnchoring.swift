@@ -44,7 +44,7 @@ struct AuditAnchoring: Sendable {
     /// holds the others up only until `deadline`.
     mutating func catchUp(until deadline: ContinuousClock.Instant? = nil) async throws(KMSError) {
         let held = runtimes
-        for name in series.keys where !held.contains(where: { $0.name.rawValue == name }) {
+        for name in Set(series.keys).subtracting(held.map(\.name.rawValue)) {
             (series[name], scan.placements[name]) = (nil, nil)
         }
         for runtime in held {

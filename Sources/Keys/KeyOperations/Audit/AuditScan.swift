@@ -34,10 +34,14 @@ struct AuditScan: Sendable {
 
     var placements: [String: Progress] = [:]
 
-    /// Whether the placement is still on its way to where another one stands.
-    func isBehind(_ name: String) -> Bool {
-        guard let own = placements[name], own.fault == nil else { return false }
-        return placements.values.contains { $0.fault == nil && $0.position.sequence > own.position.sequence }
+    /// Rows in one read, for which other readers wait.
+    private static let pageRows: Int64 = 8000
+
+    /// The placements that are still on their way to where another one stands.
+    var lagging: Set<String> {
+        let sound = placements.filter { $1.fault == nil }
+        let foremost = sound.values.map(\.position.sequence).max()
+        return Set(sound.filter { $1.position.sequence != foremost }.keys)
     }
 
     /// Goes on up to a record that is durable. After `deadline` only the foremost placements do.
@@ -50,47 +54,90 @@ struct AuditScan: Sendable {
             guard let from = isLate ? sound.max() : sound.min(), from < last else { return }
             guard !Task.isCancelled else { throw KMSError(.deadlineExceeded, "the audit log was not read in time") }
             // Those that are behind catch up with the next one first.
-            let end = min(last, from + 2000, sound.filter { $0 > from }.min() ?? .max)
-            self = try await archive.perform { [self] in
-                passing(try $0.rows(after: from, through: end, limit: 2000), from: from, to: end)
-            }
+            let end = min(last, from + Self.pageRows, sound.filter { $0 > from }.min() ?? .max)
+            self = try await archive.perform { [self] in try passing(from: from, to: end, in: $0) }
         }
     }
 
-    private func passing(_ rows: [StoredRecord], from: Int64, to end: Int64) -> AuditScan {
-        var moved = placements.filter { $1.fault == nil && $1.position.sequence == from }
-        let fits = Dictionary(Set(moved.values.map(\.position.head)).map { ($0, Self.fault(in: rows, $0, end)) }) { $1 }
-        // Records that no placement of this node owns are covered by the heads of the first.
-        let fallback = placements.keys.min() ?? ""
-        for row in rows {
-            guard let (action, placement) = row.subject else { continue }
-            moved[placement]?.position.add(row.bytes)
-            let owner = placements[placement] == nil ? fallback : placement
+    /// Reads the rows from the disk, so that no head is signed over records that the files no longer have.
+    private func passing(from: Int64, to end: Int64, in archive: AuditArchive) throws -> AuditScan {
+        let names = placements.filter { $1.fault == nil && $1.position.sequence == from }.map(\.key)
+        var moved = names.compactMap { placements[$0] }
+        // Only a damaged log has placements that disagree about the chain at one record.
+        var chains = Set(moved.map(\.position.head)).map(ChainCheck.init)
+        var owners = RecordOwners(moving: names, among: placements.keys)
+        let headAction = Array(HeadStatement.action.utf8)
+        try archive.visitRows(after: from, through: end) { row in
+            for index in chains.indices { chains[index].take(row) }
+            guard let (action, placement) = RecordLayout.subject(of: row.record),
+                let owner = owners.owner(of: UnsafeRawBufferPointer(rebasing: row.record[placement]))
+            else { return }
+            if owner.isNamed { moved[owner.index].position.add(borrowed: row.record) }
             // A head that asked for the next one would keep an idle node writing.
-            if action != HeadStatement.action, let progress = moved[owner], progress.waitingSince == nil {
-                moved[owner]?.waitingSince = (row.record?.time ?? 0) / 1_000_000
+            if moved[owner.index].waitingSince == nil, !row.record[action].elementsEqual(headAction) {
+                let record = StoredRecord(sequence: row.sequence, bytes: Array(row.record)).record
+                moved[owner.index].waitingSince = (record?.time ?? 0) / 1_000_000
             }
         }
         var result = self
-        for (name, var progress) in moved {
-            if let fault = fits[progress.position.head] ?? nil {
-                result.placements[name]?.fault = fault
-                continue
+        for chain in chains {
+            for (name, var progress) in zip(names, moved) where progress.position.head == chain.start {
+                if let fault = chain.fault(expecting: end) {
+                    result.placements[name]?.fault = fault
+                    continue
+                }
+                progress.position.head = chain.head
+                result.placements[name] = progress
             }
-            progress.position.head = AuditHead(sequence: end, hash: rows.last?.hash ?? [])
-            result.placements[name] = progress
         }
         return result
     }
+}
 
-    private static func fault(in rows: [StoredRecord], _ start: AuditHead, _ end: Int64) -> String? {
-        var head = start
-        for row in rows where row.sequence == head.sequence + 1 {
-            guard row.hash == AuditChain.hash(after: head.hash, row.bytes) else {
-                return "record \(row.sequence) does not continue the chain"
-            }
-            head = AuditHead(sequence: row.sequence, hash: row.hash)
-        }
+/// Follows the chain over rows, from one place on.
+private struct ChainCheck {
+    let start: AuditHead
+    private(set) var head: AuditHead
+    private var isBroken = false
+
+    init(_ start: AuditHead) { (self.start, head) = (start, start) }
+
+    mutating func take(_ row: BorrowedRow) {
+        guard !isBroken, row.sequence == head.sequence + 1 else { return }
+        head.sequence = row.sequence
+        AuditChain.advance(&head.hash, by: row.record)
+        isBroken = !head.hash.elementsEqual(row.hash)
+    }
+
+    func fault(expecting end: Int64) -> String? {
+        if isBroken { return "record \(head.sequence) does not continue the chain" }
         return head.sequence == end ? nil : "record \(head.sequence + 1) is missing"
+    }
+}
+
+/// Tells which of the placements that move on in a pass covers a record with its heads.
+private struct RecordOwners {
+    /// `isNamed` unless the record is of no placement of this node: the heads of the first cover those.
+    typealias Owner = (index: Int, isNamed: Bool)
+
+    private let indices: [String: Int]
+    private let known: Set<String>
+    private let first: Int?
+    /// Records of one placement mostly follow each other.
+    private var last: (name: [UInt8], owner: Owner?)?
+
+    init(moving: [String], among all: some Sequence<String>) {
+        let indices = Dictionary(uniqueKeysWithValues: zip(moving, moving.indices))
+        (self.indices, known) = (indices, Set(all))
+        first = known.min().flatMap { indices[$0] }
+    }
+
+    /// Nil where the owner stands elsewhere in the log.
+    mutating func owner(of placement: UnsafeRawBufferPointer) -> Owner? {
+        if let last, last.name.elementsEqual(placement) { return last.owner }
+        let name = String(decoding: placement, as: UTF8.self)
+        let owner: Owner? = known.contains(name) ? indices[name].map { ($0, true) } : first.map { ($0, false) }
+        last = (Array(placement), owner)
+        return owner
     }
 }

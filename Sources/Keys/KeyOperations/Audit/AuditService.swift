@@ -46,7 +46,8 @@ package final class AuditService: Sendable {
                 let open = try await closeFile(begunBefore: service.wallClock() - schedule.fileAge)
                 try await withAnchoring { anchoring throws(KMSError) in
                     try await anchoring.catchUp(until: .now + schedule.headInterval)
-                    for runtime in anchoring.runtimes where !anchoring.scan.isBehind(runtime.name.rawValue) {
+                    let lagging = anchoring.scan.lagging
+                    for runtime in anchoring.runtimes where !lagging.contains(runtime.name.rawValue) {
                         // With a head in the open file, the closed ones may be moved away.
                         do throws(KMSError) { try await anchoring.anchor(runtime, closed: open - 1) } catch {
                             observe(error)

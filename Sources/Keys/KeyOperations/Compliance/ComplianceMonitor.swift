@@ -13,8 +13,10 @@ package final class ComplianceMonitor: Sendable {
         package let examples: [String]
     }
 
-    /// Keys under one lock of the view, and such pages in one pass: a million keys take 200 passes.
+    /// Keys under one lock of the view, and such pages in one pass: a million keys take 200 passes or more.
     private static let page = (keys: 250, count: 20)
+    /// How long a pass reads keys, of all placements together. Those that got no turn come first in the next.
+    private static let readingTime = Duration.milliseconds(30)
 
     private let service: KeyService
     private let anomalies: AnomalyDetector
@@ -31,29 +33,64 @@ package final class ComplianceMonitor: Sendable {
     /// How many subjects each failing check has.
     package func departures(of placement: PlacementName) -> [Check: Int] { published.withLock { $0[placement] ?? [:] } }
 
-    /// Works until cancelled.
+    /// Works until cancelled. One task serves all placements, so that a node wakes once for a pass.
     package func run(every pause: Duration) async {
-        await service.placements.maintainEach(every: pause) { [self] runtime in
-            var (walk, before) = (KeyWalk(), Set<Check>())
-            published.withLock { $0[runtime.name] = nil }
-            return { [self] in
-                // Old rows would look late in everything. Other alerts speak of a holder that is cut off.
-                guard let state = PlacementState(runtime.view), let age = runtime.age(now: monotonicNow()),
-                    age / 1_000_000 <= state.record.placement.maxStaleness
-                else { return }
-                let now = service.wallClock()
-                advance(&walk, at: runtime, now: now)
-                let found = state.findings(at: now)
-                var failing = Set<Check>()
-                for check in Check.continuous {
-                    let findings = found[check] > 0 ? found : walk.complete
-                    if findings[check] > 0 { failing.insert(check) }
-                    // What one pass alone sees is a step of a change, as while a placement is founded.
-                    publish(check, before.contains(check) ? findings : Findings(), of: runtime.name)
-                }
-                before = failing
-            }
+        var watches: [PlacementName: Watch] = [:]
+        while !Task.isCancelled {
+            pass(&watches)
+            try? await Task.sleep(for: pause)
         }
+    }
+
+    private struct Watch {
+        let runtime: PlacementRuntime
+        var walk = KeyWalk()
+        /// When its keys were last read, by `monotonicNow`.
+        var lastTurn: UInt64 = 0
+        /// What failed in the pass before.
+        var failing = Set<Check>()
+    }
+
+    private func pass(_ watches: inout [PlacementName: Watch]) {
+        var present = service.placements.all.map { runtime in
+            if let watch = watches[runtime.name], watch.runtime === runtime { return watch }
+            published.withLock { $0[runtime.name] = nil }
+            return Watch(runtime: runtime)
+        }
+        present.sort { $0.lastTurn < $1.lastTurn }
+        watches = [:]
+        var timeLeft = Self.readingTime
+        for var watch in present {
+            check(&watch, timeLeft: &timeLeft)
+            watches[watch.runtime.name] = watch
+        }
+    }
+
+    private func check(_ watch: inout Watch, timeLeft: inout Duration) {
+        let runtime = watch.runtime
+        // Old rows would look late in everything. Other alerts speak of a holder that is cut off.
+        guard let state = PlacementState(runtime.view), let age = runtime.age(now: monotonicNow()),
+            age / 1_000_000 <= state.record.placement.maxStaleness
+        else { return }
+        let now = service.wallClock()
+        if timeLeft > .zero {
+            let start = ContinuousClock.now
+            advance(&watch.walk, at: runtime, now: now, until: start + timeLeft)
+            watch.lastTurn = monotonicNow()
+            timeLeft -= .now - start
+        } else {
+            // The scorer still learns of elections, and of holders that are away.
+            anomalies.noteServed([], in: runtime)
+        }
+        let found = state.findings(at: now)
+        var failing = Set<Check>()
+        for check in Check.continuous {
+            let findings = found[check] > 0 ? found : watch.walk.complete
+            if findings[check] > 0 { failing.insert(check) }
+            // What one pass alone sees is a step of a change, as while a placement is founded.
+            if watch.failing.contains(check) { publish(check, findings, of: runtime.name) }
+        }
+        watch.failing = failing
     }
 
     private func publish(_ check: Check, _ findings: Findings, of placement: PlacementName) {
@@ -73,7 +110,9 @@ package final class ComplianceMonitor: Sendable {
         var complete = Findings()
     }
 
-    private func advance(_ walk: inout KeyWalk, at runtime: PlacementRuntime, now: Int64) {
+    private func advance(
+        _ walk: inout KeyWalk, at runtime: PlacementRuntime, now: Int64, until end: ContinuousClock.Instant
+    ) {
         let view = runtime.view
         for _ in 0..<Self.page.count {
             let entries = view.keys(after: walk.cursor, limit: Self.page.keys)
@@ -92,6 +131,7 @@ package final class ComplianceMonitor: Sendable {
                 walk = KeyWalk(complete: walk.partial)
                 return
             }
+            guard .now < end else { return }
         }
     }
 }
