@@ -1,6 +1,7 @@
 import Audit
 import Cluster
 import Compliance
+import GRDB
 import KeyCrypto
 import KeyModel
 import KeyOperations
@@ -85,6 +86,29 @@ extension Operations {
                     #expect(try await holder.propose(head, previous: next.previous) == .invalidRequest, "\(head.text)")
                 }
                 #expect(try await holder.propose(next, previous: next.previous) == nil)
+            }
+        }
+
+        @Test("No head is signed over a record that was changed or removed on disk") func damaged() async throws {
+            try await upgraded { federation in
+                let damages = [
+                    ("UPDATE record SET record = zeroblob(9)", "does not continue the chain"),
+                    ("DELETE FROM record", "is missing"),
+                ]
+                for (node, (sql, words)) in zip(federation.holders, damages) {
+                    let holder = try Anchoring(node)
+                    try await holder.head()
+                    try await holder.write("encrypt")
+                    let sequence = node.audit.statistics.sequence
+                    var configuration = Configuration()
+                    configuration.busyMode = .timeout(5)
+                    let path = node.auditDirectory + "/audit-00000000000000000001.sqlite"
+                    try await DatabaseQueue(path: path, configuration: configuration).writeWithoutTransaction {
+                        try $0.execute(sql: "\(sql) WHERE seq = \(sequence)")
+                    }
+                    let error = await #expect(throws: KMSError.self) { try await holder.head() }
+                    #expect(error?.message.hasSuffix("record \(sequence) \(words)") == true, "\(error as Any)")
+                }
             }
         }
 

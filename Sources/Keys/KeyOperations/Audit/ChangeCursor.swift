@@ -83,6 +83,7 @@ final class ChangeCursor: ChangeObserver {
     }
 
     /// Queues entries from the log until `limit` changes wait. On the shard's thread, so that none is applied meanwhile.
+    @inline(never)
     func catchUp(in store: any NodeStore, limit: Int) {
         state.withLock { state in
             guard let log = try? store.log(of: group) else {
@@ -133,6 +134,7 @@ final class ChangeCursor: ChangeObserver {
     /// Forgets what is queued after a failed write: the log still has it.
     func rewind() { state.withLock { ($0.batches, $0.count, $0.queued) = ([], 0, $0.written) } }
 
+    @inline(never)
     func note(in store: any NodeStore) {
         state.withLock { state in
             do {
