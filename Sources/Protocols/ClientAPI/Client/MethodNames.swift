@@ -5,6 +5,7 @@ package enum KeyMethod {
     package static let encryptBatch = "/claviger.v1.KeyService/EncryptBatch"
     package static let decryptBatch = "/claviger.v1.KeyService/DecryptBatch"
     package static let createKey = "/claviger.v1.KeyService/CreateKey"
+    package static let createKeys = "/claviger.v1.KeyService/CreateKeys"
     package static let describeKey = "/claviger.v1.KeyService/DescribeKey"
     package static let listKeys = "/claviger.v1.KeyService/ListKeys"
     package static let rotateKey = "/claviger.v1.KeyService/RotateKey"
@@ -20,7 +21,7 @@ package enum KeyMethod {
     package static let all = [
         encrypt, decrypt, encryptBatch, decryptBatch, createKey, describeKey, listKeys,
         rotateKey, disableKey, enableKey, setKeyTags, putPolicy, getPolicy, listPolicies, explainPolicy,
-        deletePolicy,
+        deletePolicy, createKeys,
     ]
 }
 
