@@ -14,6 +14,20 @@ extension KeyClient {
             ).key)
     }
 
+    /// Makes 1 to 1000 keys of one placement, all of one kind. Each has its own result, in the order of the names.
+    public func createKeys(
+        _ names: [String], algorithm: String? = nil, purpose: String? = nil, exportable: Bool = false,
+        tags: [String: String] = [:]
+    ) async throws(ClientError) -> [Result<KeyMetadata, ClientError>] {
+        let items = names.map {
+            Claviger_V1_CreateKeyRequest(
+                $0, algorithm: algorithm ?? "", purpose: purpose ?? "", exportable: exportable, tags: tags)
+        }
+        return try await client.createKeys(items, timeout: limit).map {
+            $0.hasStatus ? .failure(ClientError($0.status)) : .success(KeyMetadata($0.key))
+        }
+    }
+
     /// Makes a key of material that is wrapped to the public half of `wrappingKey`, whose purpose is import.
     public func importKey(
         _ name: String, algorithm: String, purpose: String? = nil, exportable: Bool = false,

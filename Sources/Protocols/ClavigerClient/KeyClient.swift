@@ -111,10 +111,3 @@ public struct BatchItem: Hashable, Sendable {
         self.context = context
     }
 }
-
-extension ClientError {
-    fileprivate init(_ status: Claviger_V1_ItemStatus) {
-        let code = GRPCCode(rawValue: Int(status.code)) ?? .unknown
-        self.init(GRPCStatus(code, status.message, metadata: [ErrorMetadata.code: status.reason]))
-    }
-}

@@ -106,7 +106,7 @@ final class TestNode: Sendable {
             services: [
                 CryptoHandler(service: keys, scheduler: scheduler, metrics: operations),
                 FairOperations(service: keys, scheduler: scheduler, metrics: operations),
-                AsyncUnaryAdapter(KeyHandler(service: keys, metrics: operations)),
+                KeyDispatcher(service: keys, metrics: operations),
             ], group: MultiThreadedEventLoopGroup.singleton)
     }
 

@@ -19,6 +19,10 @@ package struct EncryptionContext: Sendable, Hashable {
 
     /// Refuses duplicate or empty keys and anything over the limits with `invalidInput`.
     package init(_ pairs: [(key: String, value: String)]) throws(CryptoError) {
+        guard !pairs.isEmpty else {
+            self = .none
+            return
+        }
         guard pairs.count <= Self.pairLimit else { throw .invalidInput("encryption context: too many pairs") }
         var rows: [(key: [UInt8], value: [UInt8])] = []
         var total = 0

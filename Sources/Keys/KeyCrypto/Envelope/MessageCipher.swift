@@ -15,6 +15,8 @@ package final class MessageCipher {
     private let salts: SaltSource
     private let scratch: SecretScratch
     private let layout: Layout
+    /// The digest of no context, which most calls have.
+    private let emptyDigest: [UInt8]
 
     /// Regions of the scratch memory.
     private struct Layout {
@@ -60,6 +62,7 @@ package final class MessageCipher {
         let variable = [CiphertextHeader.suite] + [UInt8](repeating: 0, count: 4 + 32 + 32)
         let template = CounterKDF.fixedInput(label: Self.label, context: variable, count: Self.derivedSize)
         layout = Layout(scratch, template: template)
+        emptyDigest = try SHA256Digest.hash(EncryptionContext.none.encoded)
     }
 
     /// Encrypts 1 to 65536 bytes. Throws `plaintextEmpty`, `plaintextTooLarge`, `invalidInput` for a key of another
@@ -127,7 +130,9 @@ package final class MessageCipher {
     /// SHA-256 of the context's canonical bytes, 32 bytes: tells in a record that two contexts are the same, not what
     /// they are.
     package func digest(of context: EncryptionContext) throws(CryptoError) -> [UInt8] {
-        try [UInt8](unsafeUninitializedCapacity: SHA256Context.size) { (buffer, initialized) throws(CryptoError) in
+        if context == .none { return emptyDigest }
+        return try [UInt8](unsafeUninitializedCapacity: SHA256Context.size) {
+            (buffer, initialized) throws(CryptoError) in
             try context.encoded.withRawBytes { (encoded) throws(CryptoError) in
                 try sha.hash(encoded, into: UnsafeMutableRawBufferPointer(buffer))
             }

@@ -31,24 +31,46 @@ extension KeyService {
         in context: RequestContext, record: inout AuditRecord
     ) async throws(KMSError) -> Written<Key> {
         try specification.check(featureLevel: runtime.view.featureLevel)
-        guard let id = KeyID(try randomBytes(16)) else { throw KMSError(.internalError, "no key id could be made") }
-        var request = "create\0\(name)\0\(specification.algorithm.rawValue)\0\(Self.text(of: tags))"
-        if specification != KeySpecification(specification.algorithm) {
-            request += "\0\(specification.purpose.rawValue) \(specification.isExportable) \(expiresAt ?? 0) \(detail)"
-        }
+        let id = try newKeyID()
+        let request = Self.request(toCreate: name, as: specification, tags: tags, expiresAt: expiresAt, detail: detail)
         return try await wrapping(material, as: .first, of: id, name, at: runtime, in: context) {
             wrapped throws(KMSError) in
-            // An import that is repeated must not bring destroyed material back into the log.
-            guard runtime.view.key(named: name)?.key.version(.first)?.state != .destroyed else {
-                throw KMSError(.alreadyExists, "the key \(name) exists already; destroyed keys keep their names")
-            }
-            var command = KeyCommand.CreateKey(
-                id: id, name: name, algorithm: specification.algorithm, wrapped: wrapped, tags: tags)
-            (command.specification, command.expiresAt) = (specification, expiresAt)
+            let body = try Self.command(
+                toCreate: id, name, as: specification, wrapped: wrapped, tags: tags, expiresAt: expiresAt, at: runtime)
             return try await write(
-                .createKey(command), at: runtime, request: request, idempotencyKey: idempotencyKey, in: context,
-                record: &record)
+                body, at: runtime, request: request, idempotencyKey: idempotencyKey, in: context, record: &record)
         }
+    }
+
+    @inline(never)
+    func newKeyID() throws(KMSError) -> KeyID {
+        guard let id = KeyID(try randomBytes(16)) else { throw KMSError(.internalError, "no key id could be made") }
+        return id
+    }
+
+    /// What the idempotency key of a creation stands for.
+    static func request(
+        toCreate name: KeyName, as specification: KeySpecification, tags: [KeyTag], expiresAt: Int64? = nil,
+        detail: String = ""
+    ) -> String {
+        let request = "create\0\(name)\0\(specification.algorithm.rawValue)\0\(text(of: tags))"
+        guard specification != KeySpecification(specification.algorithm) else { return request }
+        return request + "\0\(specification.purpose.rawValue) \(specification.isExportable) \(expiresAt ?? 0) \(detail)"
+    }
+
+    @inline(never)
+    static func command(
+        toCreate id: KeyID, _ name: KeyName, as specification: KeySpecification, wrapped: WrappedKeyMaterial,
+        tags: [KeyTag], expiresAt: Int64? = nil, at runtime: PlacementRuntime
+    ) throws(KMSError) -> KeyCommand.Body {
+        // An import that is repeated must not bring destroyed material back into the log.
+        guard runtime.view.key(named: name)?.key.version(.first)?.state != .destroyed else {
+            throw KMSError(.alreadyExists, "the key \(name) exists already; destroyed keys keep their names")
+        }
+        var command = KeyCommand.CreateKey(
+            id: id, name: name, algorithm: specification.algorithm, wrapped: wrapped, tags: tags)
+        (command.specification, command.expiresAt) = (specification, expiresAt)
+        return .createKey(command)
     }
 
     /// Wraps a new version and writes it; once more where a turnover has replaced the tenant's key in between.
@@ -198,9 +220,30 @@ extension KeyService {
             body, at: runtime,
             idempotency: try idempotency(idempotencyKey, request: request.utf8), expected: expectedGeneration,
             in: context, record: &record)
+        return try Self.key(of: written, record: &record)
+    }
+
+    @inline(never)
+    static func key(of written: Written<CommandOutcome>, record: inout AuditRecord) throws(KMSError) -> Written<Key> {
         guard let key = written.value.key else { throw KMSError(.internalError, "the write had an unexpected outcome") }
         record.keyID = key.id.bytes
         return Written(key, token: written.token)
+    }
+
+    /// The entry that gives a tenant its first key, and the epoch under which that is wrapped.
+    @inline(never)
+    func firstKey(
+        of name: TenantName, at runtime: PlacementRuntime, in context: RequestContext
+    ) throws(KMSError) -> (payload: [UInt8], epoch: EpochNumber) {
+        guard let epoch = runtime.view.epochStatus.current else {
+            throw KMSError(.sealed, "placement \(runtime.name) has no active epoch key yet")
+        }
+        let wrapped = try KeyWrapper(materials, at: runtime).makeTenantKey(.first, of: name, under: epoch)
+        let command = KeyCommand.PutTenantKey(tenant: name, number: .first, wrapped: wrapped)
+        let header = CommandHeader(
+            proposedAt: wallClock(), principal: context.principal,
+            idempotency: try idempotency([], request: "tenant\0\(name)".utf8))
+        return (KeyCommandCodec.encode(KeyCommand(.putTenantKey(command), header: header)), epoch)
     }
 
     /// The number of the tenant's newest key; makes the first one for a tenant that has none.
@@ -209,15 +252,10 @@ extension KeyService {
         -> TenantKeyNumber
     {
         if let current = runtime.view.tenant(name)?.current { return current.number }
-        guard let epoch = runtime.view.epochStatus.current else {
-            throw KMSError(.sealed, "placement \(runtime.name) has no active epoch key yet")
-        }
-        let wrapped = try KeyWrapper(materials, at: runtime).makeTenantKey(.first, of: name, under: epoch)
+        let (payload, epoch) = try firstKey(of: name, at: runtime, in: context)
         do throws(KMSError) {
-            let command = KeyCommand.PutTenantKey(tenant: name, number: .first, wrapped: wrapped)
-            _ = try await propose(
-                .putTenantKey(command), at: runtime, principal: context.principal,
-                idempotency: try idempotency([], request: "tenant\0\(name)".utf8), deadline: context.deadline)
+            let applied = try await Self.submit(payload, to: runtime.group, of: cluster, deadline: context.deadline)
+            _ = try Self.written(applied, at: runtime)
         } catch {
             if error.code == .generationConflict, runtime.view.epochStatus.current != epoch {
                 return try await ensureTenant(name, at: runtime, in: context)

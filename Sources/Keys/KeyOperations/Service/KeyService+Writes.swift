@@ -23,6 +23,16 @@ extension KeyService {
         _ body: KeyCommand.Body, at runtime: PlacementRuntime, idempotency: Idempotency, expected: UInt64 = 0,
         in context: RequestContext, record: inout AuditRecord
     ) async throws(KMSError) -> Written<CommandOutcome> {
+        let entry = entry(body, at: runtime, idempotency: idempotency, expected: expected, in: context, record: &record)
+        let applied = try await Self.submit(entry.payload, to: runtime.group, of: cluster, deadline: context.deadline)
+        return try entry.outcome(applied, at: runtime, record: &record)
+    }
+
+    /// The entry of a caller's command, with the call's record where the group and the audit log allow it.
+    func entry(
+        _ body: KeyCommand.Body, at runtime: PlacementRuntime, idempotency: Idempotency, expected: UInt64 = 0,
+        in context: RequestContext, record: inout AuditRecord
+    ) -> CommandEntry {
         var header = CommandHeader(
             proposedAt: wallClock(), principal: context.principal, idempotency: idempotency,
             expectedGeneration: expected)
@@ -32,26 +42,11 @@ extension KeyService {
             close(&record, nil, in: context)
             header.auditRecord = AuditRecordCodec.encode(record, sequence: 0)
         }
-        var payload = KeyCommandCodec.encode(KeyCommand(body, header: header))
-        if payload.count > Self.longestWithRecord {
-            header.auditRecord = []
-            payload = KeyCommandCodec.encode(KeyCommand(body, header: header))
-        }
-        let applied = try await Self.submit(payload, to: runtime.group, of: cluster, deadline: context.deadline)
-        let term = header.auditRecord.isEmpty ? 0 : applied.position.term.rawValue
-        let refusal = (applied.outcome as? CommandOutcome)?.refusal
-        if term != 0 || refusal == nil {
-            record.change = AuditedChange(
-                group: runtime.group.rawValue, term: term, index: applied.position.index.rawValue)
-        }
-        if term != 0, let refusal { record.outcome = AuditOutcome(refusal.code) }
-        return try Self.written(applied, at: runtime)
+        return CommandEntry(body, header: header)
     }
 
-    /// Leaves room for the envelope in an entry of 64 KiB.
-    private static let longestWithRecord = 63 * 1024
-
-    private static func written(
+    /// The outcome of an entry that carries no record. Throws the state machine's refusal.
+    static func written(
         _ applied: AppliedProposal, at runtime: PlacementRuntime
     ) throws(KMSError) -> Written<CommandOutcome> {
         guard let outcome = applied.outcome as? CommandOutcome else {
@@ -128,24 +123,29 @@ extension KeyService {
         var wasProposed = false
         while true {
             let remaining = deadline - .now
-            guard remaining > .zero else {
-                throw wasProposed
-                    ? KMSError(
-                        .outcomeUnknown,
-                        "the write was proposed, but its outcome is not known: repeat it with the same idempotency key")
-                    : KMSError(.noLeader, "the group has no leader now")
-            }
+            guard remaining > .zero else { throw timedOut(wasProposed: wasProposed) }
             do {
-                // A leader that died takes the proposal with it; a short try notices and repeats it.
-                return try await cluster.propose(payload, to: group, timeout: min(remaining, .seconds(2)))
+                return try await cluster.propose(payload, to: group, timeout: min(remaining, longestTry))
             } catch .outcomeUnknown {
                 wasProposed = true
             } catch .noLeader, .overloaded {
-                try? await Task.sleep(for: .milliseconds(20))
+                try? await Task.sleep(for: retryPause)
             } catch {
                 throw kmsError(error, wasProposed: wasProposed)
             }
         }
+    }
+
+    /// A leader that died takes a proposal with it; a short try notices and repeats it.
+    static let longestTry = Duration.seconds(2)
+    static let retryPause = Duration.milliseconds(20)
+
+    static func timedOut(wasProposed: Bool) -> KMSError {
+        wasProposed
+            ? KMSError(
+                .outcomeUnknown,
+                "the write was proposed, but its outcome is not known: repeat it with the same idempotency key")
+            : KMSError(.noLeader, "the group has no leader now")
     }
 
     static func kmsError(_ error: ClusterError, wasProposed: Bool) -> KMSError {

@@ -180,6 +180,15 @@ package final class KeyService: Sendable {
         record.latencyNanoseconds = monotonicNanoseconds() &- context.receivedAt
     }
 
+    /// Returns whether the record is still to be written: no log entry carries it with the outcome that the call has.
+    func closeUnlessLogged(_ record: inout AuditRecord, _ error: KMSError?, in context: RequestContext) -> Bool {
+        if record.isInLog, record.outcome == error.map({ AuditOutcome($0.code) }) ?? .done { return false }
+        record.outcome = .done
+        record.change?.term = 0
+        close(&record, error, in: context)
+        return true
+    }
+
     /// Runs an administrative use case and answers only after its record is durable: here, or in the log entry of its
     /// change.
     func audited<Value: Sendable>(
@@ -193,12 +202,7 @@ package final class KeyService: Sendable {
             let unexpected = KMSError(.internalError, "the call failed inside the node", cause: error)
             result = .failure(error as? KMSError ?? unexpected)
         }
-        if record.isInLog, record.outcome == result.failure.map({ AuditOutcome($0.code) }) ?? .done {
-            return try result.get()
-        }
-        record.outcome = .done
-        record.change?.term = 0
-        close(&record, result.failure, in: context)
+        guard closeUnlessLogged(&record, result.failure, in: context) else { return try result.get() }
         do throws(AuditError) {
             if isSummedUp(action, in: context) {
                 try await writeSummedUp(record)

@@ -12,24 +12,6 @@ struct KeyCommand: ParsableCommand {
         subcommands: [Create.self, List.self, Show.self, Rotate.self, Disable.self, Enable.self, Tag.self]
             + [Public.self, Import.self, Export.self] + KeyLifecycleCommands.all)
 
-    struct Create: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(commandName: "create", abstract: "Makes a key.")
-
-        @OptionGroup var key: KeyOptions
-        @OptionGroup var kind: KeyKindOptions
-        @OptionGroup var tags: TagOptions
-
-        func run() async throws {
-            let tags = try tags.dictionary()
-            try await key.show {
-                try await $0.createKey(
-                    key.name, algorithm: kind.algorithm, purpose: kind.purpose ?? "", exportable: kind.exportable,
-                    tags: tags, timeout: key.federation.limit(making: kind.algorithm)
-                ).key
-            }
-        }
-    }
-
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "list", abstract: "Lists the keys whose names begin with a prefix, page by page.")

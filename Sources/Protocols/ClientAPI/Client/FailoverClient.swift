@@ -10,7 +10,7 @@ package final class FailoverClient: Sendable {
     private let core: NIOLoopBound<ClientCore>
     private let eventLoop: any EventLoop
     /// Time for a call that names none.
-    private let defaultTimeout: TimeAmount
+    let defaultTimeout: TimeAmount
     /// Whether nodes are asked that the configuration does not name.
     package let asksOthers: Bool
 
@@ -123,7 +123,7 @@ package final class FailoverClient: Sendable {
 
     /// 16 random bytes: all attempts of one write carry the same, so that they have one outcome.
     static func newIdempotencyKey() -> [UInt8] {
-        var generator = SystemRandomNumberGenerator()
-        return (0..<16).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
+        // Each draw is a system call.
+        withUnsafeBytes(of: (UInt64.random(in: .min ... .max), UInt64.random(in: .min ... .max))) { Array($0) }
     }
 }

@@ -552,8 +552,8 @@ package nonisolated struct Claviger_V1_CreateKeysResponse: Sendable {
     /// Clears the value of `key`. Subsequent reads from it will return its default value.
     package mutating func clearKey() {self._key = nil}
 
-    /// After a rate limit, how long to wait.
-    package var retryAfterMilliseconds: UInt32 = 0
+    /// With alreadyExists: the key of this name is destroyed, or differs in algorithm, purpose or exportability.
+    package var differs: Bool = false
 
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1774,7 +1774,7 @@ nonisolated extension Claviger_V1_CreateKeysResponse: SwiftProtobuf.Message, Swi
 
 nonisolated extension Claviger_V1_CreateKeysResponse.Result: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = Claviger_V1_CreateKeysResponse.protoMessageName + ".Result"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}status\0\u{1}key\0\u{3}retry_after_milliseconds\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}status\0\u{1}key\0\u{1}differs\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1784,7 +1784,7 @@ nonisolated extension Claviger_V1_CreateKeysResponse.Result: SwiftProtobuf.Messa
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._status) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._key) }()
-      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.retryAfterMilliseconds) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.differs) }()
       default: break
       }
     }
@@ -1801,8 +1801,8 @@ nonisolated extension Claviger_V1_CreateKeysResponse.Result: SwiftProtobuf.Messa
     try { if let v = self._key {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
-    if self.retryAfterMilliseconds != 0 {
-      try visitor.visitSingularUInt32Field(value: self.retryAfterMilliseconds, fieldNumber: 3)
+    if self.differs != false {
+      try visitor.visitSingularBoolField(value: self.differs, fieldNumber: 3)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1810,7 +1810,7 @@ nonisolated extension Claviger_V1_CreateKeysResponse.Result: SwiftProtobuf.Messa
   package static func ==(lhs: Claviger_V1_CreateKeysResponse.Result, rhs: Claviger_V1_CreateKeysResponse.Result) -> Bool {
     if lhs._status != rhs._status {return false}
     if lhs._key != rhs._key {return false}
-    if lhs.retryAfterMilliseconds != rhs.retryAfterMilliseconds {return false}
+    if lhs.differs != rhs.differs {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

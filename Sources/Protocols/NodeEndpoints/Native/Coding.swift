@@ -24,6 +24,10 @@ func encode(_ message: some Message) throws(KMSError) -> ByteBuffer {
     }
 }
 
+extension Result {
+    var error: Failure? { if case .failure(let error) = self { error } else { nil } }
+}
+
 extension [Claviger_V1_ContextEntry] {
     var pairs: [(key: String, value: String)] { map { ($0.name, $0.value) } }
 }
@@ -43,7 +47,7 @@ extension KeyModel.Key {
         message.name = name.description
         message.id = .init(id.bytes)
         message.enabled = isEnabled
-        message.state = isEnabled ? (primaryVersion.map(state) ?? .unspecified) : .disabled
+        message.state = shownState
         message.generation = generation
         message.primaryVersion = primary.rawValue
         message.versions = versions.map { version in
@@ -73,8 +77,10 @@ extension KeyModel.Key {
         return message
     }
 
+    var shownState: Claviger_V1_KeyState { isEnabled ? (primaryVersion.map(state) ?? .unspecified) : .disabled }
+
     /// The floor and the end date show where the state alone would let the version be used.
-    private func state(of version: KeyVersion) -> Claviger_V1_KeyState {
+    func state(of version: KeyVersion) -> Claviger_V1_KeyState {
         guard version.state.permits(.process) else { return version.state.message }
         if let end = version.expiry?.date, end <= Telemetry.Timestamp.now().nanoseconds / 1_000_000 { return .expired }
         return version.number < floor ? .archived : version.state.message

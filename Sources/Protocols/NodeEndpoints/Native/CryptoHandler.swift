@@ -3,7 +3,6 @@ import FoundationEssentials
 import KeyModel
 package import KeyOperations
 import NIOCore
-import SwiftProtobuf
 package import UnaryGRPC
 
 /// Serves Encrypt and Decrypt, alone and in batches, on the connection's event loop, without a task or a hop between
@@ -182,12 +181,15 @@ package final class CryptoHandler: UnaryService {
     }
 
     private func reply<Item>(to job: Job<Item>) -> Result<ByteBuffer, KMSError> {
-        let reply = Result { () throws(KMSError) in
+        let reply: Result<ByteBuffer, KMSError> =
             switch job.method {
-            case .encrypt, .decrypt: try encode(job.results[0].get())
-            case .encryptBatch, .decryptBatch: try encode(Item.batchReply(job.results))
+            case .encrypt, .decrypt: job.results[0].map { $0.buffer }
+            case .encryptBatch, .decryptBatch:
+                .success(
+                    ProtobufWriter.buffer { writer in
+                        for result in job.results { writer.message(1) { $0.item(result) } }
+                    })
             }
-        }
         metrics.record(job.method.rawValue, reply.error, since: job.context.receivedAt)
         return reply
     }
@@ -202,44 +204,25 @@ package final class CryptoHandler: UnaryService {
 
 /// A request that comes alone or in a batch.
 private protocol CryptoItem: Sendable {
-    associatedtype Reply: Message
-    associatedtype BatchReply: Message
+    associatedtype Reply: ProtobufWritable
 
     func flow(in service: KeyService, on lane: CryptoLane) -> Flow?
     func run(by service: KeyService, in context: RequestContext, on lane: CryptoLane) -> AuditedResult<Reply>
-    static func batchReply(_ results: [Result<Reply, KMSError>]) -> BatchReply
 }
 
 extension Claviger_V1_EncryptRequest: CryptoItem {
-    fileprivate typealias Reply = Claviger_V1_EncryptResponse
+    fileprivate typealias Reply = EncryptReply
 
     fileprivate func flow(in service: KeyService, on lane: CryptoLane) -> Flow? { service.flow(ofKey: key) }
 
     fileprivate func run(by service: KeyService, in call: RequestContext, on lane: CryptoLane) -> AuditedResult<Reply> {
         let asked = EncryptRequest(key: key, version: keyVersion, plaintext: Array(plaintext), context: context.pairs)
-        return service.encrypt(asked, in: call, on: lane).map { sealed in
-            var reply = Reply()
-            reply.ciphertext = .init(sealed.ciphertext)
-            reply.keyVersion = sealed.version
-            reply.keyID = .init(sealed.keyID)
-            return .success(reply)
-        }
-    }
-
-    fileprivate static func batchReply(_ results: [Result<Reply, KMSError>]) -> Claviger_V1_EncryptBatchResponse {
-        var reply = Claviger_V1_EncryptBatchResponse()
-        reply.items = results.map { result in
-            switch result {
-            case .success(let value): .with { $0.result = value }
-            case .failure(let error): .with { $0.status = error.itemStatus }
-            }
-        }
-        return reply
+        return service.encrypt(asked, in: call, on: lane)
     }
 }
 
 extension Claviger_V1_DecryptRequest: CryptoItem {
-    fileprivate typealias Reply = Claviger_V1_DecryptResponse
+    fileprivate typealias Reply = DecryptReply
 
     fileprivate func flow(in service: KeyService, on lane: CryptoLane) -> Flow? {
         ciphertext.withUnsafeBytes { service.flow(ofCiphertext: $0, on: lane) }
@@ -252,36 +235,7 @@ extension Claviger_V1_DecryptRequest: CryptoItem {
             guard key.isEmpty || key == opened.key else {
                 return .failure(KMSError(.ciphertextRejected, "the ciphertext is refused"))
             }
-            var reply = Reply()
-            reply.plaintext = .init(opened.plaintext)
-            reply.key = opened.key
-            reply.keyVersion = opened.version
-            return .success(reply)
+            return .success(opened)
         }
-    }
-
-    fileprivate static func batchReply(_ results: [Result<Reply, KMSError>]) -> Claviger_V1_DecryptBatchResponse {
-        var reply = Claviger_V1_DecryptBatchResponse()
-        reply.items = results.map { result in
-            switch result {
-            case .success(let value): .with { $0.result = value }
-            case .failure(let error): .with { $0.status = error.itemStatus }
-            }
-        }
-        return reply
-    }
-}
-
-extension Result {
-    fileprivate var error: Failure? { if case .failure(let error) = self { error } else { nil } }
-}
-
-extension KMSError {
-    fileprivate var itemStatus: Claviger_V1_ItemStatus {
-        var status = Claviger_V1_ItemStatus()
-        status.code = UInt32(code.grpcCode.rawValue)
-        status.message = message
-        status.reason = code.rawValue
-        return status
     }
 }

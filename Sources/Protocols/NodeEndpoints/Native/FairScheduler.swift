@@ -91,6 +91,7 @@ package final class FairScheduler: Sendable {
             }
         }
         reply()
+        guard !turns.isEmpty else { return }
         // One task for each loop, so that its calls share a tick and a commit.
         for turns in Dictionary(grouping: turns, by: { ObjectIdentifier($0.waiter.call.loop) }).values {
             turns.first?.waiter.call.eventLoop.execute {

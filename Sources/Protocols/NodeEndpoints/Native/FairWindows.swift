@@ -70,7 +70,7 @@ package struct FairWindows<Waiter: Sendable>: Sendable {
         let window = window(of: flow, now: now)
         var state = flows.removeValue(forKey: flow) ?? State()
         defer { flows[flow] = state }
-        let admitted = state.queue.count > 0 ? 0 : max(0, min(items, window - state.inFlight))
+        let admitted = heldCalls > 0 && state.queue.count > 0 ? 0 : max(0, min(items, window - state.inFlight))
         if admitted < items {
             guard state.heldBytes + bytes <= Self.mostBytesOfFlow, heldBytes + bytes <= Self.mostBytes else {
                 return nil
@@ -100,7 +100,7 @@ package struct FairWindows<Waiter: Sendable>: Sendable {
         state.outstanding -= items
         state.isActive = true
         var turns: [(waiter: Waiter, turn: Turn)] = []
-        while state.inFlight < window, var held = state.queue.removeFirst() {
+        while heldCalls > 0, state.inFlight < window, var held = state.queue.removeFirst() {
             if isCancelled(held.waiter) {
                 state.outstanding -= held.items
             } else if let expiry = held.expiry, expiry < now {

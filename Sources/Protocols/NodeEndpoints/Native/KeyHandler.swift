@@ -1,11 +1,11 @@
 import ClientAPI
 import KeyModel
-package import KeyOperations
-package import NIOCore
-package import UnaryGRPC
+import KeyOperations
+import NIOCore
+import UnaryGRPC
 
-/// Serves the administration of keys and policies, with one task per call.
-package struct KeyHandler: AsyncUnaryService {
+/// Serves the administration of keys and policies, in the tasks that `KeyDispatcher` makes.
+package struct KeyHandler: Sendable {
     private enum Method: String, CaseIterable {
         case createKey = "CreateKey"
         case describeKey = "DescribeKey"
@@ -19,33 +19,44 @@ package struct KeyHandler: AsyncUnaryService {
         case listPolicies = "ListPolicies"
         case explainPolicy = "ExplainPolicy"
         case deletePolicy = "DeletePolicy"
+        case createKeys = "CreateKeys"
     }
 
-    package let methods = Method.allCases.map { "/claviger.v1.KeyService/\($0.rawValue)" }
+    private static let all = Method.allCases
+    let methods = Method.allCases.map { "/claviger.v1.KeyService/\($0.rawValue)" }
     private let service: KeyService
     private let metrics: OperationMetrics
+    private let batches: KeyBatches
 
-    package init(service: KeyService, metrics: OperationMetrics) {
+    init(service: KeyService, metrics: OperationMetrics) {
+        batches = KeyBatches(service: service)
         self.service = service
         self.metrics = metrics
     }
 
     package static var operations: [String] { Method.allCases.map(\.rawValue) }
 
-    package func handle(_ call: UnaryCall) async throws -> ByteBuffer {
-        let method = Method.allCases[call.methodIndex]
+    /// Whether the call takes microseconds beside its waits.
+    func isShortWrite(_ call: UnaryCall) -> Bool {
+        let method = Self.all[call.methodIndex]
+        return method == .createKey || method == .setKeyTags
+    }
+
+    func handle(_ call: UnaryCall) async throws(GRPCStatus) -> ByteBuffer {
+        let method = Self.all[call.methodIndex]
         return try await metrics.recording(method.rawValue) { () throws(KMSError) in try await answer(method, call) }
     }
 
     private func answer(_ method: Method, _ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
         switch method {
-        case .createKey: try encode(await create(call))
+        case .createKey: try await create(call).buffer
+        case .createKeys: try await batches.create(call)
         case .describeKey: try encode(await describe(call))
-        case .listKeys: try encode(await list(call))
-        case .rotateKey: try encode(await rotate(call))
-        case .disableKey: try encode(await change(call, isEnabled: false))
-        case .enableKey: try encode(await change(call, isEnabled: true))
-        case .setKeyTags: try encode(await setTags(call))
+        case .listKeys: try await list(call).buffer
+        case .rotateKey: try await rotate(call).buffer
+        case .disableKey: try await change(call, isEnabled: false).buffer
+        case .enableKey: try await change(call, isEnabled: true).buffer
+        case .setKeyTags: try await setTags(call).buffer
         case .putPolicy: try encode(await putPolicy(call))
         case .getPolicy: try encode(await policy(call))
         case .listPolicies: try encode(await policies(call))
@@ -56,14 +67,14 @@ package struct KeyHandler: AsyncUnaryService {
 
     // MARK: Keys
 
-    private func create(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_KeyResponse {
+    private func create(_ call: UnaryCall) async throws(KMSError) -> Written<Key> {
         let request: Claviger_V1_CreateKeyRequest = try decode(call)
         let kind = try request.specification()
         return try await service.createKey(
             request.name, algorithm: kind.algorithm, purpose: kind.purpose, isExportable: kind.isExportable,
             tags: request.tags.keyTags,
             idempotencyKey: Array(request.idempotencyKey), in: call.context(token: request.consistencyToken)
-        ).message
+        )
     }
 
     private func describe(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_KeyResponse {
@@ -75,40 +86,36 @@ package struct KeyHandler: AsyncUnaryService {
         return reply
     }
 
-    private func list(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_ListKeysResponse {
+    private func list(_ call: UnaryCall) async throws(KMSError) -> KeyPage {
         let request: Claviger_V1_ListKeysRequest = try decode(call)
-        let page = try await service.listKeys(
+        return try await service.listKeys(
             prefix: request.prefix, after: request.pageToken.isEmpty ? nil : request.pageToken,
             limit: request.pageSize == 0 ? 100 : Int(request.pageSize),
             in: call.context(token: request.consistencyToken))
-        var reply = Claviger_V1_ListKeysResponse()
-        reply.keys = page.keys.map(\.message)
-        reply.nextPageToken = page.next ?? ""
-        return reply
     }
 
-    private func rotate(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_KeyResponse {
+    private func rotate(_ call: UnaryCall) async throws(KMSError) -> Written<Key> {
         let request: Claviger_V1_RotateKeyRequest = try decode(call)
         return try await service.rotateKey(
             request.name, expected: request.expectedGeneration, idempotencyKey: Array(request.idempotencyKey),
             in: call.context(token: request.consistencyToken)
-        ).message
+        )
     }
 
-    private func change(_ call: UnaryCall, isEnabled: Bool) async throws(KMSError) -> Claviger_V1_KeyResponse {
+    private func change(_ call: UnaryCall, isEnabled: Bool) async throws(KMSError) -> Written<Key> {
         let request: Claviger_V1_ChangeKeyRequest = try decode(call)
         return try await service.setEnabled(
             isEnabled, key: request.name, expected: request.expectedGeneration,
             idempotencyKey: Array(request.idempotencyKey), in: call.context(token: request.consistencyToken)
-        ).message
+        )
     }
 
-    private func setTags(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_KeyResponse {
+    private func setTags(_ call: UnaryCall) async throws(KMSError) -> Written<Key> {
         let request: Claviger_V1_SetKeyTagsRequest = try decode(call)
         return try await service.setTags(
             request.tags.keyTags, key: request.name, expected: request.expectedGeneration,
             idempotencyKey: Array(request.idempotencyKey), in: call.context(token: request.consistencyToken)
-        ).message
+        )
     }
 
     // MARK: Policies

@@ -1,0 +1,86 @@
+import ArgumentParser
+import ClientAPI
+import KeyModel
+import NIOCore
+
+extension KeyCommand {
+    /// `claviger key create`
+    struct Create: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "create", abstract: "Makes a key, or all keys that a file names.")
+
+        @OptionGroup var federation: FederationOptions
+
+        @Argument(help: ArgumentHelp("placement/tenant/key", valueName: "name"))
+        var name: String?
+
+        @Option(help: "Has a name on each line, and the other options hold for all; - is standard input.")
+        var file: String?
+
+        @OptionGroup var kind: KeyKindOptions
+        @OptionGroup var tags: TagOptions
+
+        func validate() throws {
+            guard name != nil || file != nil else { throw ValidationError("a key's name is needed, or --file") }
+            guard file == nil || name == nil || firstTag != nil else {
+                throw ValidationError("--file takes the place of a key's name")
+            }
+        }
+
+        /// With `--file`, the parser takes the first tag for the name.
+        private var firstTag: NamedValue? { file == nil ? nil : name.flatMap(NamedValue.init) }
+
+        func run() async throws {
+            let tags = try NamedValue.dictionary([firstTag].compactMap(\.self) + tags.tags + tags.tagOptions)
+            if let file { return try await create(from: file, tags: tags) }
+            let key = try await federation.use {
+                try await $0.createKey(
+                    name ?? "", algorithm: kind.algorithm, purpose: kind.purpose ?? "", exportable: kind.exportable,
+                    tags: tags, timeout: federation.limit(making: kind.algorithm)
+                ).key
+            }
+            let row = KeyRow(key)
+            try federation.output.item(row, text: row.details)
+        }
+
+        private func create(from path: String, tags: [String: String]) async throws {
+            try check(tags)
+            let names = try KeyNameFile(reading: path)
+            let template = Claviger_V1_CreateKeyRequest(
+                "", algorithm: kind.algorithm, purpose: kind.purpose ?? "", exportable: kind.exportable, tags: tags)
+            let timeout = TimeAmount.seconds(Int64(federation.seconds ?? 60))
+            let summary = try await federation.use {
+                await BulkCreation(client: $0, template: template, timeout: timeout).run(names)
+            }
+            try federation.output.item(summary, text: summary.text)
+            let missing = summary.failures.count + summary.skipped
+            guard missing == 0 else {
+                throw CommandFailure("\(missing) of \(names.count) keys are not confirmed; the command can be repeated")
+            }
+        }
+
+        /// Says once what nodes would say of every key.
+        @inline(never)
+        private func check(_ tags: [String: String]) throws {
+            let algorithm: Algorithm = try Self.word(kind.algorithm, of: "--algorithm") ?? .aes256
+            let purpose: KeyPurpose? = try Self.word(kind.purpose ?? "", of: "--purpose")
+            do throws(KMSError) {
+                try KeySpecification(algorithm, purpose: purpose, isExportable: kind.exportable)
+                    .check(featureLevel: FeatureLevel.highest)
+                _ = try KeyTag.checked(tags.map { KeyTag(key: $0.key, value: $0.value) })
+            } catch {
+                throw ValidationError(error.message)
+            }
+        }
+
+        private static func word<Value: RawRepresentable<String> & CaseIterable>(
+            _ text: String, of option: String
+        ) throws -> Value? {
+            if text.isEmpty { return nil }
+            guard let value = Value(rawValue: text.lowercased()) else {
+                throw ValidationError("\(option) is one of \(Value.allCases.map(\.rawValue).joined(separator: ", "))")
+            }
+            return value
+        }
+    }
+}
