@@ -25,13 +25,18 @@ extension KeyCommand {
             guard file == nil || name == nil || firstTag != nil else {
                 throw ValidationError("--file takes the place of a key's name")
             }
+            if file != nil { try check(allTags()) }
         }
 
         /// With `--file`, the parser takes the first tag for the name.
         private var firstTag: NamedValue? { file == nil ? nil : name.flatMap(NamedValue.init) }
 
+        private func allTags() throws -> [String: String] {
+            try NamedValue.dictionary([firstTag].compactMap(\.self) + tags.tags + tags.tagOptions)
+        }
+
         func run() async throws {
-            let tags = try NamedValue.dictionary([firstTag].compactMap(\.self) + tags.tags + tags.tagOptions)
+            let tags = try allTags()
             if let file { return try await create(from: file, tags: tags) }
             let key = try await federation.use {
                 try await $0.createKey(
@@ -44,7 +49,6 @@ extension KeyCommand {
         }
 
         private func create(from path: String, tags: [String: String]) async throws {
-            try check(tags)
             let names = try KeyNameFile(reading: path)
             let template = Claviger_V1_CreateKeyRequest(
                 "", algorithm: kind.algorithm, purpose: kind.purpose ?? "", exportable: kind.exportable, tags: tags)
@@ -60,7 +64,6 @@ extension KeyCommand {
         }
 
         /// Says once what nodes would say of every key.
-        @inline(never)
         private func check(_ tags: [String: String]) throws {
             let algorithm: Algorithm = try Self.word(kind.algorithm, of: "--algorithm") ?? .aes256
             let purpose: KeyPurpose? = try Self.word(kind.purpose ?? "", of: "--purpose")
