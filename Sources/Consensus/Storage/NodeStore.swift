@@ -70,7 +70,7 @@ package struct GroupApply: Sendable {
 
 /// Everything a node keeps on disk for consensus: logs, hard states, tables, snapshots of all its groups.
 ///
-/// Confined to the shard's thread. A failed sync is not an error to handle: the implementation ends the process with a
+/// Each handle is confined to one thread. A failed sync is not an error to handle: the store ends the process with a
 /// clear line, because the kernel may already have dropped the dirty pages (Rebello et al., USENIX ATC 2020).
 package protocol NodeStore: AnyObject {
     /// Nil until `initialize`.
@@ -129,6 +129,11 @@ package protocol NodeStore: AnyObject {
     /// How long the last synced writes of entries took, in nanoseconds: the writes alone, the mean of those since the
     /// last call. Nil where there was none, or nobody measures.
     func takeSyncTime() -> UInt64?
+    /// A further handle on the same store, for another thread; nil where the store cannot be shared. A group belongs to
+    /// the handle that makes it or first names it, and is used through no other. Identity, facts, `groups`, `isSwept`,
+    /// the mark and merging work through any; `takeSyncTime` tells of the handle's own writes. Further handles are
+    /// closed before the original.
+    func makeHandle() -> (any NodeStore)?
     /// Flushes and closes; the store must not be used afterwards.
     func close()
 }
@@ -140,4 +145,6 @@ extension NodeStore {
     package func updateCompaction() {}
     /// A store without a disk waits for none.
     package func takeSyncTime() -> UInt64? { nil }
+    /// A store is for one thread unless it says otherwise.
+    package func makeHandle() -> (any NodeStore)? { nil }
 }

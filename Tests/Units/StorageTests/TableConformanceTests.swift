@@ -193,6 +193,16 @@ struct TableTransactionTests {
         #expect(transaction.failure == nil)
     }
 
+    @Test("A write of the row that was just read tells the store what was there, and of no other row")
+    func before() {
+        var transaction = TableTransaction(Self.base)
+        for (read, written) in [("a", "a"), ("c", "c"), ("b", "d")] {
+            _ = transaction.value(for: Array(read.utf8))
+            transaction.put([2], for: Array(written.utf8))
+        }
+        #expect(transaction.changes.writes.map(\.before) == [.value(Array("1".utf8)), .absent, .unread])
+    }
+
     @Test("A read that fails is kept and does not throw")
     func failure() {
         var transaction = TableTransaction(Rows(rows: [], failure: .damaged("here")))

@@ -42,7 +42,7 @@ enum AppendCheck {
                     at.last = entry.index
                 }
             }
-            known[append.group] = at
+            if appends.count > 1 { known[append.group] = at }
         }
     }
 

@@ -39,11 +39,9 @@ extension Membership {
 
 extension HardState {
     package var encoded: [UInt8] {
-        var bytes: [UInt8] = []
-        bytes.append(bigEndian: term.rawValue)
-        bytes.append(bigEndian: vote.rawValue)
-        bytes.append(bigEndian: commit.rawValue)
-        return bytes
+        withUnsafeBytes(of: (term.rawValue.bigEndian, vote.rawValue.bigEndian, commit.rawValue.bigEndian)) {
+            [UInt8]($0)
+        }
     }
 
     package init?(encoded bytes: [UInt8]) {
@@ -57,10 +55,7 @@ extension HardState {
 
 extension LogPosition {
     var encoded: [UInt8] {
-        var bytes: [UInt8] = []
-        bytes.append(bigEndian: term.rawValue)
-        bytes.append(bigEndian: index.rawValue)
-        return bytes
+        withUnsafeBytes(of: (term.rawValue.bigEndian, index.rawValue.bigEndian)) { [UInt8]($0) }
     }
 
     init?(from reader: inout ByteReader<[UInt8]>) {

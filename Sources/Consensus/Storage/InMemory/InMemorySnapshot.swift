@@ -43,20 +43,27 @@ final class InMemoryStaging: SnapshotStaging {
     private(set) var syncedChunks = 0
     private var imageIsSynced = false
     private var isGivenUp = false
+    /// The store's: a sync through any handle looks at what is staged.
+    private let mutex: StoreMutex
 
-    init(_ descriptor: SnapshotDescriptor) {
+    init(_ descriptor: SnapshotDescriptor, _ mutex: StoreMutex) {
+        self.mutex = mutex
         self.descriptor = descriptor
     }
 
     var next: UInt64 { UInt64(chunks.count) }
 
     func accept(_ chunk: SnapshotChunk) throws(StorageError) {
+        mutex.lock()
+        defer { mutex.unlock() }
         try checkInUse()
         guard try SnapshotStream.expects(chunk, next: next, of: descriptor) else { return }
         chunks.append(chunk.bytes)
     }
 
     func verify() throws(StorageError) {
+        mutex.lock()
+        defer { mutex.unlock() }
         guard image == nil else { return }
         try checkInUse()
         guard next == SnapshotStream.chunkCount(totalBytes: descriptor.totalBytes) else {

@@ -3,14 +3,17 @@ package import Raft
 /// A node's store in memory, in place of `RocksDBStore`, for simulation and tests. Keeps the same promises, and can
 /// crash.
 package final class InMemoryStore: NodeStore {
-    package private(set) var identity: StoreIdentity?
+    /// Guards the store and what it reads of all groups. A group's log and table are read by its own thread alone.
+    private let mutex = StoreMutex()
+    private var knownIdentity: StoreIdentity?
     private var factRows = SortedRows()
     private var live: [GroupID: InMemoryGroup] = [:]
     private var removed: Set<GroupID> = []
     /// What undoes each `apply` since the last synced write, newest last.
     private var unsynced: [UndoApply] = []
     /// How often the mark was renewed. There is nothing outside of memory to write it to.
-    package private(set) var marksRenewed = 0
+    package var marksRenewed: Int { mutex.locked { marks } }
+    private var marks = 0
 
     private struct UndoApply {
         var group: InMemoryGroup
@@ -22,6 +25,11 @@ package final class InMemoryStore: NodeStore {
 
     package init() {}
 
+    package var identity: StoreIdentity? { mutex.locked { knownIdentity } }
+
+    /// The store itself: it has nothing that belongs to one thread, and nothing to close.
+    package func makeHandle() -> (any NodeStore)? { self }
+
     /// What a crash of the machine does: with `losingUnsynced`, every `apply` and staged chunk since the last synced
     /// write is gone. The store is then as one that was just opened; log and table objects taken before show the state
     /// left.
@@ -30,6 +38,8 @@ package final class InMemoryStore: NodeStore {
     /// A crash that keeps the oldest `kept` of the writes since the last synced one, as a torn log does: what survives
     /// is a prefix. Staged chunks survive only if all writes do.
     package func crash(keepingUnsynced kept: Int) {
+        mutex.lock()
+        defer { mutex.unlock() }
         if kept < unsynced.count || kept == 0 {
             for undo in unsynced.dropFirst(kept).reversed() {
                 for row in undo.rows.reversed() { undo.group.table.set(row.value, for: row.key) }
@@ -43,12 +53,14 @@ package final class InMemoryStore: NodeStore {
     }
 
     /// How many writes the next crash can lose.
-    package var unsyncedWrites: Int { unsynced.count }
+    package var unsyncedWrites: Int { mutex.locked { unsynced.count } }
 
     /// The store as it is now, without what is staged: later writes reach one of the two only.
     package func copy() -> InMemoryStore {
+        mutex.lock()
+        defer { mutex.unlock() }
         let copy = InMemoryStore()
-        copy.identity = identity
+        copy.knownIdentity = knownIdentity
         copy.factRows = factRows
         copy.live = live.mapValues { $0.copy() }
         copy.removed = removed
@@ -56,30 +68,40 @@ package final class InMemoryStore: NodeStore {
     }
 
     package func initialize(_ identity: StoreIdentity) throws(StorageError) {
-        guard self.identity == nil else { throw .wrongIdentity("it has an identity already") }
+        mutex.lock()
+        defer { mutex.unlock() }
+        guard knownIdentity == nil else { throw .wrongIdentity("it has an identity already") }
         try identity.check()
-        self.identity = identity
+        knownIdentity = identity
         noteSync()
     }
 
     package func setFact(_ value: [UInt8]?, for key: [UInt8]) throws(StorageError) {
+        mutex.lock()
+        defer { mutex.unlock() }
         factRows.set(value, for: key)
         noteSync()
     }
 
-    package func fact(for key: [UInt8]) throws(StorageError) -> [UInt8]? { factRows.value(for: key) }
+    package func fact(for key: [UInt8]) throws(StorageError) -> [UInt8]? { mutex.locked { factRows.value(for: key) } }
 
     package func facts(withPrefix prefix: [UInt8]) throws(StorageError) -> [(key: [UInt8], value: [UInt8])] {
-        factRows.rows(withPrefix: prefix, after: nil, limit: .max).map { ($0.key, $0.value) }
+        mutex.lock()
+        defer { mutex.unlock() }
+        return factRows.rows(withPrefix: prefix, after: nil, limit: .max).map { ($0.key, $0.value) }
     }
 
     package func groups() throws(StorageError) -> [StoredGroup] {
-        live.values.map(\.stored).sorted { $0.group < $1.group }
+        mutex.lock()
+        defer { mutex.unlock() }
+        return live.values.map(\.stored).sorted { $0.group < $1.group }
     }
 
     package func createGroup(
         _ group: GroupID, membership: Membership, at position: LogPosition, label: [UInt8]
     ) throws(StorageError) {
+        mutex.lock()
+        defer { mutex.unlock() }
         guard !removed.contains(group) else { throw .groupRemoved(group) }
         guard live[group] == nil else { throw .groupExists(group) }
         live[group] = InMemoryGroup(group, membership: membership, at: position, label: label)
@@ -87,6 +109,8 @@ package final class InMemoryStore: NodeStore {
     }
 
     package func removeGroup(_ group: GroupID) throws(StorageError) {
+        mutex.lock()
+        defer { mutex.unlock() }
         try find(group).isRemoved = true
         live[group] = nil
         removed.insert(group)
@@ -96,14 +120,18 @@ package final class InMemoryStore: NodeStore {
     package var isSwept: Bool { true }
 
     package func removeTombstone(of group: GroupID) throws(StorageError) {
+        mutex.lock()
+        defer { mutex.unlock() }
         if removed.remove(group) != nil { noteSync() }
     }
 
-    package func log(of group: GroupID) throws(StorageError) -> any LogReader { try find(group) }
-    package func table(of group: GroupID) throws(StorageError) -> any TableReader { InMemoryTable(try find(group)) }
-    package func digest(of group: GroupID) throws(StorageError) -> [UInt8] { try find(group).table.digest.bytes }
+    package func log(of group: GroupID) throws(StorageError) -> any LogReader { try lookUp(group) }
+    package func table(of group: GroupID) throws(StorageError) -> any TableReader { InMemoryTable(try lookUp(group)) }
+    package func digest(of group: GroupID) throws(StorageError) -> [UInt8] { try lookUp(group).table.digest.bytes }
 
     package func append(_ appends: [GroupAppend]) throws(StorageError) {
+        mutex.lock()
+        defer { mutex.unlock() }
         try AppendCheck.check(appends) { group throws(StorageError) in
             let group = try find(group)
             return AppendCheck.State(
@@ -149,6 +177,8 @@ package final class InMemoryStore: NodeStore {
     }
 
     package func apply(_ applies: [GroupApply]) throws(StorageError) {
+        mutex.lock()
+        defer { mutex.unlock() }
         for apply in applies {
             try AppendCheck.check(
                 apply, last: try find(apply.group).lastIndex, applied: try find(apply.group).applied.index)
@@ -167,6 +197,8 @@ package final class InMemoryStore: NodeStore {
     }
 
     package func compact(_ group: GroupID, through index: LogIndex) throws(StorageError) {
+        mutex.lock()
+        defer { mutex.unlock() }
         let group = try find(group)
         let index = min(index, group.applied.index)
         guard index > group.truncated.index else { return }
@@ -179,29 +211,41 @@ package final class InMemoryStore: NodeStore {
     }
 
     package func snapshot(of group: GroupID) throws(StorageError) -> any SnapshotSource {
-        InMemorySnapshotSource(try find(group))
+        mutex.lock()
+        defer { mutex.unlock() }
+        return InMemorySnapshotSource(try find(group))
     }
 
     package func stage(_ descriptor: SnapshotDescriptor, for group: GroupID) throws(StorageError) -> any SnapshotStaging
     {
+        mutex.lock()
+        defer { mutex.unlock() }
         let group = try find(group)
         try SnapshotStream.check(descriptor)
         if let staging = group.staging, staging.descriptor == descriptor { return staging }
         group.staging?.giveUp()
-        let staging = InMemoryStaging(descriptor)
+        let staging = InMemoryStaging(descriptor, mutex)
         group.staging = staging
         return staging
     }
 
     package func discardStaged(_ group: GroupID) throws(StorageError) {
+        mutex.lock()
+        defer { mutex.unlock() }
         let group = try find(group)
         group.staging?.giveUp()
         group.staging = nil
     }
 
-    package func refreshMark() { marksRenewed += 1 }
+    package func refreshMark() { mutex.locked { marks += 1 } }
 
     package func close() {}
+
+    private func lookUp(_ group: GroupID) throws(StorageError) -> InMemoryGroup {
+        mutex.lock()
+        defer { mutex.unlock() }
+        return try find(group)
+    }
 
     private func find(_ group: GroupID) throws(StorageError) -> InMemoryGroup {
         if let found = live[group] { return found }

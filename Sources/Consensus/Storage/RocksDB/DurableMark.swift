@@ -144,11 +144,19 @@ struct DurableMarkFile {
         return files.write(bytes, at: Int(mark.sequence % 2) * Self.slotSize, of: path, .synced)
     }
 
-    /// Notes that the batch is synced. Where that fails the note is only older than it could be.
-    func note(_ batch: UInt64, store: [UInt8]) {
-        let bytes = [UInt8](bigEndian: batch) + [UInt8](bigEndian: Self.noteSum(batch, store))
-        _ = files.write(bytes, at: Self.noteOffset, of: path, .unsynced)
+    /// Where the note is written, after every sync: the file stays open for it.
+    struct Note {
+        fileprivate var store: [UInt8]
+        fileprivate var writer: @Sendable ([UInt8]) -> String?
+
+        /// Notes that the batch is synced. Where that fails the note is only older than it could be.
+        func write(_ batch: UInt64) {
+            let sum = DurableMarkFile.noteSum(batch, store)
+            _ = writer(withUnsafeBytes(of: (batch.bigEndian, sum.bigEndian)) { [UInt8]($0) })
+        }
     }
+
+    func openNote(store: [UInt8]) -> Note { Note(store: store, writer: files.writer(at: Self.noteOffset, of: path)) }
 
     private func noted(in file: Int32, store: [UInt8]) -> UInt64? {
         guard let bytes = bytes(Self.noteSize, at: Self.noteOffset, of: file) else { return nil }
@@ -161,7 +169,8 @@ struct DurableMarkFile {
 
     /// Binds the note to its store.
     private static func noteSum(_ batch: UInt64, _ store: [UInt8]) -> UInt32 {
-        (store + [UInt8](bigEndian: batch)).withUnsafeBytes { claviger_crc32c(0, $0.baseAddress, $0.count) }
+        let crc = store.withUnsafeBytes { claviger_crc32c(0, $0.baseAddress, $0.count) }
+        return withUnsafeBytes(of: batch.bigEndian) { claviger_crc32c(crc, $0.baseAddress, $0.count) }
     }
 
     private func slot(_ number: Int, of file: Int32) -> DurableMark? {

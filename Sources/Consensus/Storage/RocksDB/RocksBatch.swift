@@ -1,4 +1,5 @@
 import CRocksDB
+import Raft
 
 /// A write batch that is filled, written, cleared and filled again.
 struct RocksBatch: ~Copyable {
@@ -22,12 +23,21 @@ struct RocksBatch: ~Copyable {
         key.withUnsafeBytes { key in value.withUnsafeBytes { value in put(family, key, value) } }
     }
 
-    func delete(_ family: OpaquePointer, _ key: [UInt8]) {
-        key.withUnsafeBytes { rocksdb_writebatch_delete_cf(handle, family, $0.characters, $0.count) }
+    func delete(_ family: OpaquePointer, _ key: UnsafeRawBufferPointer) {
+        rocksdb_writebatch_delete_cf(handle, family, key.characters, key.count)
     }
 
-    /// Deletes the keys from `start` up to, not including, `end`. Only for whole groups: range tombstones slow reads
-    /// down.
+    func delete(_ family: OpaquePointer, _ key: [UInt8]) { key.withUnsafeBytes { delete(family, $0) } }
+
+    /// Deletes the entries of a log from `first` up to, not including, `end`.
+    func deleteEntries(_ family: OpaquePointer, of group: GroupID, from first: UInt64, to end: UInt64) {
+        for index in stride(from: first, to: end, by: 1) {
+            withUnsafeBytes(of: (group.rawValue.bigEndian, index.bigEndian)) { delete(family, $0) }
+        }
+    }
+
+    /// Deletes the keys from `start` up to, not including, `end`. Only for whole groups, logs and tables: range
+    /// tombstones slow reads down. `start` must be shorter than `Column.hintedPrefix`.
     func deleteRange(_ family: OpaquePointer, from start: [UInt8], to end: [UInt8]) {
         start.withUnsafeBytes { start in
             end.withUnsafeBytes { end in
@@ -35,45 +45,5 @@ struct RocksBatch: ~Copyable {
                     handle, family, start.characters, start.count, end.characters, end.count)
             }
         }
-    }
-}
-
-/// A forward walk over one column family.
-struct RocksIterator: ~Copyable {
-    private let handle: OpaquePointer
-
-    init(_ handle: OpaquePointer) {
-        self.handle = handle
-    }
-
-    deinit { rocksdb_iter_destroy(handle) }
-
-    var isValid: Bool { rocksdb_iter_valid(handle) != 0 }
-
-    func seek(_ key: [UInt8]) {
-        key.withUnsafeBytes { rocksdb_iter_seek(handle, $0.characters, $0.count) }
-    }
-
-    func next() { rocksdb_iter_next(handle) }
-
-    /// Valid until the next move.
-    var key: UnsafeRawBufferPointer {
-        var count = 0
-        let bytes = rocksdb_iter_key(handle, &count)
-        return UnsafeRawBufferPointer(start: bytes, count: count)
-    }
-
-    /// Valid until the next move.
-    var value: UnsafeRawBufferPointer {
-        var count = 0
-        let bytes = rocksdb_iter_value(handle, &count)
-        return UnsafeRawBufferPointer(start: bytes, count: count)
-    }
-
-    /// An iterator that met damage just ends: ask this after every walk.
-    func check() throws(StorageError) {
-        var error: UnsafeMutablePointer<CChar>?
-        rocksdb_iter_get_error(handle, &error)
-        if let text = takeRocksError(&error) { throw RocksFailure.reading(text) }
     }
 }

@@ -2,7 +2,7 @@ package import Raft
 
 extension RocksDBStore {
     package func snapshot(of group: GroupID) throws(StorageError) -> any SnapshotSource {
-        try RocksSnapshotSource(try find(group), try database())
+        RocksSnapshotSource(try find(group), try database(), isChecked: areRowsChecked)
     }
 
     package func stage(_ descriptor: SnapshotDescriptor, for group: GroupID) throws(StorageError) -> any SnapshotStaging
@@ -10,11 +10,14 @@ extension RocksDBStore {
         let group = try find(group)
         try SnapshotStream.check(descriptor)
         if let staging = group.staging {
-            if staging.descriptor == descriptor { return staging }
+            if staging.descriptor == descriptor {
+                try staging.catchUp()
+                return staging
+            }
             try discardStaged(group.id)
         }
         try checkReserve()
-        set(.staged, RocksKeys.stagedDescriptor(group.id), to: descriptor.encoded, try database())
+        set(.staged, RocksKeys.stagedDescriptor(group.id), of: group, to: descriptor.encoded, try database())
         try commit(sync: false)
         let staging = RocksSnapshotStaging(group, descriptor, store: self)
         group.staging = staging

@@ -13,6 +13,7 @@ extension RocksDBStore {
         var swapped: [(group: RocksGroup, generation: UInt32)] = []
         for append in appends {
             let group = try find(append.group)
+            touch(group)
             if let snapshot = append.snapshot, let ready = group.staging?.ready {
                 swapped.append((group, group.generation))
                 install(snapshot, ready, in: group, database)
@@ -29,7 +30,7 @@ extension RocksDBStore {
     }
 
     /// Takes over commit indexes that changed alone and says whether anything else is there to be written. They reach
-    /// the disk with the next batch, whatever it is for.
+    /// the disk with this handle's next batch, whatever it is for.
     private func isDurabilityDue(_ appends: [GroupAppend]) throws(StorageError) -> Bool {
         for append in appends {
             guard append.movesOnlyCommit(beyond: try find(append.group).hardState) else { return true }
@@ -39,6 +40,8 @@ extension RocksDBStore {
             let group = try find(append.group)
             group.hardState = state
             group.isHardStateUnwritten = true
+            touch(group)
+            shared.publishCommit(of: group)
         }
         return false
     }
@@ -51,13 +54,9 @@ extension RocksDBStore {
                 let old = key.withUnsafeBytes({ key in value.withUnsafeBytes { LogRecord.decode(key: key, value: $0) } }
                 )
             else { throw fail("entry \(first.index.rawValue) of group \(group.id.rawValue) cannot be read back") }
-            var leftover = last.index.rawValue + 1
-            while leftover <= group.last.rawValue {
-                batch.delete(family, RocksKeys.log(group.id, leftover))
-                leftover += 1
-            }
+            batch.deleteEntries(family, of: group.id, from: last.index.rawValue + 1, to: group.last.rawValue + 1)
             group.forget(from: first.index, hash: old.previous)
-            noteRewrite(of: group, database)
+            group.isRewritten = true
         }
         for entry in entries {
             LogRecord.encode(entry, group: group.id, previous: group.head, into: &record)
@@ -71,22 +70,14 @@ extension RocksDBStore {
         }
     }
 
-    private func noteRewrite(of group: RocksGroup, _ database: RocksDatabase) {
-        group.rewritten = synced + 1
-        putRewritten(of: group, database)
-    }
-
     /// Puts the verified image in force. The rows are there already under their own generation: only its number
     /// changes.
     private func install(
         _ snapshot: SnapshotMetadata, _ ready: RocksSnapshotStaging.Ready, in group: RocksGroup,
         _ database: RocksDatabase
     ) {
-        var index = group.firstIndex
-        while index <= group.last {
-            batch.delete(database.family(.log), RocksKeys.log(group.id, index.rawValue))
-            index = LogIndex(index.rawValue + 1)
-        }
+        batch.deleteEntries(
+            database.family(.log), of: group.id, from: group.firstIndex.rawValue, to: group.last.rawValue + 1)
         group.restart(at: snapshot.position, head: LogRecord.hash(ofSnapshotAt: snapshot.position, group: group.id))
         group.membership = snapshot.membership
         group.generation = ready.generation
@@ -96,8 +87,8 @@ extension RocksDBStore {
         putMembership(of: group, database)
         putTruncated(of: group, database)
         putApplied(of: group, database)
-        noteRewrite(of: group, database)
-        for key in RocksKeys.stagedRows(group.id) { set(.staged, key, to: nil, database) }
+        group.isRewritten = true
+        for key in RocksKeys.stagedRows(group.id) { set(.staged, key, of: group, to: nil, database) }
     }
 
     private func dropOld(_ generation: UInt32, of group: RocksGroup, _ database: RocksDatabase) throws(StorageError) {
@@ -113,33 +104,11 @@ extension RocksDBStore {
             try AppendCheck.check(apply, last: group.last, applied: group.applied.index)
         }
         // Rows written earlier in this call are not readable yet; only a group that comes twice needs to know them.
-        let isRepeated = Set(applies.map(\.group)).count < applies.count
-        var written: [[UInt8]: [UInt8]?] = [:]
-        let state = database.family(.state)
+        let isRepeated = applies.count > 1 && Set(applies.map(\.group)).count < applies.count
+        var written: [[UInt8]: RowDigest?]? = isRepeated ? [:] : nil
         for apply in applies {
             let group = try find(apply.group)
-            let base = RocksKeys.rows(group.id, group.generation)
-            for write in apply.changes.writes {
-                let key = base + write.key
-                let old: [UInt8]?
-                if isRepeated, let seen = written[key] {
-                    old = seen
-                } else {
-                    switch write.before {
-                    case .unread: old = try oldValue(key, database)
-                    case .absent: old = nil
-                    case .value(let value): old = value
-                    }
-                }
-                if let old { group.digest.remove(key: write.key, value: old) }
-                if let value = write.value {
-                    group.digest.add(key: write.key, value: value)
-                    batch.put(state, key, value)
-                } else if old != nil {
-                    batch.delete(state, key)
-                }
-                if isRepeated { written[key] = .some(write.value) }
-            }
+            try write(apply.changes, to: group, written: &written, database)
             group.applied = apply.applied
             putApplied(of: group, database)
             if let membership = apply.membership {
@@ -153,12 +122,53 @@ extension RocksDBStore {
     }
 
     /// A read that fails half-way through building a batch leaves memory ahead of disk, so it ends the store as well.
-    private func oldValue(_ key: [UInt8], _ database: RocksDatabase) throws(StorageError) -> [UInt8]? {
-        do {
-            return try database.value(.state, key)
-        } catch {
-            throw fail("a row cannot be read back: \(error)")
+    private func oldDigest(of write: TableWrite, at key: [UInt8], _ database: RocksDatabase) throws(StorageError)
+        -> RowDigest?
+    {
+        switch write.before {
+        case .absent: return nil
+        case .value(let value): return RowDigest(key: write.key, value: value)
+        case .unread:
+            do {
+                return try database.value(.state, key).map { RowDigest(key: write.key, value: $0) }
+            } catch {
+                throw fail("a row cannot be read back: \(error)")
+            }
         }
+    }
+
+    /// Puts rows into the batch, and into the group's digest in place of their old values.
+    private func write(
+        _ changes: TableChanges, to group: RocksGroup, written: inout [[UInt8]: RowDigest?]?, _ database: RocksDatabase
+    ) throws(StorageError) {
+        let family = database.family(.state)
+        let table = group.cachedTable ?? rowDigests.newTable()
+        group.cachedTable = table
+        var (key, digest) = (group.rowPrefix, group.digest)
+        let prefix = key.count
+        for write in changes.writes {
+            key.removeLast(key.count - prefix)
+            key += write.key
+            let name = RowDigestCache.Name(table: table, key: write.key)
+            var old = name.flatMap { rowDigests.take($0) }
+            if let seen = written?[key] {
+                old = seen
+            } else if old == nil {
+                old = try oldDigest(of: write, at: key, database)
+            }
+            let new = write.value.map { RowDigest(key: write.key, value: $0) }
+            if let old { digest.remove(old) }
+            if let new, let value = write.value {
+                digest.add(new)
+                batch.put(family, key, value)
+                // Most new rows are never written again, and would only push the others out.
+                if old != nil, let name { rowDigests.keep(new, for: name) }
+            } else if old != nil {
+                batch.delete(family, key)
+            }
+            written?[key] = .some(new)
+        }
+        group.digest = digest
     }
 
     package func compact(_ group: GroupID, through index: LogIndex) throws(StorageError) {
@@ -192,7 +202,7 @@ extension RocksDBStore {
         var index = first.rawValue
         while index <= last.rawValue {
             let end = min(last.rawValue, index + UInt64(Self.slice) - 1)
-            for dropped in index...end { batch.delete(database.family(.log), RocksKeys.log(group.id, dropped)) }
+            batch.deleteEntries(database.family(.log), of: group.id, from: index, to: end + 1)
             try commit(sync: false)
             index = end + 1
         }

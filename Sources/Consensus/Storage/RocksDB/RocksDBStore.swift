@@ -1,37 +1,34 @@
 import Bytes
 import Glibc
 import Raft
+import Synchronization
 
-/// A node's store on disk: one RocksDB, and beside it the durable mark. See docs/formats.md for every byte.
+/// A handle on a node's store on disk: one RocksDB, and beside it the durable mark. See docs/formats.md for every byte.
 package final class RocksDBStore: NodeStore {
     /// Stores of another format are refused.
     package static let format: UInt32 = 2
     /// How many keys a slice of a long deletion has.
     static let slice = 1024
 
-    package private(set) var identity: StoreIdentity?
+    let shared: SharedStore
     let options: RocksDBStoreOptions
-    var live: [GroupID: RocksGroup]
-    var removed: Set<GroupID>
+    let open: OpenDatabase
+    /// The groups that are used through this handle.
+    var live: [GroupID: RocksGroup] = [:]
     let batch = RocksBatch()
-    /// Of what is on disk, with the batch that is being filled.
-    var storeDigest: StoreDigest
-    private var writtenDigest: RowDigest?
+    /// The groups of the batch that is being filled, and those whose hard state waits for one.
+    private var changed: [RocksGroup] = []
+    /// What the batch does to the store digest by rows of groups.
+    private var digestChange = RowDigest()
+    /// The batch's rows of the `meta` family. Any handle may write them, so their old values count only at the write.
+    private var metaRows: [(key: [UInt8], value: [UInt8]?)] = []
     /// Reused for every log record.
     var record: [UInt8] = []
-    private let path: String
-    private var open: RocksDatabase?
-    private var hasFailed = false
-    private let markFile: DurableMarkFile
-    private var markSequence: UInt64
-    /// Number of the last synced batch, and the one the mark tells of.
-    private(set) var synced: UInt64
-    private var marked: UInt64
+    var rowDigests = RowDigestCache()
+    /// Nil where all rows were checked when the store was opened.
+    let rowCheck: RowCheck?
+    private let isOriginal: Bool
     private var syncTime = SyncTime()
-    /// By family, so that a small one goes on giving room back where there is none to merge a large one.
-    private var compaction: [Column: CompactionRule]
-    /// Groups whose removed rows may still be in the files: for want of room, or since a process ended too early.
-    var unswept: [GroupID]
 
     /// Opens or makes the store in the directory. Throws `cannotOpen` when another process has it, `damaged` when bytes
     /// fail their checks, `lostAcknowledged` when the store is behind its durable mark and `options.inspects` is not
@@ -53,29 +50,45 @@ package final class RocksDBStore: NodeStore {
         // they are being merged already.
         var rule = CompactionRule()
         if let space = options.space(volume) { rule.update(free: space.free, largest: volume.bytes(of: files)) }
-        let database = try RocksDatabase(
-            path: files, settings: options.settings, compacts: rule.isAllowed)
-        let found = try RocksRecovery(database, options: options, content: content)
-        self.path = path
+        let database = try RocksDatabase(path: files, settings: options.settings, compacts: rule.isAllowed)
+        let open = OpenDatabase(database)
+        let found = try RocksRecovery(open, options: options, content: content)
+        let shared = SharedStore(
+            path: path, options: options, found: found, markFile: markFile, content: content, rule: rule)
+        do {
+            rowCheck = try RowCheck.begin(of: found.groups.values.sorted { $0.id < $1.id }, in: database, shared)
+        } catch {
+            shared.close()
+            open.database = nil
+            throw error
+        }
+        self.shared = shared
         self.options = options
-        compaction = Dictionary(uniqueKeysWithValues: Column.allCases.map { ($0, rule) })
-        self.markFile = markFile
-        open = database
-        identity = found.identity
-        live = found.groups
-        removed = found.removed
-        // Nobody wrote down which of them were rewritten. To look for rows that are not there costs next to nothing.
-        unswept = found.removed.sorted()
-        synced = found.synced
-        storeDigest = found.digest
-        writtenDigest = found.isNew ? nil : found.digest.total
-        if case .mark(let mark, _) = content { markSequence = mark.sequence } else { markSequence = 0 }
-        marked = 0
-        for group in live.values { group.staging?.store = self }
+        self.open = open
+        isOriginal = true
         if found.isNew {
-            set(.meta, RocksKeys.format, to: [UInt8](bigEndian: options.newFormat), database)
+            setMeta(RocksKeys.format, to: [UInt8](bigEndian: options.newFormat), database)
             try commit(sync: true)
         }
+    }
+
+    private init(beside other: RocksDBStore, _ database: RocksDatabase) {
+        shared = other.shared
+        options = other.options
+        open = OpenDatabase(database)
+        rowCheck = other.rowCheck
+        isOriginal = false
+    }
+
+    deinit { letGo() }
+
+    package func makeHandle() -> (any NodeStore)? { open.database.map { RocksDBStore(beside: self, $0) } }
+
+    package var identity: StoreIdentity? { shared.identity }
+
+    private var hasFailed: Bool {
+        get { shared.hasFailed.load(ordering: .acquiring) }
+        set { shared.hasFailed.store(newValue, ordering: .releasing) }
     }
 
     // MARK: - Writing
@@ -86,16 +99,21 @@ package final class RocksDBStore: NodeStore {
     func commit(sync: Bool) throws(StorageError) -> UInt64 {
         let database = try database()
         takeAlong(database)
-        if sync {
-            synced += 1
-            batch.put(database.family(.meta), RocksKeys.batch, [UInt8](bigEndian: synced))
+        shared.writing.lock()
+        defer {
+            shared.writing.unlock()
+            batch.clear()
+            for group in changed { group.isChanged = false }
+            changed.removeAll(keepingCapacity: true)
         }
+        guard !hasFailed else { throw .failed("the store failed before") }
+        if sync { number(shared.synced + 1, database) }
+        putDigest(database)
         let began = SyncTime.now()
         let reason = database.write(batch, sync: sync)
         let time = SyncTime.now() - began
-        batch.clear()
-        if let reason { throw fail("a write to the store at \(path) failed: \(reason)") }
-        if sync, let identity { markFile.note(synced, store: identity.store) }
+        if let reason { throw fail("a write to the store at \(shared.path) failed: \(reason)") }
+        shared.didWrite(changed, sync: sync)
         return time
     }
 
@@ -103,29 +121,65 @@ package final class RocksDBStore: NodeStore {
 
     package func takeSyncTime() -> UInt64? { syncTime.take() }
 
-    /// Puts into the batch what each takes along: hard states that have waited for it, and the digest after it.
+    /// Makes the next batch look at the group.
+    func touch(_ group: RocksGroup) {
+        guard !group.isChanged else { return }
+        group.isChanged = true
+        changed.append(group)
+    }
+
+    /// Puts into the batch what each takes along: hard states that have waited for it, and the ends of logs.
     private func takeAlong(_ database: RocksDatabase) {
-        for group in live.values {
+        for group in changed {
+            if group.isRemoved {
+                digestChange.remove(group.shares.total)
+                continue
+            }
             if group.isHardStateUnwritten {
                 group.isHardStateUnwritten = false
-                set(.raft, RocksKeys.raft(group.id, .hardState), to: group.hardState.encoded, database)
+                put(.hardState, of: group, group.hardState.encoded, database)
             }
             if group.hasNewEnd {
                 group.hasNewEnd = false
-                storeDigest.setEnd(of: group)
+                digestChange.add(group.shares.setEnd(of: group.id, last: group.last, head: group.head))
             }
-        }
-        if storeDigest.total != writtenDigest {
-            batch.put(database.family(.meta), RocksKeys.digest, storeDigest.total.bytes)
-            writtenDigest = storeDigest.total
         }
     }
 
-    /// Writes a small row in the batch, or deletes it, and changes the digest with it.
-    func set(_ column: Column, _ key: [UInt8], to value: [UInt8]?, _ database: RocksDatabase) {
+    /// Gives a synced batch its number, which is known only when it is its turn.
+    private func number(_ number: UInt64, _ database: RocksDatabase) {
+        let bytes = [UInt8](bigEndian: number)
+        for group in changed where group.isRewritten {
+            group.isRewritten = false
+            group.rewritten = number
+            put(.rewritten, of: group, bytes, database)
+        }
+        batch.put(database.family(.meta), RocksKeys.batch, bytes)
+    }
+
+    private func putDigest(_ database: RocksDatabase) {
+        for row in metaRows { shared.digest.setMeta(row.key, to: row.value) }
+        shared.digest.add(digestChange)
+        (metaRows, digestChange) = ([], RowDigest())
+        let total = shared.digest.total
+        guard total != shared.writtenDigest else { return }
+        batch.put(database.family(.meta), RocksKeys.digest, total.bytes)
+        shared.writtenDigest = total
+    }
+
+    /// Writes a small row of a group in the batch, or deletes it, and changes the digest with it.
+    func set(_ column: Column, _ key: [UInt8], of group: RocksGroup, to value: [UInt8]?, _ database: RocksDatabase) {
         let family = database.family(column)
         if let value { batch.put(family, key, value) } else { batch.delete(family, key) }
-        storeDigest.set(column, key, to: value)
+        digestChange.add(group.shares.set(column, key, to: value))
+        touch(group)
+    }
+
+    /// As `set`, for a row of the whole store.
+    func setMeta(_ key: [UInt8], to value: [UInt8]?, _ database: RocksDatabase) {
+        let family = database.family(.meta)
+        if let value { batch.put(family, key, value) } else { batch.delete(family, key) }
+        metaRows.append((key, value))
     }
 
     func fail(_ reason: String) -> StorageError {
@@ -136,8 +190,7 @@ package final class RocksDBStore: NodeStore {
 
     func database() throws(StorageError) -> RocksDatabase {
         guard !hasFailed else { throw .failed("the store failed before") }
-        guard let open else { throw .failed("the store is closed") }
-        return open
+        return try open.get()
     }
 
     /// Before what could take much room and may fail: snapshots on their way in, and new groups.
@@ -151,18 +204,17 @@ package final class RocksDBStore: NodeStore {
         guard self.identity == nil else { throw .wrongIdentity("it has an identity already") }
         try identity.check()
         // The mark is first: an identity without a mark can then only mean that the mark was lost.
-        if let reason = markFile.create(DurableMark(store: identity.store, batch: 0, groups: [])) {
-            throw fail("the durable mark at \(path) cannot be made: \(reason)")
+        if let reason = shared.createMark(store: identity.store) {
+            throw fail("the durable mark at \(shared.path) cannot be made: \(reason)")
         }
-        markSequence = 0
-        set(.meta, RocksKeys.identity, to: identity.encoded, try database())
+        setMeta(RocksKeys.identity, to: identity.encoded, try database())
         try commit(sync: true)
-        self.identity = identity
+        shared.didInitialize(identity)
         try refreshMark()
     }
 
     package func setFact(_ value: [UInt8]?, for key: [UInt8]) throws(StorageError) {
-        set(.meta, RocksKeys.factPrefix + key, to: value, try database())
+        setMeta(RocksKeys.factPrefix + key, to: value, try database())
         try commit(sync: true)
     }
 
@@ -171,12 +223,10 @@ package final class RocksDBStore: NodeStore {
     }
 
     package func facts(withPrefix prefix: [UInt8]) throws(StorageError) -> [(key: [UInt8], value: [UInt8])] {
-        let rows = try database().iterator(.meta)
-        let wanted = RocksKeys.factPrefix + prefix
+        let rows = try database().rows(.meta, prefix: RocksKeys.factPrefix + prefix)
         var found: [(key: [UInt8], value: [UInt8])] = []
-        rows.seek(wanted)
-        while rows.isValid, rows.key.starts(with: wanted) {
-            found.append(([UInt8](rows.key[RocksKeys.factPrefix.count...]), [UInt8](rows.value)))
+        while rows.isValid {
+            found.append(([UInt8](rows.key(after: RocksKeys.factPrefix.count)), [UInt8](rows.value)))
             rows.next()
         }
         try rows.check()
@@ -186,54 +236,62 @@ package final class RocksDBStore: NodeStore {
     // MARK: - Mark, space, end
 
     package func refreshMark() throws(StorageError) {
-        guard let identity, synced > marked else { return }
+        guard shared.unmarked > 0 else { return }
         _ = try database()
-        let groups = live.values.sorted { $0.id < $1.id }.map { group in
-            DurableMark.Group(
-                group: group.id, last: group.last, hash: group.head, term: group.hardState.term,
-                vote: group.hardState.vote)
+        if let reason = shared.writeMark() {
+            throw fail("the durable mark at \(shared.path) cannot be written: \(reason)")
         }
-        var mark = DurableMark(store: identity.store, batch: synced, groups: groups)
-        markSequence += 1
-        mark.sequence = markSequence
-        if let reason = markFile.write(mark) { throw fail("the durable mark at \(path) cannot be written: \(reason)") }
-        marked = synced
     }
 
-    /// To be called where memory and disk agree again after a synced write.
+    /// To be called after a synced write.
     func refreshMarkIfDue() throws(StorageError) {
-        if synced - marked >= options.batchesPerMark { try refreshMark() }
+        if shared.unmarked >= options.batchesPerMark { try refreshMark() }
     }
 
     /// The disk under the store.
-    package var volume: StoreVolume { StoreVolume(path: path) }
+    package var volume: StoreVolume { StoreVolume(path: shared.path) }
+
+    /// Whether the rows that were there at the start are all known to match their digests.
+    package var areRowsChecked: Bool { rowCheck?.hasPassed ?? true }
 
     package func updateCompaction() {
         // A disk that hangs here would hang at the next write as well.
-        guard !hasFailed, let database = open else { return }
-        // Where the room is not known it stays as it is.
-        if let space = options.space(volume) {
-            for (column, known) in compaction {
-                var rule = known
-                rule.update(free: space.free, largest: database.tableBytes(column))
-                // Where it failed it is tried again at the next look.
-                if rule != known, database.setCompaction(rule.isAllowed, of: column) { compaction[column] = rule }
-            }
-        }
-        if compaction.values.allSatisfy(\.isAllowed) { sweepRemoved(database) }
+        guard !hasFailed, let database = open.database else { return }
+        shared.updateCompaction(of: database, waits: false)
     }
 
-    /// Renews the mark, flushes and closes. Snapshot sources that are still held keep the files open until released.
+    /// Renews the mark, flushes and closes. Further handles and snapshot sources that are still held keep the files
+    /// open until released.
     package func close() {
-        if open != nil, !hasFailed {
+        if open.database != nil, !hasFailed {
             do {
-                if live.values.contains(where: \.isHardStateUnwritten) { try commit(sync: true) }
+                if !changed.isEmpty { try commit(sync: true) }
                 try refreshMark()
             } catch {
                 // `fail` has spoken already; closing goes on.
             }
         }
+        letGo()
+    }
+
+    private func letGo() {
         for group in live.values { group.staging = nil }
-        open = nil
+        if isOriginal {
+            rowCheck?.stop()
+            shared.close()
+        }
+        open.database = nil
+    }
+}
+
+/// The database as one handle and its groups have it: gone once that is closed, whoever still holds a log or a table.
+final class OpenDatabase {
+    var database: RocksDatabase?
+
+    init(_ database: RocksDatabase) { self.database = database }
+
+    func get() throws(StorageError) -> RocksDatabase {
+        guard let database else { throw .failed("the store is closed") }
+        return database
     }
 }

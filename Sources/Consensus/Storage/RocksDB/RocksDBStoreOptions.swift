@@ -11,10 +11,10 @@ package struct RocksDBStoreOptions: Sendable {
     package var logCacheBytes = 4 << 20
     /// The durable mark is renewed after this many synced writes, whatever the clock says.
     package var batchesPerMark: UInt64 = 1024
-    /// Recomputes every group's digest when the store is opened, at the price of reading all rows.
-    package var verifiesRows = true
-    /// Called with one line when a write failed and nothing true can be said about the disk any more. Must not return;
-    /// if it does, as in tests, the store refuses every further call.
+    /// So many bytes of rows are compared with their digests before the store opens, the others in the background.
+    package var rowBytesAtOpen = 16 << 20
+    /// Called with one line, on any thread, when a write failed or rows are damaged, and nothing true can be said about
+    /// the disk any more. Must not return; if it does, as in tests, the store refuses every further call.
     package var terminate: @Sendable (_ reason: String) -> Void = RocksDBStoreOptions.exit
 
     /// The format that a new store says it has, for tests of stores that other programs made.

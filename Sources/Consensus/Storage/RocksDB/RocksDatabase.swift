@@ -17,6 +17,23 @@ enum Column: Int, CaseIterable {
         case .staged: "staged"
         }
     }
+
+    /// Where the rows of a group are.
+    static var ofGroups: [Column] { [.log, .raft, .state, .staged] }
+
+    /// The memtable remembers where it last inserted a key with a prefix of so many bytes, and begins its next search
+    /// there: at the end of a log, at a small row that is written again and again, among a table's rows of one kind.
+    ///
+    /// RocksDB 7.8 would use the same hint for a range tombstone, in another skip list, and corrupt both. So a deleted
+    /// range must begin with a shorter key, which has no hint.
+    var hintedPrefix: Int? {
+        switch self {
+        case .log, .raft: 9
+        case .state: 13
+        case .meta: 5
+        case .unused, .staged: nil
+        }
+    }
 }
 
 /// An open RocksDB with the families of a node's store. Closes when the last holder lets go.
@@ -32,13 +49,20 @@ final class RocksDatabase: @unchecked Sendable {
     private let lock: StoreLock
 
     /// Throws `cannotOpen` for a directory in use or unreadable, `damaged` when RocksDB finds corruption.
-    init(path: String, settings: String, compacts: Bool) throws(StorageError) {
+    init(path: String, settings further: String, compacts: Bool) throws(StorageError) {
         lock = try StoreLock(folder: path.parentDirectory, of: path)
-        options = try RocksTuning.makeOptions(settings, compacts: compacts)
+        options = try RocksTuning.makeOptions(further, compacts: compacts)
+        var settings: [OpaquePointer?] = []
+        defer { for family in settings { rocksdb_options_destroy(family) } }
+        do {
+            for column in Column.allCases { settings.append(try RocksTuning.makeOptions(of: column, from: options)) }
+        } catch {
+            rocksdb_options_destroy(options)
+            throw error
+        }
         let names = Column.allCases.map { strdup($0.name) }
         defer { for name in names { free(name) } }
         let constants = names.map { UnsafePointer<CChar>($0) }
-        let settings = [OpaquePointer?](repeating: options, count: names.count)
         var handles = [OpaquePointer?](repeating: nil, count: names.count)
         var error: UnsafeMutablePointer<CChar>?
         let opened = rocksdb_open_column_families(
@@ -89,8 +113,9 @@ final class RocksDatabase: @unchecked Sendable {
         return takeRocksError(&error)
     }
 
-    func iterator(_ column: Column) -> RocksIterator {
-        RocksIterator(rocksdb_create_iterator_cf(handle, reads, family(column)))
+    /// The rows whose keys begin with the prefix.
+    func rows(_ column: Column, prefix: [UInt8] = [], fillsCache: Bool = true) -> RocksIterator {
+        RocksIterator(self, column, from: prefix, to: RocksKeys.end(ofPrefix: prefix), fillsCache: fillsCache)
     }
 
     /// The reason when it failed.

@@ -14,10 +14,21 @@ final class RocksGroup: LogReader {
     var truncated: LogPosition
     var applied: LogPosition
     /// Tells the rows in force from those of an image that is on its way in or out.
-    var generation: UInt32
+    var generation: UInt32 {
+        didSet { (rowPrefix, cachedTable) = (RocksKeys.rows(id, generation), nil) }
+    }
+    /// What the keys of the rows in force begin with.
+    private(set) var rowPrefix: [UInt8]
+    /// Their number in the handle's `RowDigestCache`, once they have one.
+    var cachedTable: UInt64?
     var digest: RowDigest
     /// Number of the batch that last took back entries or replaced the log by a snapshot.
     var rewritten: UInt64
+    /// Whether the next batch is such a one.
+    var isRewritten = false
+    /// Whether the handle has it on the list for the next batch.
+    var isChanged = false
+    var shares = GroupShares()
     var last: LogIndex
     /// Hash of the entry at `last`, or what stands for it.
     var head: [UInt8]
@@ -25,9 +36,9 @@ final class RocksGroup: LogReader {
     var hasNewEnd = false
     var staging: RocksSnapshotStaging?
     var isRemoved = false
+    /// Of the handle that the group is used through.
+    var open: OpenDatabase
 
-    /// Gone once the store is closed.
-    private weak var database: RocksDatabase?
     private let cacheBytes: Int
     private let terminate: (String) -> Void
     /// Where each term of the kept log begins, ascending.
@@ -38,7 +49,7 @@ final class RocksGroup: LogReader {
 
     init(
         _ id: GroupID, label: [UInt8], hardState: HardState, membership: Membership, truncated: LogPosition,
-        head: [UInt8], database: RocksDatabase, cacheBytes: Int, terminate: @escaping (String) -> Void
+        head: [UInt8], open: OpenDatabase, cacheBytes: Int, terminate: @escaping (String) -> Void
     ) {
         self.id = id
         self.label = label
@@ -46,11 +57,12 @@ final class RocksGroup: LogReader {
         self.membership = membership
         self.truncated = truncated
         self.head = head
-        self.database = database
+        self.open = open
         self.cacheBytes = cacheBytes
         self.terminate = terminate
         applied = truncated
         generation = 1
+        rowPrefix = RocksKeys.rows(id, 1)
         digest = RowDigest()
         rewritten = 0
         last = truncated.index
@@ -94,9 +106,9 @@ final class RocksGroup: LogReader {
     }
 
     private func stored(from lower: LogIndex, to upper: LogIndex, maxBytes: UInt64) throws(LogReadError) -> [LogEntry] {
-        guard let database else { throw .unavailable }
-        let rows = database.iterator(.log)
-        rows.seek(RocksKeys.log(id, lower.rawValue))
+        guard let database = open.database else { throw .unavailable }
+        let rows = RocksIterator(
+            database, .log, from: RocksKeys.log(id, lower.rawValue), to: RocksKeys.end(of: id), fillsCache: false)
         var found: [LogEntry] = []
         var (wanted, total) = (lower.rawValue, UInt64(0))
         while wanted < upper.rawValue {
@@ -178,33 +190,34 @@ final class RocksGroup: LogReader {
 
 /// The rows of a group as they are now.
 final class RocksTable: TableReader {
+    /// Who asks for so many rows reads a whole table, once.
+    private static let scan = 512
     private let group: RocksGroup
-    /// Gone once the store is closed.
-    private weak var database: RocksDatabase?
 
-    init(_ group: RocksGroup, _ database: RocksDatabase) {
-        self.group = group
-        self.database = database
-    }
+    init(_ group: RocksGroup) { self.group = group }
 
     func value(for key: [UInt8]) throws(StorageError) -> [UInt8]? {
         guard !group.isRemoved else { throw .groupRemoved(group.id) }
-        guard let database else { throw .failed("the store is closed") }
-        return try database.value(.state, RocksKeys.rows(group.id, group.generation) + key)
+        return try group.open.get().value(.state, group.rowPrefix + key)
     }
 
     func rows(withPrefix prefix: [UInt8], after: [UInt8]?, limit: Int) throws(StorageError) -> [TableRow] {
         guard !group.isRemoved else { throw .groupRemoved(group.id) }
         guard limit > 0 else { return [] }
-        guard let database else { throw .failed("the store is closed") }
-        let base = RocksKeys.rows(group.id, group.generation)
-        let rows = database.iterator(.state)
+        let base = group.rowPrefix
+        var start = base + prefix
+        let end = RocksKeys.end(ofPrefix: start)
         // The first key behind `after` is `after` with a zero byte.
-        if let after, !bytesPrecede(after, prefix) { rows.seek(base + after + [0]) } else { rows.seek(base + prefix) }
-        let wanted = base + prefix
+        if let after, !bytesPrecede(after, prefix) { start = base + after + [0] }
+        guard bytesPrecede(start, end) else { return [] }
+        // A read without a limit is of the few rows of one kind, and comes again.
+        let isScan = limit >= Self.scan && limit < .max
+        let rows = RocksIterator(try group.open.get(), .state, from: start, to: end, fillsCache: !isScan)
         var found: [TableRow] = []
-        while rows.isValid, rows.key.starts(with: wanted), found.count < limit {
-            found.append(TableRow(key: [UInt8](rows.key[base.count...]), value: [UInt8](rows.value)))
+        if isScan { found.reserveCapacity(min(limit, 4096)) }
+        while rows.isValid {
+            found.append(TableRow(key: [UInt8](rows.key(after: base.count)), value: [UInt8](rows.value)))
+            if found.count == limit { break }
             rows.next()
         }
         try rows.check()

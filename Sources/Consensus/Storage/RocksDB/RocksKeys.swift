@@ -15,7 +15,9 @@ enum RocksKeys {
     static let factPrefix: [UInt8] = Array("fact/".utf8)
     static let tombstonePrefix: [UInt8] = Array("tomb/".utf8)
 
-    static func raft(_ group: GroupID, _ tag: Tag) -> [UInt8] { [UInt8](bigEndian: group.rawValue) + [tag.rawValue] }
+    static func raft(_ group: GroupID, _ tag: Tag) -> [UInt8] {
+        withUnsafeBytes(of: (group.rawValue.bigEndian, tag.rawValue)) { [UInt8]($0) }
+    }
 
     static func log(_ group: GroupID, _ index: UInt64) -> [UInt8] {
         [UInt8](bigEndian: group.rawValue) + [UInt8](bigEndian: index)
@@ -27,15 +29,19 @@ enum RocksKeys {
 
     static func group(_ group: GroupID) -> [UInt8] { [UInt8](bigEndian: group.rawValue) }
 
-    /// The first key behind the group's; group ids below the highest only.
-    static func end(of group: GroupID) -> [UInt8] {
-        group.rawValue == .max ? [UInt8](repeating: 0xff, count: 64) : [UInt8](bigEndian: group.rawValue + 1)
+    /// The first key behind the group's.
+    static func end(of group: GroupID) -> [UInt8] { end(ofPrefix: Self.group(group)) }
+
+    /// The first key behind all that begin with the prefix; for one of bytes 0xff only, behind all that a store has.
+    static func end(ofPrefix prefix: [UInt8]) -> [UInt8] {
+        guard let place = prefix.lastIndex(where: { $0 < 0xff }) else { return [UInt8](repeating: 0xff, count: 64) }
+        var end = Array(prefix[...place])
+        end[place] += 1
+        return end
     }
 
     static func tombstone(_ group: GroupID) -> [UInt8] { tombstonePrefix + [UInt8](bigEndian: group.rawValue) }
 
-    /// Bytes of the keys of a transfer's two rows; chunks have longer ones.
-    static let stagedRowSize = 9
     /// A transfer's rows without its chunks.
     static func stagedRows(_ group: GroupID) -> [[UInt8]] { [stagedDescriptor(group), stagedReady(group)] }
     static func stagedDescriptor(_ group: GroupID) -> [UInt8] { [UInt8](bigEndian: group.rawValue) + [0] }

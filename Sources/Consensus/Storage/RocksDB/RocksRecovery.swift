@@ -2,7 +2,7 @@ import Bytes
 import Glibc
 import Raft
 
-/// Reads a store from disk, checks it, and compares it with its durable mark.
+/// Reads a store from disk, checks it, and compares it with its durable mark. Rows of tables are `RowCheck`'s.
 struct RocksRecovery {
     private(set) var identity: StoreIdentity?
     private(set) var synced: UInt64 = 0
@@ -12,6 +12,7 @@ struct RocksRecovery {
     /// Of what is there.
     private(set) var digest = StoreDigest()
     private let database: RocksDatabase
+    private let open: OpenDatabase
     private let options: RocksDBStoreOptions
 
     /// Before the database is opened, which would make an empty one: whether it is there at all when it ought to be.
@@ -23,10 +24,21 @@ struct RocksRecovery {
     }
 
     init(
-        _ database: RocksDatabase, options: RocksDBStoreOptions, content: DurableMarkFile.Content
+        _ open: OpenDatabase, options: RocksDBStoreOptions, content: DurableMarkFile.Content
     ) throws(StorageError) {
-        self.database = database
+        self.open = open
         self.options = options
+        database = try open.get()
+        do {
+            try read(content)
+        } catch {
+            // A group and its staging hold each other, and with them the database.
+            for group in groups.values { group.staging = nil }
+            throw error
+        }
+    }
+
+    private mutating func read(_ content: DurableMarkFile.Content) throws(StorageError) {
         try readMeta()
         for (id, rows) in try raftRows() { groups[id] = try group(id, rows) }
         for group in groups.values {
@@ -43,7 +55,6 @@ struct RocksRecovery {
             try RocksLogRecovery.dropLeftovers(of: group, database)
             try readStaging(of: group)
             try dropStrayRows(of: group)
-            if options.verifiesRows { try verifyRows(of: group) }
         }
         if !options.inspects { try compare(with: content) }
     }
@@ -68,9 +79,8 @@ struct RocksRecovery {
         if let bytes = try database.value(.meta, RocksKeys.batch) {
             synced = try integer(bytes)
         }
-        let rows = database.iterator(.meta)
-        rows.seek(RocksKeys.tombstonePrefix)
-        while rows.isValid, rows.key.starts(with: RocksKeys.tombstonePrefix) {
+        let rows = database.rows(.meta, prefix: RocksKeys.tombstonePrefix)
+        while rows.isValid {
             removed.insert(GroupID(try integer([UInt8](rows.key[RocksKeys.tombstonePrefix.count...]))))
             rows.next()
         }
@@ -78,9 +88,8 @@ struct RocksRecovery {
     }
 
     private func raftRows() throws(StorageError) -> [GroupID: [UInt8: [UInt8]]] {
-        let rows = database.iterator(.raft)
+        let rows = database.rows(.raft)
         var found: [GroupID: [UInt8: [UInt8]]] = [:]
-        rows.seek([])
         while rows.isValid {
             guard rows.key.count == 9 else { throw .damaged("a consensus row has a strange key") }
             found[GroupID(rows.key.bigEndian(at: 0, as: UInt64.self)), default: [:]][rows.key[8]] = [UInt8](rows.value)
@@ -101,7 +110,7 @@ struct RocksRecovery {
         else { throw .damaged("the consensus rows of group \(id.rawValue) are unreadable") }
         let group = RocksGroup(
             id, label: row(.label), hardState: hardState, membership: membership, truncated: truncated, head: head,
-            database: database, cacheBytes: options.logCacheBytes, terminate: options.terminate)
+            open: open, cacheBytes: options.logCacheBytes, terminate: options.terminate)
         group.applied = applied
         group.generation = generation
         group.digest = digest
@@ -145,9 +154,8 @@ struct RocksRecovery {
     /// Removes rows of images that were swapped out or never got ready.
     private func dropStrayRows(of group: RocksGroup) throws(StorageError) {
         let kept = Set([group.generation, group.staging?.ready?.generation ?? group.generation])
-        let rows = database.iterator(.state)
-        rows.seek(RocksKeys.group(group.id))
-        while rows.isValid, rows.key.starts(with: RocksKeys.group(group.id)), rows.key.count >= 12 {
+        let rows = database.rows(.state, prefix: RocksKeys.group(group.id), fillsCache: false)
+        while rows.isValid, rows.key.count >= 12 {
             let generation = rows.key.bigEndian(at: 8, as: UInt32.self)
             if !kept.contains(generation) {
                 let prefix = RocksKeys.rows(group.id, generation)
@@ -159,16 +167,6 @@ struct RocksRecovery {
             rows.seek(RocksKeys.rows(group.id, generation + 1))
         }
         try rows.check()
-    }
-
-    private func verifyRows(of group: RocksGroup) throws(StorageError) {
-        guard try RocksSweep.digest(of: group.id, generation: group.generation, in: database) == group.digest else {
-            throw .damaged("the rows of group \(group.id.rawValue) do not match their digest")
-        }
-        guard let ready = group.staging?.ready else { return }
-        guard try RocksSweep.digest(of: group.id, generation: ready.generation, in: database) == ready.digest else {
-            throw .damaged("the staged rows of group \(group.id.rawValue) do not match their digest")
-        }
     }
 
     private func compare(with content: DurableMarkFile.Content) throws(StorageError) {
@@ -224,10 +222,9 @@ struct RocksRecovery {
 /// Walks a group's log at start: every record whole, in its place, and chained to the one before.
 enum RocksLogRecovery {
     static func run(_ group: RocksGroup, _ database: RocksDatabase) throws(StorageError) {
-        let rows = database.iterator(.log)
-        let prefix = RocksKeys.group(group.id)
-        rows.seek(RocksKeys.log(group.id, group.truncated.index.rawValue + 1))
-        while rows.isValid, rows.key.starts(with: prefix) {
+        let first = RocksKeys.log(group.id, group.truncated.index.rawValue + 1)
+        let rows = RocksIterator(database, .log, from: first, to: RocksKeys.end(of: group.id), fillsCache: false)
+        while rows.isValid {
             guard let record = LogRecord.decode(key: rows.key, value: rows.value) else {
                 throw .damaged("an entry of group \(group.id.rawValue) fails its checksum")
             }

@@ -1,112 +1,117 @@
-import CRocksDB
 import Crypto
 import Raft
+import Synchronization
 
-/// A group's rows under a read snapshot of the database, as a stream. Letting go of it releases the snapshot.
-// SAFETY: all stored properties are immutable after init; every chunk is read through an iterator of its own, and
-// RocksDB's snapshots and iterators may be used while another thread writes.
-final class RocksSnapshotSource: SnapshotSource, @unchecked Sendable {
-    let descriptor: SnapshotDescriptor
-    private let database: RocksDatabase
-    private let view: OpaquePointer
-    private let reads: OpaquePointer
-    private let prefix: [UInt8]
-    /// Where each chunk begins: the row and the offset in its framed bytes.
-    private let starts: [Start]
-
+/// A group's rows under a read snapshot of the database, as a stream. Making it reads nothing, and letting go of it
+/// releases the snapshot.
+final class RocksSnapshotSource: SnapshotSource {
+    /// Where a chunk begins: the row and the offset in its framed bytes.
     private struct Start {
         var key: [UInt8]
         var offset: Int
     }
 
-    /// Reads all rows once, since their number and checksum travel before the first chunk.
-    init(_ group: RocksGroup, _ database: RocksDatabase) throws(StorageError) {
-        self.database = database
-        prefix = RocksKeys.rows(group.id, group.generation)
-        view = rocksdb_create_snapshot(database.handle)
-        reads = rocksdb_readoptions_create()
-        rocksdb_readoptions_set_verify_checksums(reads, 1)
-        rocksdb_readoptions_set_snapshot(reads, view)
-        let pass: Pass
-        do {
-            pass = try Pass(database, reads, prefix)
-        } catch {
-            rocksdb_readoptions_destroy(reads)
-            rocksdb_release_snapshot(database.handle, view)
-            throw error
-        }
-        starts = pass.starts
-        descriptor = SnapshotStream.describe(
-            SnapshotMetadata(position: group.applied, membership: group.membership), group: group.id,
-            totalBytes: pass.bytes, totalRows: pass.rows, checksum: pass.checksum)
+    private struct Layout {
+        var descriptor: SnapshotDescriptor
+        var starts: [Start]
     }
 
-    deinit {
-        rocksdb_readoptions_destroy(reads)
-        rocksdb_release_snapshot(database.handle, view)
+    private let group: GroupID
+    private let metadata: SnapshotMetadata
+    private let view: RocksSnapshot
+    private let prefix: [UInt8]
+    /// What the rows must add up to, where nobody has looked yet: the receiver would take damaged ones for good.
+    private let unchecked: RowDigest?
+    private let known = Mutex<Result<Layout, StorageError>?>(nil)
+
+    init(_ group: RocksGroup, _ database: RocksDatabase, isChecked: Bool) {
+        self.group = group.id
+        metadata = SnapshotMetadata(position: group.applied, membership: group.membership)
+        view = RocksSnapshot(database)
+        prefix = group.rowPrefix
+        unchecked = isChecked ? nil : group.digest
+    }
+
+    var descriptor: SnapshotDescriptor {
+        switch layout {
+        case .success(let layout): layout.descriptor
+        case .failure: SnapshotDescriptor(metadata: metadata, identifier: [], totalBytes: 0, totalRows: 0, checksum: [])
+        }
     }
 
     func chunk(_ sequence: UInt64) throws(StorageError) -> SnapshotChunk {
-        let total = descriptor.totalBytes
+        let layout = try layout.get()
+        let total = layout.descriptor.totalBytes
         guard sequence < SnapshotStream.chunkCount(totalBytes: total) else {
             throw .snapshotRejected("there is no chunk \(sequence)")
         }
         let size = SnapshotStream.size(ofChunk: sequence, totalBytes: total)
         guard size > 0 else { return SnapshotStream.chunk(sequence, bytes: [], totalBytes: total) }
-        let start = starts[Int(sequence)]
-        let rows = RocksIterator(rocksdb_create_iterator_cf(database.handle, reads, database.family(.state)))
-        rows.seek(prefix + start.key)
+        let start = layout.starts[Int(sequence)]
+        let rows = view.rows(prefix: prefix, from: start.key)
         var bytes: [UInt8] = []
-        var skipped = start.offset
-        while rows.isValid, rows.key.starts(with: prefix), bytes.count - skipped < size {
-            Pass.frame(rows, after: prefix.count, into: &bytes)
-            if skipped > 0, bytes.count >= skipped {
-                bytes.removeFirst(skipped)
-                skipped = 0
-            }
+        bytes.reserveCapacity(size + 4096)
+        if rows.isValid {
+            frame(rows, into: &bytes)
+            bytes.removeFirst(min(start.offset, bytes.count))
+            rows.next()
+        }
+        while rows.isValid, bytes.count < size {
+            frame(rows, into: &bytes)
             rows.next()
         }
         try rows.check()
-        guard bytes.count >= size, skipped == 0 else { throw .damaged("a snapshot changed while it was read") }
+        guard bytes.count >= size else { throw .damaged("a snapshot changed while it was read") }
         bytes.removeLast(bytes.count - size)
         return SnapshotStream.chunk(sequence, bytes: bytes, totalBytes: total)
     }
 
-    /// The first walk over the rows.
-    private struct Pass {
+    private var layout: Result<Layout, StorageError> {
+        known.withLock { known in
+            let layout = known ?? Result { () throws(StorageError) in try measure() }
+            known = layout
+            return layout
+        }
+    }
+
+    /// Reads all rows once, since their number and checksum travel before the first chunk.
+    private func measure() throws(StorageError) -> Layout {
+        let rows = view.rows(prefix: prefix)
+        var (function, digest) = (SHA256(), RowDigest())
+        var (total, count) = (UInt64(0), UInt64(0))
         var starts: [Start] = []
-        var bytes: UInt64 = 0
-        var rows: UInt64 = 0
-        var checksum: [UInt8] = []
-
-        init(_ database: RocksDatabase, _ reads: OpaquePointer, _ prefix: [UInt8]) throws(StorageError) {
-            let iterator = RocksIterator(
-                rocksdb_create_iterator_cf(database.handle, reads, database.family(.state)))
-            var function = SHA256()
-            var framed: [UInt8] = []
-            iterator.seek(prefix)
-            while iterator.isValid, iterator.key.starts(with: prefix) {
-                framed.removeAll(keepingCapacity: true)
-                Self.frame(iterator, after: prefix.count, into: &framed)
-                framed.withUnsafeBytes { function.update(bufferPointer: $0) }
-                let end = bytes + UInt64(framed.count)
-                while UInt64(starts.count * SnapshotStream.chunkSize) < end {
-                    let offset = UInt64(starts.count * SnapshotStream.chunkSize) - bytes
-                    starts.append(Start(key: [UInt8](iterator.key[prefix.count...]), offset: Int(offset)))
-                }
-                bytes = end
-                rows += 1
-                iterator.next()
+        var unhashed: [UInt8] = []
+        while rows.isValid {
+            let before = unhashed.count
+            frame(rows, into: &unhashed)
+            let end = total + UInt64(unhashed.count - before)
+            while UInt64(starts.count * SnapshotStream.chunkSize) < end {
+                let offset = UInt64(starts.count * SnapshotStream.chunkSize) - total
+                starts.append(Start(key: [UInt8](rows.key(after: prefix.count)), offset: Int(offset)))
             }
-            try iterator.check()
-            checksum = Array(function.finalize())
+            if unchecked != nil { digest.add(key: rows.key(after: prefix.count), value: rows.value) }
+            if unhashed.count >= 16 << 10 {
+                unhashed.withUnsafeBytes { function.update(bufferPointer: $0) }
+                unhashed.removeAll(keepingCapacity: true)
+            }
+            total = end
+            count += 1
+            rows.next()
         }
+        try rows.check()
+        if let unchecked, unchecked != digest {
+            throw .damaged("the rows of group \(group.rawValue) do not match their digest")
+        }
+        unhashed.withUnsafeBytes { function.update(bufferPointer: $0) }
+        let descriptor = SnapshotStream.describe(
+            metadata, group: group, totalBytes: total, totalRows: count, checksum: Array(function.finalize()))
+        return Layout(descriptor: descriptor, starts: starts)
+    }
 
-        static func frame(_ row: borrowing RocksIterator, after prefix: Int, into bytes: inout [UInt8]) {
-            let (key, value) = (row.key[prefix...], row.value)
-            SnapshotStream.appendHeader(keyCount: key.count, valueCount: value.count, to: &bytes)
-            bytes += key
-            bytes += value
-        }
+    private func frame(_ row: borrowing RocksIterator, into bytes: inout [UInt8]) {
+        let (key, value) = (row.key(after: prefix.count), row.value)
+        SnapshotStream.appendHeader(keyCount: key.count, valueCount: value.count, to: &bytes)
+        bytes.append(contentsOf: key)
+        bytes.append(contentsOf: value)
     }
 }

@@ -19,6 +19,16 @@ enum RocksTuning {
         return try changed(options, by: further)
     }
 
+    /// The settings of one family. The caller destroys them.
+    static func makeOptions(of column: Column, from base: OpaquePointer) throws(StorageError) -> OpaquePointer {
+        var settings = column.hintedPrefix.map { ["memtable_insert_with_hint_prefix_extractor=fixed:\($0)"] } ?? []
+        // Most rows that are read are not in the memtable: the name of a new key, or a key that was long untouched.
+        if column == .state {
+            settings += ["memtable_whole_key_filtering=true", "memtable_prefix_bloom_size_ratio=0.02"]
+        }
+        return try changed(base, by: settings.joined(separator: ";"))
+    }
+
     /// A copy with the settings that the text names.
     private static func changed(_ base: OpaquePointer?, by text: String) throws(StorageError) -> OpaquePointer {
         guard let options = rocksdb_options_create() else { throw .failed("no memory for options") }

@@ -11,6 +11,16 @@ package protocol StoreFiles: Sendable {
     func rename(_ path: String, to target: String) -> String?
     /// Makes the names in the directory durable. The reason when it failed.
     func syncDirectory(_ path: String) -> String?
+    /// For many unsynced writes to one place of a file that is there and keeps its name. Each gives the reason when it
+    /// failed.
+    func writer(at offset: Int, of path: String) -> @Sendable ([UInt8]) -> String?
+}
+
+extension StoreFiles {
+    /// One `write` for each call.
+    package func writer(at offset: Int, of path: String) -> @Sendable ([UInt8]) -> String? {
+        { bytes in return write(bytes, at: offset, of: path, .unsynced) }
+    }
 }
 
 /// How a store writes a file of its own.
@@ -25,6 +35,13 @@ package enum StoreFileMode: Sendable {
 
 /// The files of the kernel.
 package struct SystemFiles: StoreFiles {
+    /// Closes its descriptor with the last holder.
+    private final class OpenFile: Sendable {
+        let descriptor: Int32
+        init(_ descriptor: Int32) { self.descriptor = descriptor }
+        deinit { Glibc.close(descriptor) }
+    }
+
     package init() {}
 
     package func makeDirectory(_ path: String) -> String? {
@@ -38,9 +55,20 @@ package struct SystemFiles: StoreFiles {
         let file = open(path, flags, 0o600)
         guard file >= 0 else { return errorText() }
         defer { Glibc.close(file) }
+        return write(bytes, at: offset, to: file, syncs: mode != .unsynced)
+    }
+
+    package func writer(at offset: Int, of path: String) -> @Sendable ([UInt8]) -> String? {
+        let descriptor = open(path, O_WRONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { return { bytes in return write(bytes, at: offset, of: path, .unsynced) } }
+        let file = OpenFile(descriptor)
+        return { bytes in return write(bytes, at: offset, to: file.descriptor, syncs: false) }
+    }
+
+    private func write(_ bytes: [UInt8], at offset: Int, to file: Int32, syncs: Bool) -> String? {
         let wrote = bytes.withUnsafeBytes { pwrite(file, $0.baseAddress, $0.count, off_t(offset)) }
         guard wrote == bytes.count else { return wrote < 0 ? errorText() : "the write was cut short" }
-        guard mode == .unsynced || fdatasync(file) == 0 else { return errorText() }
+        guard !syncs || fdatasync(file) == 0 else { return errorText() }
         return nil
     }
 

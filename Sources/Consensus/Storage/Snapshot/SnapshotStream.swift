@@ -89,7 +89,8 @@ enum SnapshotStream {
 /// Takes the stream's bytes in any cut and gives the rows, checking framing and order.
 package struct SnapshotRowParser {
     private var pending: [UInt8] = []
-    private var previous: [UInt8]?
+    /// The key of the last row.
+    private var previous: [UInt8] = []
     package private(set) var rows: UInt64 = 0
     package private(set) var digest = RowDigest()
 
@@ -97,29 +98,49 @@ package struct SnapshotRowParser {
 
     /// Rows completed by these bytes.
     package mutating func feed(_ bytes: [UInt8]) throws(StorageError) -> [TableRow] {
-        pending += bytes
         var found: [TableRow] = []
+        try feed(bytes) { found.append(TableRow(key: [UInt8]($0), value: [UInt8]($1))) }
+        return found
+    }
+
+    /// Shows key and value of each row that these bytes complete, without a copy.
+    mutating func feed(
+        _ bytes: [UInt8], to take: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Void
+    ) throws(StorageError) {
+        var stream: [UInt8] = []
+        swap(&stream, &pending)
+        stream += bytes
+        let used = stream.withUnsafeBytes { parse($0, take) }
+        stream.removeFirst(try used.get())
+        pending = stream
+    }
+
+    /// How many bytes were whole rows.
+    private mutating func parse(
+        _ stream: UnsafeRawBufferPointer, _ take: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Void
+    ) -> Result<Int, StorageError> {
         var offset = 0
-        while pending.count - offset >= SnapshotStream.rowHeader {
-            let (keyCount, valueCount) = pending.withUnsafeBytes {
-                (Int($0.bigEndian(at: offset, as: UInt32.self)), Int($0.bigEndian(at: offset + 4, as: UInt32.self)))
-            }
+        while stream.count - offset >= SnapshotStream.rowHeader {
+            let keyCount = Int(UInt32(bigEndian: stream.loadUnaligned(fromByteOffset: offset, as: UInt32.self)))
+            let valueCount = Int(UInt32(bigEndian: stream.loadUnaligned(fromByteOffset: offset + 4, as: UInt32.self)))
             guard keyCount <= SnapshotStream.largestField, valueCount <= SnapshotStream.largestField else {
-                throw .snapshotRejected("a row is too long")
+                return .failure(.snapshotRejected("a row is too long"))
             }
             let start = offset + SnapshotStream.rowHeader
-            guard pending.count - start >= keyCount + valueCount else { break }
-            let key = Array(pending[start..<start + keyCount])
-            let value = Array(pending[start + keyCount..<start + keyCount + valueCount])
-            if let previous, !bytesPrecede(previous, key) { throw .snapshotRejected("its rows are not in order") }
-            previous = key
+            guard stream.count - start >= keyCount + valueCount else { break }
+            offset = start + keyCount + valueCount
+            let key = UnsafeRawBufferPointer(rebasing: stream[start..<start + keyCount])
+            let value = UnsafeRawBufferPointer(rebasing: stream[start + keyCount..<offset])
+            guard rows == 0 || previous.withUnsafeBytes({ bytesPrecede($0, key) }) else {
+                return .failure(.snapshotRejected("its rows are not in order"))
+            }
+            previous.removeAll(keepingCapacity: true)
+            previous.append(contentsOf: key)
             digest.add(key: key, value: value)
             rows += 1
-            found.append(TableRow(key: key, value: value))
-            offset = start + keyCount + valueCount
+            take(key, value)
         }
-        pending.removeFirst(offset)
-        return found
+        return .success(offset)
     }
 
     /// After the last bytes: nothing is left over, and all announced rows came.

@@ -44,6 +44,8 @@ package struct SnapshotChunk: Hashable, Sendable {
 /// The sending side: holds a read snapshot of the store until released. May be used from one thread at a time, any
 /// thread.
 package protocol SnapshotSource: AnyObject, Sendable {
+    /// The first use, or that of `chunk`, reads all rows: seconds for a large group, so not on the shard's thread.
+    /// Where they cannot be read it has no identifier, which no offer and no store takes, and `chunk` throws why.
     var descriptor: SnapshotDescriptor { get }
     /// The chunk with this sequence number, at most 512 KiB.
     func chunk(_ sequence: UInt64) throws(StorageError) -> SnapshotChunk
@@ -51,7 +53,7 @@ package protocol SnapshotSource: AnyObject, Sendable {
 
 /// The receiving side, on the shard's thread.
 package protocol SnapshotStaging: AnyObject {
-    /// The first chunk that is still missing.
+    /// The chunk that is wanted. After a restart it may leap over chunks that are still on disk.
     var next: UInt64 { get }
     /// Checks and keeps one chunk; a repeated one is accepted and ignored.
     func accept(_ chunk: SnapshotChunk) throws(StorageError)

@@ -25,11 +25,13 @@ package struct RowDigest: Hashable, Sendable {
     /// 32 bytes, least significant first.
     package var bytes: [UInt8] {
         var result: [UInt8] = []
-        result.reserveCapacity(32)
-        for limb in [limbs.0, limbs.1, limbs.2, limbs.3] {
-            withUnsafeBytes(of: limb.littleEndian) { result.append(contentsOf: $0) }
-        }
+        append(to: &result)
         return result
+    }
+
+    func append(to bytes: inout [UInt8]) {
+        let ordered = (limbs.0.littleEndian, limbs.1.littleEndian, limbs.2.littleEndian, limbs.3.littleEndian)
+        withUnsafeBytes(of: ordered) { bytes.append(contentsOf: $0) }
     }
 
     /// Takes a row into the digest.

@@ -6,7 +6,12 @@
 /// `changes`.
 package struct TableTransaction {
     private let base: any TableReader
+    /// In the order of their first write.
     private var writes: [TableWrite] = []
+    /// Their places in the order of keys, so that a new row moves a few small numbers and not other rows.
+    private var order: [Int32] = []
+    /// The row that was last read from below: a write of it mostly follows, and the store need not read it again.
+    private var lastRead: (key: [UInt8], value: RowBefore)?
     /// The first error a read met. The transaction must be thrown away and the group halted.
     package private(set) var failure: StorageError?
 
@@ -17,7 +22,7 @@ package struct TableTransaction {
     /// What was written, each key once, in key order.
     package var changes: TableChanges {
         var changes = TableChanges()
-        changes.writes = writes
+        changes.writes = order.map { writes[Int($0)] }
         return changes
     }
 
@@ -32,11 +37,12 @@ package struct TableTransaction {
 
     /// The row's value with this transaction's writes in place; nil when there is none.
     package mutating func value(for key: [UInt8]) -> [UInt8]? {
-        let place = position(of: key)
-        if place < writes.count, writes[place].key == key { return writes[place].value }
+        if let own = index(of: key, at: position(of: key)) { return writes[own].value }
         guard failure == nil else { return nil }
         do {
-            return try base.value(for: key)
+            let value = try base.value(for: key)
+            lastRead = (key, value.map { .value($0) } ?? .absent)
+            return value
         } catch {
             failure = error
             return nil
@@ -48,7 +54,7 @@ package struct TableTransaction {
     package mutating func rows(withPrefix prefix: [UInt8], after: [UInt8]? = nil, limit: Int = .max) -> [TableRow] {
         guard failure == nil, limit > 0 else { return [] }
         let first = after.map { max(position(of: prefix), position(after: $0)) } ?? position(of: prefix)
-        let mine = writes[first...].prefix { $0.key.starts(with: prefix) }
+        let mine = order[first...].prefix { writes[Int($0)].key.starts(with: prefix) }.map { writes[Int($0)] }
         // Each deletion here may hide one stored row, so that many more are asked for.
         let hidden = mine.count { $0.value == nil }
         let (wanted, overflow) = limit.addingReportingOverflow(hidden)
@@ -62,7 +68,7 @@ package struct TableTransaction {
     }
 
     private static func merge(
-        _ stored: [TableRow], _ mine: ArraySlice<TableWrite>, limit: Int
+        _ stored: [TableRow], _ mine: [TableWrite], limit: Int
     ) -> [TableRow] {
         if mine.isEmpty { return Array(stored.prefix(limit)) }
         var merged: [TableRow] = []
@@ -83,19 +89,29 @@ package struct TableTransaction {
     /// `before` is about the rows below; for a row that was written here already it is not asked.
     private mutating func write(_ value: [UInt8]?, for key: [UInt8], _ before: RowBefore) {
         let place = position(of: key)
-        if place < writes.count, writes[place].key == key {
-            writes[place].value = value
-        } else {
-            writes.insert(TableWrite(key: key, value: value, before: before), at: place)
+        if let own = index(of: key, at: place) {
+            writes[own].value = value
+            return
         }
+        var before = before
+        if case .unread = before, let lastRead, lastRead.key == key { before = lastRead.value }
+        order.insert(Int32(writes.count), at: place)
+        writes.append(TableWrite(key: key, value: value, before: before))
+    }
+
+    /// Where in `writes` the key is, if it is the one at this place of the order.
+    private func index(of key: [UInt8], at place: Int) -> Int? {
+        guard place < order.count else { return nil }
+        let index = Int(order[place])
+        return writes[index].key == key ? index : nil
     }
 
     /// The first place whose key is not below `key`.
     private func position(of key: [UInt8]) -> Int {
-        partition(count: writes.count) { bytesPrecede(writes[$0].key, key) }
+        partition(count: order.count) { bytesPrecede(writes[Int(order[$0])].key, key) }
     }
 
     private func position(after key: [UInt8]) -> Int {
-        partition(count: writes.count) { !bytesPrecede(key, writes[$0].key) }
+        partition(count: order.count) { !bytesPrecede(key, writes[Int(order[$0])].key) }
     }
 }
