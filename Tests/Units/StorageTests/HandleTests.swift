@@ -40,7 +40,8 @@ struct HandleTests {
         try fixture.reopen()
         let further = try (1...2).map { _ in try #require(fixture.store.makeHandle()) }
         let handles = Handles(all: [fixture.store] + further)
-        let (failures, done) = (Mutex<[String]>([]), DispatchGroup())
+        let failures = Mutex<[String]>([])
+        let done = DispatchGroup()
         for (number, group) in groups.enumerated() {
             DispatchQueue(label: "shard \(number)").async(group: done) {
                 do {

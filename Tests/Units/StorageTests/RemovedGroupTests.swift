@@ -25,10 +25,11 @@ struct RemovedGroupTests {
     /// Some files have many megabytes, mostly of zeros.
     private static func has(_ canary: String, in bytes: [UInt8]) -> Bool {
         let wanted = Array(canary.utf8)
-        return bytes.withUnsafeBufferPointer { bytes in
-            var place = 0
-            while let first = bytes[place...].firstIndex(of: wanted[0]), first + wanted.count <= bytes.count {
-                if bytes[first..<first + wanted.count].elementsEqual(wanted) { return true }
+        return bytes.withUnsafeBytes { bytes in
+            guard var place = bytes.baseAddress else { return false }
+            let end = place + bytes.count
+            while let first = memchr(place, Int32(wanted[0]), end - place).map({ UnsafeRawPointer($0) }) {
+                if end - first >= wanted.count, memcmp(first, wanted, wanted.count) == 0 { return true }
                 place = first + 1
             }
             return false

@@ -147,16 +147,16 @@ struct DurableMarkFile {
     /// Where the note is written, after every sync: the file stays open for it.
     struct Note {
         fileprivate var store: [UInt8]
-        fileprivate var writer: @Sendable ([UInt8]) -> String?
+        fileprivate var write: @Sendable ([UInt8]) -> String?
 
         /// Notes that the batch is synced. Where that fails the note is only older than it could be.
-        func write(_ batch: UInt64) {
+        func record(_ batch: UInt64) {
             let sum = DurableMarkFile.noteSum(batch, store)
-            _ = writer(withUnsafeBytes(of: (batch.bigEndian, sum.bigEndian)) { [UInt8]($0) })
+            _ = write(withUnsafeBytes(of: (batch.bigEndian, sum.bigEndian)) { [UInt8]($0) })
         }
     }
 
-    func openNote(store: [UInt8]) -> Note { Note(store: store, writer: files.writer(at: Self.noteOffset, of: path)) }
+    func openNote(store: [UInt8]) -> Note { Note(store: store, write: files.writer(at: Self.noteOffset, of: path)) }
 
     private func noted(in file: Int32, store: [UInt8]) -> UInt64? {
         guard let bytes = bytes(Self.noteSize, at: Self.noteOffset, of: file) else { return nil }

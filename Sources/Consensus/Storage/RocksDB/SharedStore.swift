@@ -113,7 +113,7 @@ final class SharedStore: @unchecked Sendable {
     /// Takes in a batch that was written, under `writing`. Its number and its groups change in one step, so that a mark
     /// never has the one without the other.
     func didWrite(_ groups: [RocksGroup], sync: Bool) {
-        if sync { note?.write(synced + 1) }
+        if sync { note?.record(synced + 1) }
         state.lock()
         defer { state.unlock() }
         batches += 1
