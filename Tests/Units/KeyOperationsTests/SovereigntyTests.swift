@@ -211,7 +211,7 @@ extension Operations {
             if isCompacted {
                 // A newcomer needs a snapshot then, whoever leads.
                 for node in federation.holders {
-                    let isDone = await node.cluster.inspect { store in
+                    let isDone = await node.cluster.inspect(GroupID(2)) { store in
                         guard let applied = try? store.groups().first(where: { $0.group == GroupID(2) })?.applied else {
                             return false
                         }
@@ -239,7 +239,7 @@ extension Operations {
         private func expectNothing(at node: FederationNode, of sealed: [UInt8]) async throws {
             let view = try #require(node.runtime?.view)
             #expect(view.placement == nil && view.keyCount == 0 && view.tenants.isEmpty && view.epochs.isEmpty)
-            let rows = await node.cluster.inspect { store in
+            let rows = await node.cluster.inspect(GroupID(2)) { store in
                 (try? store.table(of: GroupID(2)).rows(withPrefix: [], after: nil, limit: 100).count) ?? -1
             }
             #expect(rows == 0)

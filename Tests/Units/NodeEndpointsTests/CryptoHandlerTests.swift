@@ -132,7 +132,7 @@ import Foundation
         let eu = try PlacementName("eu")
         let present = try #require(node.keys.placements[eu])
         // The rows before the key was made, behind a group in which no quorum answers.
-        let behind = await node.keys.cluster.inspect { store in
+        let behind = await node.keys.cluster.inspect(GroupID(2)) { store in
             let view = KeyView()
             if let table = try? store.table(of: GroupID(2)) { view.load(table, at: .zero) }
             return view

@@ -127,10 +127,9 @@ extension ShardCore {
         do {
             let source = try store.snapshot(of: group.id)
             group.sendingSnapshots.append(message.to)
-            let offer = SnapshotOffer(
-                group: group.id, from: configuration.replica, to: message.to, term: message.term,
-                descriptor: source.descriptor)
-            effects.snapshots.append(SnapshotDispatch(offer: offer, to: message.to, source: source))
+            effects.snapshots.append(
+                SnapshotDispatch(
+                    group: group.id, from: configuration.replica, to: message.to, term: message.term, source: source))
         } catch {
             group.core.reportSnapshot(message.to, succeeded: false)
         }

@@ -64,14 +64,23 @@ package enum ShardNotice: Hashable, Sendable {
 
 /// A snapshot on its way to a replica that needs it.
 package struct SnapshotDispatch: Sendable {
-    package var offer: SnapshotOffer
+    package var group: GroupID
+    package var from: ReplicaID
     package var to: ReplicaID
+    package var term: Term
     package var source: any SnapshotSource
 
-    package init(offer: SnapshotOffer, to: ReplicaID, source: any SnapshotSource) {
-        self.offer = offer
+    package init(group: GroupID, from: ReplicaID, to: ReplicaID, term: Term, source: any SnapshotSource) {
+        self.group = group
+        self.from = from
         self.to = to
+        self.term = term
         self.source = source
+    }
+
+    /// The first one to ask waits until the source has read all its rows, so the shard never does.
+    package var offer: SnapshotOffer {
+        SnapshotOffer(group: group, from: from, to: to, term: term, descriptor: source.descriptor)
     }
 }
 

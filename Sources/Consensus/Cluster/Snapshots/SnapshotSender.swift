@@ -29,8 +29,15 @@ package final class SnapshotSender: Sendable {
         queue = continuation
         Task { [network] in
             for await job in stream {
+                // On a thread of its own: the pool of tasks may have no other one for as long as it takes.
+                await withCheckedContinuation { described in
+                    startThread(named: "snapshot") {
+                        _ = job.offer
+                        described.resume()
+                    }
+                }
                 let succeeded = await Self.transfer(job, over: network, through: gate)
-                report(.snapshotSent(job.offer.group, to: job.to, succeeded: succeeded))
+                report(.snapshotSent(job.group, to: job.to, succeeded: succeeded))
             }
         }
     }

@@ -47,7 +47,7 @@ package struct LogReport: Hashable, Sendable {
 
     private static func own(_ group: GroupID, _ cluster: ClusterNode) async -> LogReport? {
         guard let status = cluster.publishedStatus(of: group), !status.isStopped else { return nil }
-        return await cluster.inspect { store in
+        return await cluster.inspect(group) { store in
             guard let log = try? store.log(of: group), let term = try? log.term(at: log.lastIndex) else { return nil }
             return LogReport(
                 last: LogPosition(term: term, index: log.lastIndex), commit: status.commit, term: status.term,

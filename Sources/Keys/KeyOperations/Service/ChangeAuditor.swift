@@ -108,7 +108,7 @@ package final class ChangeAuditor: Sendable {
     ) async -> (rows: Int, isInHaste: Bool) {
         var (commit, rows, isInHaste, hasFailed) = (Commit(), 0, false, false)
         for cursor in working {
-            if cursor.isBehind { await cluster.inspect { cursor.catchUp(in: $0, limit: Self.commitRows) } }
+            if cursor.isBehind { await cluster.inspect(cursor.group) { cursor.catchUp(in: $0, limit: Self.commitRows) } }
             guard let taken = cursor.take(limit: Self.commitRows) else { continue }
             isInHaste = isInHaste || !taken.isAll
             for batch in taken.batches { add(batch, of: cursor, to: &commit.rows, skipping: written) }
@@ -134,7 +134,7 @@ package final class ChangeAuditor: Sendable {
 
     private func note(on cluster: ClusterNode) async {
         guard cluster.space?.level != .full else { return }
-        for cursor in working where cursor.wantsNote { await cluster.inspect { cursor.note(in: $0) } }
+        for cursor in working where cursor.wantsNote { await cluster.inspect(cursor.group) { cursor.note(in: $0) } }
     }
 
     private func add(
