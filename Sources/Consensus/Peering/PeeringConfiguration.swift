@@ -48,7 +48,7 @@ package struct PeeringTiming: Hashable, Sendable {
     /// From the connection's begin to the end of the hello.
     package var handshake: Duration = .seconds(5)
     /// A connection silent for this long is probed.
-    package var probe: Duration = .seconds(1)
+    package var probe: Duration = .seconds(2)
     /// A connection silent for this long, in spite of probes, is dead.
     package var silence: Duration = .seconds(5)
     /// The delay before the second retry; the first is immediate. It doubles up to `lastRetry` and is jittered.

@@ -32,6 +32,34 @@ struct LoopbackTests {
         await federation.stop(a, b)
     }
 
+    @Test("While frames arrive both ways no connection is probed, the bulk connection neither")
+    func noProbes() async throws {
+        let federation = try TestFederation(.loopback)
+        let (a, b) = try await federation.pair {
+            $0.timing.probe = .seconds(1)
+            $0.timing.silence = .seconds(5)
+        }
+        b.network.serve(PeerService(rawValue: 1)) { _, body in body }
+        _ = try await a.network.call(PeerService(rawValue: 1), on: b.replica, body: [], timeout: .seconds(30))
+        try await eventually("all connections are open") { a.network.statistics.connectionsOpened == 3 }
+        let before = a.network.statistics.bytesReceived
+        let frame = b.frame(to: a, index: 1)
+        let end = ContinuousClock.now + .milliseconds(2500)
+        var count = 0
+        while ContinuousClock.now < end {
+            a.network.send([a.frame(to: b, index: 1)], to: b.replica)
+            b.network.send([frame], to: a.replica)
+            count += 1
+            try await Task.sleep(for: .milliseconds(20))
+        }
+        await a.recorder.wait(until: { [count] in $0.frames.count == count })
+        // A machine that stands still for a second may cause a probe and its answer; the other connections would
+        // cause four times as many.
+        let others = Int(a.network.statistics.bytesReceived - before) - count * (4 + (try frame.wireBytes().count))
+        #expect(others <= 14)
+        await federation.stop(a, b)
+    }
+
     @Test("A cut is a reset for both ends and hits only the pair")
     func cut() async throws {
         let federation = try TestFederation(.loopback)

@@ -55,6 +55,25 @@ struct PeerNetworkConformanceTests {
         await federation.stop(a, b)
     }
 
+    @Test("A node heartbeat reaches a peer whose protocol has it, and no other", arguments: [1, 2] as [UInt32])
+    func nodeHeartbeat(highestProtocol: UInt32) async throws {
+        let federation = try TestFederation(.tls)
+        let a = try federation.node(1)
+        let b = try federation.node(2) { $0.hello.protocolRange = 1...highestProtocol }
+        try await federation.start([a, b])
+        await a.recorder.wait(until: { !$0.connected.isEmpty })
+        let heartbeats = [a.replica, ReplicaID(node: 3)].map {
+            PeerFrame.nodeHeartbeat(
+                NodeHeartbeat(from: $0, to: b.replica, stamp: .init(session: 1, time: 2), echo: nil, groups: []))
+        }
+        let last = a.frame(to: b, index: 1)
+        a.network.send(heartbeats + [last], to: b.replica)
+        await b.recorder.wait(until: { $0.frames.contains(last) })
+        #expect(b.recorder.record.frames == (highestProtocol == 2 ? [heartbeats[0], last] : [last]))
+        #expect(a.network.statistics.framesDropped == 0)
+        await federation.stop(a, b)
+    }
+
     @Test("What exceeds a peer's queue is dropped and counted", arguments: TransportKind.allCases)
     func boundedQueue(_ kind: TransportKind) async throws {
         let federation = try TestFederation(kind)

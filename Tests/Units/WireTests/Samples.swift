@@ -30,9 +30,15 @@ enum Samples {
             Heartbeat(group: GroupID(2), term: Term(4), commit: LogIndex(8), isResponse: true, context: [1]),
         ], from: ReplicaID(node: 1), to: ReplicaID(node: 2))
 
+    static let nodeHeartbeat = NodeHeartbeat(
+        from: ReplicaID(node: 1), to: ReplicaID(node: 2), stamp: .init(session: .max, time: 5),
+        echo: .init(session: 0, time: 0),
+        groups: [.init(group: GroupID(3), term: Term(4), leader: ReplicaID(node: 1), index: LogIndex(300))])
+
     static let envelopes: [PeerEnvelope] = [
         .opening(hello, purpose: .consensus, process: 0xFFFF_FFFF_FFFF_FFFF), .welcome, .refusal("no"), .goodbye,
         .probe(isAnswer: false), .probe(isAnswer: true), .frame(.message(group: GroupID(3), append)), .frame(beats),
+        .frame(.nodeHeartbeat(nodeHeartbeat)),
         .frame(
             .message(
                 group: GroupID(3),

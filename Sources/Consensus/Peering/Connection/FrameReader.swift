@@ -1,4 +1,5 @@
 package import NIOCore
+import Wire
 
 /// A length prefix above the limit.
 package struct FrameTooLarge: Error { package var bytes: Int }
@@ -21,7 +22,7 @@ package struct FrameReader {
     }
 
     /// The next whole frame, or nil when more bytes are needed. The length is checked as soon as it is there.
-    package mutating func next() throws(FrameTooLarge) -> [UInt8]? {
+    package mutating func next() throws(FrameTooLarge) -> ByteBuffer? {
         guard let prefix = buffer.getInteger(at: buffer.readerIndex, as: UInt32.self) else { return nil }
         guard prefix <= limit else { throw FrameTooLarge(bytes: Int(prefix)) }
         let length = Int(prefix)
@@ -30,12 +31,21 @@ package struct FrameReader {
             return nil
         }
         buffer.moveReaderIndex(forwardBy: 4)
-        return buffer.readBytes(length: length)
+        let frame = buffer.readSlice(length: length)
+        // TLS reads into the same storage again if nobody else holds it.
+        if buffer.readableBytes == 0 { buffer = ByteBuffer() }
+        return frame
     }
 
     /// Writes a frame behind its length.
     package static func write(_ bytes: [UInt8], into buffer: inout ByteBuffer) {
         buffer.writeInteger(UInt32(truncatingIfNeeded: bytes.count))
         buffer.writeBytes(bytes)
+    }
+
+    /// Encodes a consensus frame in place, behind its length.
+    static func write(_ frame: FrameEncoder, into buffer: inout ByteBuffer) {
+        buffer.writeInteger(UInt32(truncatingIfNeeded: frame.size))
+        buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: frame.size, frame.write(to:))
     }
 }

@@ -43,6 +43,8 @@ struct OutgoingCalls {
     private var pending: [UInt64: PendingCall] = [:]
     private var last: UInt64 = 0
 
+    var isEmpty: Bool { pending.isEmpty }
+
     mutating func add(_ call: PendingCall) -> UInt64 {
         last &+= 1
         pending[last] = call

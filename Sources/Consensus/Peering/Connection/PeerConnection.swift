@@ -31,7 +31,8 @@ final class PeerConnection: @unchecked Sendable {
     var serving: [UInt64: Task<Void, Never>] = [:]
     private var reader: FrameReader
     private var arrived: [PeerFrame] = []
-    private var lastHeard = NIODeadline.now()
+    var liveness = Liveness()
+    /// Ends a handshake that takes too long.
     private var timer: Scheduled<Void>?
 
     init(engine: PeerEngine, dialed: PeerAddress?, purpose: ConnectionPurpose) {
@@ -82,7 +83,7 @@ final class PeerConnection: @unchecked Sendable {
     func received(_ bytes: ByteBuffer) {
         loop.assertInEventLoop()
         guard state != .ended else { return }
-        lastHeard = .now()
+        liveness.lastHeard = .now()
         engine.meter.update { $0.bytesReceived += UInt64(bytes.readableBytes) }
         reader.append(bytes)
         do throws(FrameTooLarge) {
@@ -96,7 +97,7 @@ final class PeerConnection: @unchecked Sendable {
     func readCompleted() {
         guard state == .open, !arrived.isEmpty else { return }
         let frames = arrived
-        arrived.removeAll()
+        arrived = []
         engine.received(frames, on: self)
     }
 
@@ -172,10 +173,13 @@ final class PeerConnection: @unchecked Sendable {
 
     // MARK: Frames
 
-    private func receive(_ bytes: [UInt8]) {
+    private func receive(_ bytes: ByteBuffer) {
+        if state == .open, purpose == .consensus, let frame = bytes.withUnsafeReadableBytes(FrameDecoder.frame(from:)) {
+            return arrived.append(frame)
+        }
         let envelope: PeerEnvelope
         do throws(WireError) {
-            envelope = try PeerEnvelope(wireBytes: bytes)
+            envelope = try PeerEnvelope(wireBytes: [UInt8](buffer: bytes))
         } catch {
             return refuse(Refused(reason: .malformed, text: error.description))
         }
@@ -242,23 +246,10 @@ final class PeerConnection: @unchecked Sendable {
         state = .open
         openedAt = .now()
         timer?.cancel()
+        timer = nil
         let limits = engine.configuration.limits
         reader.limit = purpose == .consensus ? limits.consensusFrameBytes : limits.bulkFrameBytes
-        scheduleProbe()
+        engine.watchConnections()
         engine.opened(self)
-    }
-
-    /// Any bytes count as life. A connection silent for one interval is probed, for `silence` it is dead.
-    private func scheduleProbe() {
-        let timing = engine.configuration.timing
-        timer = loop.scheduleTask(in: TimeAmount(timing.probe)) { [weak self] in
-            guard let self, self.state == .open else { return }
-            let silent = NIODeadline.now() - self.lastHeard
-            if silent >= TimeAmount(timing.silence) {
-                return self.end(.closed, saying: .goodbye)
-            }
-            if silent >= TimeAmount(timing.probe) { try? self.send(.probe(isAnswer: false)) }
-            self.scheduleProbe()
-        }
     }
 }

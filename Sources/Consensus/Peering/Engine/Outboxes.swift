@@ -4,16 +4,62 @@ import Wire
 
 /// The frames that wait for each connected peer: the one place that the shard's thread and the event loop share.
 final class Outboxes: Sendable {
+    /// What waits for one peer.
     private struct Box {
         var replica: ReplicaID
         var frames: [PeerFrame] = []
         var bytes = 0
         /// Whether the event loop already knows that there is something to send.
         var isAnnounced = false
+
+        /// Returns how many frames found no room.
+        mutating func put(_ new: [PeerFrame], limit: Int) -> Int {
+            let size = new.reduce(0) { $0 + $1.estimatedBytes }
+            if frames.isEmpty, size <= limit {
+                (frames, bytes) = (new, size)
+                return 0
+            }
+            var dropped = 0
+            for frame in new {
+                let size = frame.estimatedBytes
+                if size <= limit - bytes {
+                    frames.append(frame)
+                    bytes += size
+                } else {
+                    dropped += 1
+                }
+            }
+            return dropped
+        }
+
+        mutating func take(about wanted: Int) -> Batch {
+            if bytes <= wanted {
+                defer { (frames, bytes, isAnnounced) = ([], 0, false) }
+                return Batch(frames: frames, bytes: bytes, isLast: true)
+            }
+            var batch = Batch(isLast: false)
+            for frame in frames {
+                guard batch.bytes < wanted else { break }
+                batch.frames.append(frame)
+                batch.bytes += frame.estimatedBytes
+            }
+            frames.removeFirst(batch.frames.count)
+            bytes -= batch.bytes
+            return batch
+        }
+    }
+
+    /// Frames for one write, and their estimated bytes. After the last batch the next `put` announces the peer again.
+    struct Batch {
+        var frames: [PeerFrame] = []
+        var bytes = 0
+        var isLast = true
     }
 
     private struct State {
         var boxes: [UInt16: Box] = [:]
+        /// The peers that the event loop is on its way for.
+        var announced: [UInt16] = []
         var isClosed = false
     }
 
@@ -29,58 +75,26 @@ final class Outboxes: Sendable {
     }
 
     func put(_ frames: [PeerFrame], for peer: ReplicaID) -> Outcome {
-        let number = peer.node
-        return state.withLock { state in
-            guard !state.isClosed, var box = state.boxes[number], box.replica == peer else {
-                return Outcome(dropped: frames.count)
+        state.withLock { state in
+            guard !state.isClosed, let place = state.boxes.index(forKey: peer.node),
+                state.boxes.values[place].replica == peer
+            else { return Outcome(dropped: frames.count) }
+            var outcome = Outcome(dropped: state.boxes.values[place].put(frames, limit: limit))
+            if !state.boxes.values[place].isAnnounced, outcome.dropped < frames.count {
+                state.boxes.values[place].isAnnounced = true
+                outcome.mustWake = state.announced.isEmpty
+                state.announced.append(peer.node)
             }
-            state.boxes[number] = nil  // The only reference, so that appending does not copy.
-            var outcome = Outcome()
-            for frame in frames {
-                let size = frame.estimatedBytes
-                guard size <= limit - box.bytes else {
-                    outcome.dropped += 1
-                    continue
-                }
-                box.frames.append(frame)
-                box.bytes += size
-            }
-            if !box.isAnnounced, !box.frames.isEmpty {
-                box.isAnnounced = true
-                outcome.mustWake = true
-            }
-            state.boxes[number] = box
             return outcome
         }
     }
 
-    /// Takes frames of at least `bytes` estimated bytes, or all. After an empty answer the next `put` wakes again.
-    func take(_ number: UInt16, about bytes: Int) -> [PeerFrame] {
-        state.withLock { state in
-            guard var box = state.boxes[number] else { return [] }
-            state.boxes[number] = nil
-            defer { state.boxes[number] = box }
-            guard !box.frames.isEmpty else {
-                box.isAnnounced = false
-                return []
-            }
-            if box.bytes <= bytes {
-                let frames = box.frames
-                box.frames = []
-                box.bytes = 0
-                return frames
-            }
-            var count = 0
-            var size = 0
-            while count < box.frames.count, size < bytes {
-                size += box.frames[count].estimatedBytes
-                count += 1
-            }
-            let frames = Array(box.frames[..<count])
-            box.frames.removeFirst(count)
-            box.bytes -= size
-            return frames
-        }
+    /// The peers with frames to send. The next announcement wakes the event loop again.
+    func takeAnnounced() -> [UInt16] { state.withLock { exchange(&$0.announced, with: []) } }
+
+    /// Takes frames of at least `bytes` estimated bytes, or all.
+    func take(_ number: UInt16, about bytes: Int) -> Batch {
+        state.withLock { $0.boxes[number]?.take(about: bytes) ?? Batch() }
     }
 
     /// A peer is connected: frames for this replica are accepted from now on.

@@ -112,13 +112,15 @@ extension PeerEngine {
 
     // MARK: Frames
 
-    /// From any thread. One hop to the loop per burst: a box is announced once until it has been emptied.
+    /// From any thread. One hop to the loop serves all peers whose frames have gathered until it runs.
     func send(_ frames: [PeerFrame], to peer: ReplicaID) {
         let outcome = outboxes.put(frames, for: peer)
         if outcome.dropped > 0 { meter.update { $0.framesDropped += UInt64(outcome.dropped) } }
         guard outcome.mustWake else { return }
         loop.execute {
-            if let link = self.links[peer.node] { self.drain(link) }
+            for number in self.outboxes.takeAnnounced() {
+                if let link = self.links[number] { self.drain(link) }
+            }
         }
     }
 
@@ -131,32 +133,34 @@ extension PeerEngine {
     private func drain(_ link: PeerLink) {
         guard let connection = link.outbound, connection.isOpen else { return }
         while connection.isWritable {
-            let frames = outboxes.take(link.address.number, about: 256 << 10)
-            guard !frames.isEmpty else { return }
-            var buffer = ByteBufferAllocator().buffer(capacity: 4096)
-            var sent: UInt64 = 0
-            var dropped: UInt64 = 0
-            for frame in frames {
-                if case .nodeHeartbeat = frame, !connection.carriesNodeHeartbeats { continue }
-                do throws(WireError) {
-                    let bytes = try frame.wireBytes()
-                    guard bytes.count <= configuration.limits.consensusFrameBytes else {
-                        throw .tooLarge(
-                            field: "frame", size: bytes.count, limit: configuration.limits.consensusFrameBytes)
-                    }
-                    FrameReader.write(bytes, into: &buffer)
-                    sent += 1
-                } catch {
-                    dropped += 1
-                    logger.error("Frame not sent", metadata: ["error.type": "\(error)"])
-                }
-            }
-            meter.update { [sent, dropped] in
-                $0.framesSent += sent
-                $0.framesDropped += dropped
-            }
-            if buffer.readableBytes > 0 { connection.write(buffer) }
+            let batch = outboxes.take(link.address.number, about: 256 << 10)
+            if !batch.frames.isEmpty { write(batch, on: connection) }
+            if batch.isLast { return }
         }
+    }
+
+    private func write(_ batch: Outboxes.Batch, on connection: PeerConnection) {
+        var buffer = ByteBufferAllocator().buffer(capacity: batch.bytes)
+        let limit = configuration.limits.consensusFrameBytes
+        var sent: UInt64 = 0
+        var dropped: UInt64 = 0
+        for frame in batch.frames {
+            if case .nodeHeartbeat = frame, !connection.carriesNodeHeartbeats { continue }
+            do throws(WireError) {
+                let encoder = try FrameEncoder(frame)
+                guard encoder.size <= limit else { throw .tooLarge(field: "frame", size: encoder.size, limit: limit) }
+                FrameReader.write(encoder, into: &buffer)
+                sent += 1
+            } catch {
+                dropped += 1
+                logger.error("Frame not sent", metadata: ["error.type": "\(error)"])
+            }
+        }
+        meter.update { [sent, dropped] in
+            $0.framesSent += sent
+            $0.framesDropped += dropped
+        }
+        if buffer.readableBytes > 0 { connection.write(buffer) }
     }
 
     func received(_ frames: [PeerFrame], on connection: PeerConnection) {
@@ -164,7 +168,8 @@ extension PeerEngine {
             let identity = connection.identity
         else { return }
         let own = configuration.hello.replica
-        let accepted = frames.filter { $0.from == identity.replica && $0.to == own }
+        func isAddressed(_ frame: PeerFrame) -> Bool { frame.from == identity.replica && frame.to == own }
+        let accepted = frames.allSatisfy(isAddressed) ? frames : frames.filter(isAddressed)
         let misaddressed = frames.count - accepted.count
         meter.update {
             $0.framesReceived += UInt64(accepted.count)

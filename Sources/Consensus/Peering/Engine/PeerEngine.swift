@@ -27,6 +27,7 @@ final class PeerEngine: @unchecked Sendable {
     var rules: AdmissionRules
     var links: [UInt16: PeerLink] = [:]
     var connections: [ObjectIdentifier: PeerConnection] = [:]
+    var livenessTimer: Scheduled<Void>?
     var isRunning = false
     /// While connections are being severed nobody says goodbye.
     private(set) var isSevering = false
@@ -133,6 +134,8 @@ final class PeerEngine: @unchecked Sendable {
     func stop(goodbye: Bool) {
         loop.assertInEventLoop()
         isRunning = false
+        livenessTimer?.cancel()
+        livenessTimer = nil
         for link in links.values {
             link.redial?.cancel()
             link.redial = nil
