@@ -10,7 +10,7 @@ final class ClientConnection: ChannelInboundHandler {
     private let configuration: UnaryClientConfiguration
     private let scheme: String
     private let authority: String
-    let goAway = GoAwayHandler()
+    let goAway = GoAwayObserver()
     /// Set by the client before the handler is added.
     var onReady: () -> Void = {}
     var onStreamFree: () -> Void = {}
@@ -271,7 +271,7 @@ final class ClientConnection: ChannelInboundHandler {
         }
         if isAwaitingPing { return close() }
         isAwaitingPing = true
-        write(.ping(ConnectionLifetime.keepalivePing, ack: false), on: .rootStream)
+        write(.ping(HTTP2PingData(withInteger: ConnectionLifetime.keepalivePing), ack: false), on: .rootStream)
         context?.flush()
         armKeepalive(configuration.keepaliveTimeout)
     }

@@ -29,8 +29,8 @@ struct ClientInstaller: Sendable {
             HTTP2Setting(parameter: .maxHeaderListSize, value: 16 << 10),
         ]
         let http2 = HTTP2Library.handler(
-            .client, settings: settings, rememberedResets: connection.rememberedResets, goAway: connection.goAway)
-        try channel.pipeline.syncOperations.addHandlers(CoalescingHandler(), connection.goAway, http2, connection)
+            settings: settings, rememberedResets: connection.rememberedResets, goAway: connection.goAway)
+        try channel.pipeline.syncOperations.addHandlers(CoalescingHandler(), http2, connection)
     }
 }
 

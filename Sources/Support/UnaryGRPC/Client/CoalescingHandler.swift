@@ -1,7 +1,7 @@
 import NIOCore
 
 /// Gathers what HTTP/2 writes until it flushes, and passes it on in pieces below one TLS record, so that a flush of
-/// many replies costs one record and one send instead of four per reply.
+/// many calls costs one record and one send instead of several per call.
 final class CoalescingHandler: ChannelOutboundHandler {
     typealias OutboundIn = IOData
     typealias OutboundOut = IOData

@@ -1,12 +1,12 @@
 import NIOCore
 import NIOHTTP2
 
-/// How both sides set up the HTTP/2 library.
+/// How a client sets up the HTTP/2 library.
 enum HTTP2Library {
     /// - Parameter rememberedResets: streams that this side has reset and the peer may still speak of. A frame for a
     ///   forgotten one is an error of the whole connection.
     static func handler(
-        _ mode: NIOHTTP2Handler.ParserMode, settings: HTTP2Settings, rememberedResets: Int, goAway: GoAwayHandler
+        settings: HTTP2Settings, rememberedResets: Int, goAway: GoAwayObserver
     ) -> NIOHTTP2Handler {
         var connection = NIOHTTP2Handler.ConnectionConfiguration()
         connection.initialSettings = settings
@@ -23,12 +23,12 @@ enum HTTP2Library {
         streams.streamResetFrameRateLimit.windowLength = .zero
         streams.streamErrorRateLimit.windowLength = .zero
         return NIOHTTP2Handler(
-            mode: mode, frameDelegate: goAway, connectionConfiguration: connection, streamConfiguration: streams)
+            mode: .client, frameDelegate: goAway, connectionConfiguration: connection, streamConfiguration: streams)
     }
 
     /// Whether an error concerns one stream, which the library has reset, or a frame for a stream that ended meanwhile.
     /// Its types do not say: the same ones also end connections, and then a GOAWAY goes before.
-    static func concernsStreamOnly(_ error: any Error, _ goAway: GoAwayHandler) -> Bool {
+    static func concernsStreamOnly(_ error: any Error, _ goAway: GoAwayObserver) -> Bool {
         !goAway.isGivenUp && (error is any NIOHTTP2Error || error is NIOHTTP2Errors.StreamError)
     }
 }

@@ -1,5 +1,4 @@
 import NIOCore
-import NIOHTTP2
 import NIOTLS
 
 /// Holds a fresh TLS connection back until its handshake shows who is there; then puts HTTP/2 in place and leaves.

@@ -1,5 +1,4 @@
 import NIOCore
-import NIOHTTP2
 
 /// Times and the drain of one connection.
 struct ConnectionLifetime {
@@ -18,8 +17,8 @@ struct ConnectionLifetime {
 
     var takesCalls: Bool { drain == .no || drain == .announced }
 
-    static let drainPing = HTTP2PingData(withInteger: 0x636C_6176_6472_6169)
-    static let keepalivePing = HTTP2PingData(withInteger: 0x636C_6176_6B65_6570)
+    static let drainPing: UInt64 = 0x636C_6176_6472_6169
+    static let keepalivePing: UInt64 = 0x636C_6176_6B65_6570
 }
 
 extension ServerConnection {
@@ -76,8 +75,8 @@ extension ServerConnection {
         }
         if lifetime.isAwaitingKeepalive { return closeNow() }
         lifetime.isAwaitingKeepalive = true
-        write(.ping(ConnectionLifetime.keepalivePing, ack: false), on: .rootStream)
-        context?.flush()
+        output.frames.ping(ConnectionLifetime.keepalivePing, isAck: false)
+        flush()
         armKeepalive(configuration.keepaliveTimeout)
     }
 
@@ -113,21 +112,22 @@ extension ServerConnection {
         guard lifetime.drain == .no, let context else { return }
         guard context.channel.isActive else { return closeNow() }
         lifetime.drain = .announced
-        goAway.send(.maxID, .noError)
-        write(.ping(ConnectionLifetime.drainPing, ack: false), on: .rootStream)
-        context.flush()
+        output.frames.goAway(after: UInt32(Int32.max), .noError)
+        output.frames.ping(ConnectionLifetime.drainPing, isAck: false)
+        flush()
         lifetime.timers.append(after(min(.seconds(2), configuration.drainGrace)) { $0.finishDrain() })
         lifetime.timers.append(after(configuration.drainGrace) { $0.endCalls() })
     }
 
-    func receivePingAck(_ data: HTTP2PingData) {
+    func receivePingAck(_ data: UInt64) {
         if data == ConnectionLifetime.drainPing { finishDrain() }
     }
 
     private func finishDrain() {
         guard lifetime.drain == .announced else { return }
         lifetime.drain = .final
-        goAway.send(goAway.lastStreamID, .noError)
+        output.frames.goAway(after: lastTakenStream, .noError)
+        markDirty()
         if calls.isEmpty { part(within: .seconds(1)) }
     }
 
@@ -145,5 +145,8 @@ extension ServerConnection {
         lifetime.timers.append(after(time) { $0.closeNow() })
     }
 
-    func closeNow() { context?.close(promise: nil) }
+    func closeNow() {
+        flush()
+        context?.close(promise: nil)
+    }
 }

@@ -1,71 +1,75 @@
 import NIOCore
 import NIOHPACK
-import NIOHTTP2
 import Synchronization
 
-/// One connection: HTTP/2 frames in, calls out, replies back. There is no channel per stream, and all state lives on
+/// One connection: bytes of HTTP/2 in, calls out, replies back. There is no channel per stream, and all state lives on
 /// the loop.
 final class ServerConnection: ChannelInboundHandler {
-    typealias InboundIn = HTTP2Frame
-    typealias OutboundOut = HTTP2Frame
+    typealias InboundIn = ByteBuffer
+    typealias OutboundOut = ByteBuffer
 
     let loop: UnaryLoop
     let peer: UnaryPeer
     let configuration: UnaryServerConfiguration
-    let goAway = GoAwayHandler()
     private let methods: MethodTable
     /// Set by the server before the handler is added.
     var onGreeting: () -> Void = {}
     var onClose: () -> Void = {}
 
     var context: ChannelHandlerContext?
-    var calls: [HTTP2StreamID: UnaryCall] = [:]
+    /// The open streams.
+    var calls: [UInt32: UnaryCall] = [:]
+    /// The highest stream that the client has begun, and the highest that became a call.
+    var highestStream: UInt32 = 0
+    var lastTakenStream: UInt32 = 0
+    /// Bytes of DATA since the connection's window was last widened.
+    var unacknowledgedBytes = 0
+    var output = ConnectionOutput()
     var lifetime = ConnectionLifetime()
     /// Calls that were given up, as long as a service holds them.
     let abandonedCalls = Atomic<Int>(0)
-    private var controlFrames: ControlFrameLimit
+    var controlFrames: ControlFrameLimit
+    private(set) var isReading = false
+    private var reader: HTTP2FrameReader
     /// No frame is taken any more.
     private var isGivenUp = false
-    private var isReading = false
-    private var isDirty = false
     private var bufferedBytes = 0
-
-    private static let replyHeaders = HTTP2Frame.FramePayload.headers(
-        .init(headers: HPACKHeaders([(":status", "200"), ("content-type", "application/grpc")])))
-    private static let okTrailers = HTTP2Frame.FramePayload.headers(
-        .init(headers: HPACKHeaders([("grpc-status", "0")]), endStream: true))
 
     init(loop: UnaryLoop, peer: UnaryPeer, configuration: UnaryServerConfiguration, methods: MethodTable) {
         self.loop = loop
         self.peer = peer
         self.configuration = configuration
         self.methods = methods
+        reader = HTTP2FrameReader(maximumHeaderListBytes: configuration.maximumHeaderListBytes)
         controlFrames = ControlFrameLimit(maximum: configuration.maximumControlFrames, window: configuration.rateWindow)
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
-        // Behind TLS the channel is active by now; a unix socket becomes active later, and HTTP/2 sends its preface
-        // only then.
-        if context.channel.isActive { start(context) }
+        // Behind TLS the channel is active by now; a unix socket becomes active later.
+        if context.channel.isActive { start() }
     }
 
     func channelActive(context: ChannelHandlerContext) {
-        start(context)
+        start()
         context.fireChannelActive()
     }
 
-    private func start(_ context: ChannelHandlerContext) {
+    private func start() {
         startLifetime()
+        output.frames.settings([
+            (.maxConcurrentStreams, configuration.maximumStreams), (.initialWindowSize, configuration.streamWindow),
+            (.maxHeaderListSize, configuration.maximumHeaderListBytes), (.maxFrameSize, HTTP2FrameReader.largestFrame),
+        ])
         // The window of a connection begins at 65535 and is raised by an update, not by a setting.
-        let increment = configuration.connectionWindow - 65_535
-        write(.windowUpdate(windowSizeIncrement: increment), on: .rootStream)
-        context.flush()
+        output.frames.windowUpdate(configuration.connectionWindow - 65_535)
+        flush()
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {
         self.context = nil
         endLifetime()
+        output.waiting = []
     }
 
     func channelInactive(context: ChannelHandlerContext) {
@@ -73,43 +77,32 @@ final class ServerConnection: ChannelInboundHandler {
         endLifetime()
         let open = calls.values
         calls.removeAll()
+        output.waiting = []
         for call in open { call.cancel() }
         onClose()
         context.fireChannelInactive()
     }
 
-    func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        guard HTTP2Library.concernsStreamOnly(error, goAway) else { return context.close(promise: nil) }
-        countControlFrame()
-    }
+    func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard !isGivenUp else { return }
         isReading = true
-        lifetime.isSilent = false
-        let frame = unwrapInboundIn(data)
-        switch frame.payload {
-        case .headers(let headers): receive(headers, on: frame.streamID)
-        case .data(let data): receive(data, on: frame.streamID)
-        case .ping(let data, let ack):
-            countControlFrame()
-            if ack { receivePingAck(data) }
-        case .settings:
-            countControlFrame()
-            greeted()
-        case .priority: countControlFrame()
-        default: break
+        reader.append(unwrapInboundIn(data))
+        do throws(HTTP2Code) {
+            while self.context != nil, let frame = try reader.next() {
+                lifetime.isSilent = false
+                try receive(frame)
+            }
+        } catch {
+            isGivenUp = true
+            flush()
+            output.frames.goAway(after: lastTakenStream, error)
+            closeNow()
         }
     }
 
-    private func countControlFrame() {
-        if controlFrames.admit(at: .now()) || isGivenUp { return }
-        isGivenUp = true
-        goAway.send(goAway.lastStreamID, .enhanceYourCalm)
-        closeNow()
-    }
-
-    private func greeted() {
+    func greeted() {
         guard !lifetime.isGreeted else { return }
         lifetime.isGreeted = true
         onGreeting()
@@ -117,91 +110,76 @@ final class ServerConnection: ChannelInboundHandler {
 
     func channelReadComplete(context: ChannelHandlerContext) {
         isReading = false
-        context.flush()
-        context.fireChannelReadComplete()
+        flush()
+    }
+
+    func channelWritabilityChanged(context: ChannelHandlerContext) {
+        output.isWritable = context.channel.isWritable
+        if output.isWritable { markDirty() }
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        switch event {
-        case let closed as StreamClosedEvent:
-            streamClosed(closed.streamID)
-        case let window as NIOHTTP2WindowUpdatedEvent where window.streamID == .rootStream:
-            guard let size = window.inboundWindowSize, size < configuration.connectionWindow / 2, size >= 0 else {
-                return
-            }
-            write(.windowUpdate(windowSizeIncrement: configuration.connectionWindow - size), on: .rootStream)
-            markDirty()
-        case let event as ChannelEvent where event == .inputClosed:
-            context.close(promise: nil)
-        default:
-            break
-        }
+        if event as? ChannelEvent == .inputClosed { closeNow() }
     }
 
     // MARK: - Requests
 
-    private func receive(_ frame: HTTP2Frame.FramePayload.Headers, on streamID: HTTP2StreamID) {
-        guard calls[streamID] == nil else {
-            // Trailers of a request: only their end of stream matters.
-            if frame.endStream, let call = calls[streamID], call.body == .arriving { complete(call) }
-            return
-        }
-        guard lifetime.takesCalls, abandonedCalls.load(ordering: .relaxed) < configuration.maximumAbandonedCalls else {
-            // The caller may repeat it: no service has heard of it.
-            write(.rstStream(.refusedStream), on: streamID)
-            return markDirty()
-        }
-        goAway.lastStreamID = max(goAway.lastStreamID, streamID)
-        let refusal: RequestHead.Refusal
+    func isOpen(_ call: UnaryCall) -> Bool { calls[call.stream.id] === call }
+
+    /// Makes a call of a new stream.
+    func begin(_ stream: ServerStream, _ headers: HPACKHeaders) {
+        let head: RequestHead
         do throws(RequestHead.Refusal) {
-            let head = try RequestHead(frame.headers)
-            let entry = methods[head.path]
-            let call = UnaryCall(
-                method: entry?.method ?? "", methodIndex: entry?.index ?? -1, service: entry?.service, connection: self,
-                streamID: streamID, limit: configuration.maximumMessageBytes)
-            calls[streamID] = call
-            let now = NIODeadline.now()
-            call.deadline = head.timeout.map { now + $0 }
-            call.requestID = head.requestID
-            call.expiry = min(call.deadline ?? .distantFuture, now + configuration.requestTimeout)
-            guard entry != nil else {
-                return refuse(call, GRPCStatus(.unimplemented, "unknown method"), isEnded: frame.endStream)
-            }
-            if frame.endStream { return complete(call) }
-            armExpiry(call.expiry)
-            return
+            head = try RequestHead(headers)
         } catch {
-            refusal = error
+            return refuse(register(stream, for: nil), error)
         }
+        let call = register(stream, for: methods[head.path])
+        let now = NIODeadline.now()
+        call.deadline = head.timeout.map { now + $0 }
+        call.requestID = head.requestID
+        call.expiry = min(call.deadline ?? .distantFuture, now + configuration.requestTimeout)
+        guard call.service != nil else {
+            return refuse(call, GRPCStatus(.unimplemented, "unknown method"), isEnded: stream.isRequestEnded)
+        }
+        if stream.isRequestEnded { complete(call) } else { armExpiry(call.expiry) }
+    }
+
+    private func register(_ stream: ServerStream, for entry: MethodTable.Entry?) -> UnaryCall {
         let call = UnaryCall(
-            method: "", methodIndex: -1, service: nil, connection: self, streamID: streamID,
-            limit: configuration.maximumMessageBytes)
-        calls[streamID] = call
+            method: entry?.method ?? "", methodIndex: entry?.index ?? -1, service: entry?.service, connection: self,
+            stream: stream, limit: configuration.maximumMessageBytes)
+        calls[stream.id] = call
+        return call
+    }
+
+    private func refuse(_ call: UnaryCall, _ refusal: RequestHead.Refusal) {
+        let isEnded = call.stream.isRequestEnded
         switch refusal {
         case .status(let status):
-            refuse(call, status, isEnded: frame.endStream)
+            refuse(call, status, isEnded: isEnded)
         case .http(let code):
             _ = call.claim()
             call.isReplied = true
-            dropBody(of: call, isEnded: frame.endStream)
-            write(.headers(.init(headers: HPACKHeaders([(":status", code)]), endStream: true)), on: streamID)
-            if !frame.endStream { linger(call) }
+            dropBody(of: call, isEnded: isEnded)
+            endReply(of: call, with: HTTP2FrameWriter.field(":status", code))
+            if !isEnded { linger(call) }
         }
     }
 
-    private func receive(_ frame: HTTP2Frame.FramePayload.Data, on streamID: HTTP2StreamID) {
-        guard let call = calls[streamID], case .byteBuffer(let piece) = frame.data else { return }
+    /// Takes a piece of a request's body.
+    func receive(_ piece: ByteBuffer, of call: UnaryCall, isLast: Bool) {
         guard call.service != nil, call.body == .arriving else {
             call.discarded += piece.readableBytes
             // Answered already: a short rest is let through, a long one is not worth its window.
-            if !frame.endStream, call.discarded > 65_536 { write(.rstStream(.noError), on: streamID) }
+            if !isLast, call.discarded > 65_536 { reset(call.stream.id, .noError) }
             return
         }
         let held = call.assembler.count
         let status = call.assembler.append(piece)
         bufferedBytes += call.assembler.count - held
-        if let status { return refuse(call, status, isEnded: frame.endStream) }
-        if frame.endStream { return complete(call) }
+        if let status { return refuse(call, status, isEnded: isLast) }
+        if isLast { return complete(call) }
         if bufferedBytes > configuration.maximumBufferedBytes {
             refuse(
                 call, GRPCStatus(.resourceExhausted, "too many unfinished requests", wasProcessed: false),
@@ -209,7 +187,8 @@ final class ServerConnection: ChannelInboundHandler {
         }
     }
 
-    private func complete(_ call: UnaryCall) {
+    /// Hands a call whose request has ended to its service.
+    func complete(_ call: UnaryCall) {
         bufferedBytes -= call.assembler.count
         call.body = .complete
         switch call.assembler.finish() {
@@ -246,8 +225,9 @@ final class ServerConnection: ChannelInboundHandler {
         armExpiry(call.expiry)
     }
 
-    private func streamClosed(_ streamID: HTTP2StreamID) {
-        guard let call = calls.removeValue(forKey: streamID) else { return }
+    func streamClosed(_ stream: UInt32) {
+        guard let call = calls.removeValue(forKey: stream) else { return }
+        call.stream.unsent = nil
         if call.body == .arriving { bufferedBytes -= call.assembler.count }
         abandon(call)
         streamsChanged()
@@ -263,6 +243,7 @@ final class ServerConnection: ChannelInboundHandler {
 
     /// Ends what is left of a call whose time is over.
     func expire(_ call: UnaryCall) {
+        guard isOpen(call) else { return }
         if !call.isReplied {
             let isArriving = call.body == .arriving
             end(
@@ -270,10 +251,9 @@ final class ServerConnection: ChannelInboundHandler {
                 GRPCStatus(.deadlineExceeded, isArriving ? "the request did not arrive in time" : "deadline exceeded"))
         } else if call.isLingering {
             // The caller did not end its stream, or does not read: then the reset is to tell it of its deadline.
-            write(.rstStream(call.body == .complete ? .cancel : .noError), on: call.streamID)
-            markDirty()
+            reset(call.stream.id, call.body == .complete ? .cancel : .noError)
         }
-        if calls[call.streamID] === call { linger(call) }
+        if isOpen(call) { linger(call) }
     }
 
     /// Answers a call in its service's stead. What the service says from now on comes too late, even if it is on its
@@ -282,52 +262,5 @@ final class ServerConnection: ChannelInboundHandler {
         if call.body == .arriving { dropBody(of: call, isEnded: false) }
         write(.failure(status), to: call)
         abandon(call)
-    }
-
-    // MARK: - Replies
-
-    func write(_ reply: UnaryReply, to call: UnaryCall) {
-        guard let context, calls[call.streamID] === call, !call.isReplied else { return }
-        call.isReplied = true
-        controlFrames.forget()
-        switch reply {
-        case .message(let message) where message.readableBytes <= configuration.maximumReplyBytes:
-            let data = MessageAssembler.frame(message, allocator: context.channel.allocator)
-            write(Self.replyHeaders, on: call.streamID)
-            write(.data(.init(data: .byteBuffer(data))), on: call.streamID)
-            write(Self.okTrailers, on: call.streamID)
-        case .message:
-            write(trailersOnly(GRPCStatus(.resourceExhausted, "the reply is too large")), on: call.streamID)
-        case .failure(let status):
-            write(trailersOnly(status), on: call.streamID)
-        }
-        markDirty()
-    }
-
-    private func trailersOnly(_ status: GRPCStatus) -> HTTP2Frame.FramePayload {
-        var headers = HPACKHeaders([
-            (":status", "200"), ("content-type", "application/grpc"), ("grpc-status", String(status.code.rawValue)),
-        ])
-        if !status.message.isEmpty { headers.add(name: "grpc-message", value: StatusMessage.encode(status.message)) }
-        if status.code == .unimplemented { headers.add(name: "grpc-accept-encoding", value: "identity") }
-        for (name, value) in MetadataLimits.sendable(status.metadata) { headers.add(name: name, value: value) }
-        return .headers(.init(headers: headers, endStream: true))
-    }
-
-    func write(_ payload: HTTP2Frame.FramePayload, on streamID: HTTP2StreamID) {
-        guard let context else { return }
-        context.write(wrapOutboundOut(HTTP2Frame(streamID: streamID, payload: payload)), promise: nil)
-    }
-
-    /// Within a read, its end flushes; otherwise the end of the tick does.
-    func markDirty() {
-        guard !isReading, !isDirty else { return }
-        isDirty = true
-        loop.markDirty(self)
-    }
-
-    func flushReplies() {
-        isDirty = false
-        context?.flush()
     }
 }

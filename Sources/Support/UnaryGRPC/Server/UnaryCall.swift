@@ -1,5 +1,4 @@
 package import NIOCore
-import NIOHTTP2
 import Synchronization
 
 enum UnaryReply: Sendable {
@@ -9,8 +8,9 @@ enum UnaryReply: Sendable {
 
 /// One call. It is answered only once; later answers, and answers to a call that was cancelled, are dropped.
 // SAFETY: `message`, `deadline`, `requestID` and `methodIndex` are written on the event loop before `handle` gets the
-// call and not after; `assembler`, `expiry`, `service`, `body`, `discarded`, `isReplied` and `isLingering` are used by
-// the connection on its loop, and so is `isAbandoned` until the last reference is gone; the rest is locked or atomic.
+// call and not after; `stream`, `assembler`, `expiry`, `service`, `body`, `discarded`, `isReplied` and `isLingering`
+// are used by the connection on its loop, and so is `isAbandoned` until the last reference is gone; the rest is locked
+// or atomic.
 package final class UnaryCall: @unchecked Sendable {
     package let method: String
     package let methodIndex: Int
@@ -25,7 +25,7 @@ package final class UnaryCall: @unchecked Sendable {
     package var eventLoop: any EventLoop { connection.loop.eventLoop }
 
     let connection: ServerConnection
-    let streamID: HTTP2StreamID
+    var stream: ServerStream
     let service: (any UnaryService)?
     var assembler: MessageAssembler
     var expiry = NIODeadline.distantFuture
@@ -49,13 +49,13 @@ package final class UnaryCall: @unchecked Sendable {
 
     init(
         method: String, methodIndex: Int, service: (any UnaryService)?, connection: ServerConnection,
-        streamID: HTTP2StreamID, limit: Int
+        stream: ServerStream, limit: Int
     ) {
         self.method = method
         self.methodIndex = methodIndex
         self.service = service
         self.connection = connection
-        self.streamID = streamID
+        self.stream = stream
         self.assembler = MessageAssembler(limit: limit)
     }
 

@@ -3,13 +3,15 @@ import Synchronization
 
 /// What all connections of one server on one event loop share: service state, the end of the tick, and the replies that
 /// come from other threads.
-// SAFETY: `storage`, `hooks`, `dirty` and `isTickScheduled` are only touched on `eventLoop`; `mailbox` has its lock.
+// SAFETY: `mailbox` has its lock; all other variables are only touched on `eventLoop`.
 package final class UnaryLoop: @unchecked Sendable {
     package let eventLoop: any EventLoop
     private var storage: [ObjectIdentifier: AnyObject] = [:]
     private var hooks: [() -> Void] = []
     private var dirty: [ServerConnection] = []
     private var isTickScheduled = false
+    /// The mailbox is being emptied, and a flush follows without a tick.
+    private var isFlushDue = false
     private let mailbox = Mutex<[(UnaryCall, UnaryReply)]>([])
 
     init(eventLoop: any EventLoop) { self.eventLoop = eventLoop }
@@ -45,11 +47,11 @@ package final class UnaryLoop: @unchecked Sendable {
 
     func markDirty(_ connection: ServerConnection) {
         dirty.append(connection)
-        scheduleTick()
+        if !isFlushDue { scheduleTick() }
     }
 
     private func flushDirty() {
-        while let connection = dirty.popLast() { connection.flushReplies() }
+        while let connection = dirty.popLast() { connection.flush() }
     }
 
     /// Takes a reply from any thread. The first of a batch wakes the loop.
@@ -72,12 +74,10 @@ package final class UnaryLoop: @unchecked Sendable {
     }
 
     private func drainMailbox() {
-        let replies = mailbox.withLock { waiting in
-            let taken = waiting
-            waiting.removeAll(keepingCapacity: true)
-            return taken
-        }
+        let replies = mailbox.withLock { exchange(&$0, with: []) }
+        isFlushDue = true
         for (call, reply) in replies { call.connection.write(reply, to: call) }
+        isFlushDue = false
         flushDirty()
     }
 }

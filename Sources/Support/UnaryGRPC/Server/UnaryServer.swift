@@ -1,7 +1,6 @@
 import Addressing
 import Glibc
 package import NIOCore
-import NIOHTTP2
 import NIOPosix
 import NIOSSL
 import Synchronization
@@ -229,7 +228,7 @@ package final class UnaryServer: Sendable {
         if let refusal { throw refusal }
     }
 
-    /// Puts HTTP/2 and the connection's handler behind what is there. On the channel's loop.
+    /// Puts the connection's handler behind what is there. On the channel's loop.
     private func install(
         _ channel: any Channel, identity: String?, credentials: UnaryPeer.Credentials?,
         admission: (any ConnectionAdmission)? = nil
@@ -250,8 +249,7 @@ package final class UnaryServer: Sendable {
         let entry = Entry(loop: channel.eventLoop, connection: NIOLoopBound(connection, eventLoop: channel.eventLoop))
         try admit(number, entry)
         channel.closeFuture.whenComplete { _ in self.ended(number, peer) }
-        try channel.pipeline.syncOperations.addHandlers(
-            CoalescingHandler(), connection.goAway, http2Handler(connection.goAway), connection)
+        try channel.pipeline.syncOperations.addHandler(connection)
     }
 
     /// What a connection is served. One that is not admitted gets the reason for every call, and is soon ended.
@@ -277,17 +275,6 @@ package final class UnaryServer: Sendable {
         if isMute, let identity = peer.identity {
             onRefusal(ConnectionFailure(from: peer.address, cause: .declined(by: identity)))
         }
-    }
-
-    private func http2Handler(_ goAway: GoAwayHandler) -> NIOHTTP2Handler {
-        let settings = [
-            HTTP2Setting(parameter: .maxConcurrentStreams, value: configuration.maximumStreams),
-            HTTP2Setting(parameter: .initialWindowSize, value: configuration.streamWindow),
-            HTTP2Setting(parameter: .maxHeaderListSize, value: configuration.maximumHeaderListBytes),
-            HTTP2Setting(parameter: .maxFrameSize, value: 16_384),
-        ]
-        return HTTP2Library.handler(
-            .server, settings: settings, rememberedResets: configuration.maximumStreams, goAway: goAway)
     }
 
     private func loop(for eventLoop: any EventLoop) -> UnaryLoop {

@@ -11,7 +11,9 @@ import UnaryGRPC
 
 /// Framing: what stands between a connection's bytes and the messages in them.
 enum NetworkDecoders {
-    static let all = [peerStream, grpcBody, grpcHead, grpcTimeout, grpcMessage, peerBody, leaders, addressBook, token]
+    static let all =
+        [peerStream, grpcBody, grpcHead, grpcTimeout, grpcMessage, peerBody, leaders, addressBook, token]
+        + FrameDecoders.all
 
     private static func pieces(_ input: [UInt8], _ size: Int) -> [ByteBuffer] {
         stride(from: 0, to: input.count, by: max(1, size)).map {
@@ -45,7 +47,7 @@ enum NetworkDecoders {
         do {
             for piece in pieces(input, size) {
                 reader.append(piece)
-                while let frame = try reader.next() { frames.append(frame) }
+                while let frame = try reader.next() { frames.append([UInt8](buffer: frame)) }
             }
         } catch {
             return (frames, true)
