@@ -1,4 +1,5 @@
 import Addressing
+import Cluster
 import KeyModel
 import KeyOperations
 import Logging
@@ -34,8 +35,11 @@ actor AssignedEndpoints {
     }
 
     /// Works until cancelled.
-    func run() async {
-        while (try? await Task.sleep(for: .milliseconds(500))) != nil { await open() }
+    nonisolated func run(on cluster: ClusterNode) async {
+        await cluster.watchDirectory().run(pause: .milliseconds(500)) { _ in
+            await open()
+            return directory.endpointsToOpen == nil ? .settled : .soon
+        }
     }
 
     func open() async {

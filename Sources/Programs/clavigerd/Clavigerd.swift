@@ -33,6 +33,7 @@ struct Clavigerd: AsyncParsableCommand {
     @Option(help: "trace, debug, info, notice, warning, error or critical.") var logLevel = "notice"
     @OptionGroup var renewal: SignerOptions
     @OptionGroup var audit: AuditOptions
+    @OptionGroup var threads: ThreadOptions
 
     static func main() async {
         if CommandLine.arguments.dropFirst() == [ModuleHost.argument] { ModuleHost.serve() }
@@ -62,7 +63,7 @@ struct Clavigerd: AsyncParsableCommand {
             settings = try NodeSettings(
                 topologyPath: topology, node: node, data: data, identityPath: identity,
                 passphrasePath: sealPassphraseFile, sealsPath: seals, renewal: renewal, audit: audit,
-                isProduction: profile == .production, descriptorLimit: DescriptorLimit.raise())
+                threads: threads.plan, isProduction: profile == .production, descriptorLimit: DescriptorLimit.raise())
         } catch {
             complain("\(error)")
             throw ExitCode(2)

@@ -18,13 +18,16 @@ struct DescriptorPlan: Sendable {
     /// Peers that have not finished their handshake.
     private static let strangers = 64
 
-    /// - Parameter nodes: how many the federation has: each holds up to four connections with this one.
-    init(limit: Int, nodes: Int) {
+    /// - Parameters:
+    ///   - nodes: how many the federation has: each holds up to four connections with this one.
+    ///   - loops: the event loops for callers: each has three descriptors, and `files` counts one loop.
+    init(limit: Int, nodes: Int, loops: Int) {
         self.limit = limit
         let share = limit / 4
         tables = share < Self.allTables ? max(32, share) : nil
         let reserve =
             min(share, Self.allTables) + Self.files + Self.strangers + 4 * nodes + MetricsServer.mostConnections
+            + 3 * (loops - 1)
         var server = UnaryServerConfiguration()
         let standard = server.maximumConnections
         server.fit(sockets: limit - reserve)

@@ -1,5 +1,7 @@
+import Cluster
 import FoundationEssentials
 import Identity
+import KeyOperations
 import Logging
 import NIOPosix
 import NodeEndpoints
@@ -47,7 +49,7 @@ final class IdentityReloader: Sendable {
     var problem: String? { inForce.withLock { $0 }.problem() ?? admission.ownProblem }
 
     /// Checks the files at each interval, and at SIGHUP, until cancelled.
-    func run() async {
+    func run(on cluster: ClusterNode) async {
         await withTaskGroup(of: Void.self) { group in
             group.addTask {
                 for await _ in await UnixSignalsSequence(trapping: .sighup) {
@@ -56,7 +58,10 @@ final class IdentityReloader: Sendable {
                 }
             }
             group.addTask {
-                while (try? await Task.sleep(for: Self.enforcementInterval)) != nil { self.admission.enforce() }
+                await cluster.watchDirectory().run(pause: Self.enforcementInterval) { _ in
+                    self.admission.enforce()
+                    return .settled
+                }
             }
             group.addTask {
                 guard let interval = self.renewer?.interval else { return }

@@ -56,6 +56,7 @@ extension Node {
         metrics.observe(MetricName.peerConnected, help: "Peers with an open consensus connection.") {
             [MetricSample(Double(network.statistics.connectedPeers))]
         }
+        settings.threads.register(in: metrics)
         seals.register(in: metrics)
         registerCertificateMetrics()
         registerPlacementMetrics()

@@ -44,6 +44,8 @@ final class Node: Sendable {
     /// Set when callers are let in.
     let openFlag = Latch()
     let isolation: NodeIsolation
+    /// Fires when `readiness` may say something else.
+    let readinessTrigger = Trigger()
 
     init(_ settings: NodeSettings, seals: NodeSeals, logger: Logger) throws {
         self.settings = settings
@@ -63,7 +65,7 @@ final class Node: Sendable {
         placements = resources.placements
         keys = try resources.keyService(settings)
         controllers = NodeControllers(settings, on: resources, keys: keys, logger: logger)
-        isolation = Self.isolation(of: cluster, logger: logger)
+        isolation = Self.isolation(of: cluster, firing: readinessTrigger, logger: logger)
         federation = FederationService(
             service: keys, controller: controllers.directory, network: network, hints: controllers.hints,
             startDrain: { [drainFlag] in
@@ -74,7 +76,7 @@ final class Node: Sendable {
         backups = NodeBackups(on: resources, federation: federation)
         auditing = try NodeAudit(settings, on: resources, keys: keys, metrics: metrics, logger: logger)
         compliance = try NodeCompliance(settings, on: resources, keys: keys, metrics: metrics, logger: logger)
-        loops = MultiThreadedEventLoopGroup(numberOfThreads: max(1, System.coreCount / 2))
+        loops = MultiThreadedEventLoopGroup(numberOfThreads: settings.threads.eventLoops)
         let refusals = RefusalLog(logger: logger)
         let end = CertificateEnd(credentials)
         server = Self.server(
@@ -157,11 +159,12 @@ final class Node: Sendable {
             ] + further(operations), configuration: settings.descriptors.server, group: loops, onRefusal: onRefusal)
     }
 
-    private static func isolation(of cluster: ClusterNode, logger: Logger) -> NodeIsolation {
+    private static func isolation(of cluster: ClusterNode, firing readiness: Trigger, logger: Logger) -> NodeIsolation {
         NodeIsolation(
             handOver: {
                 logger.notice("leaving service for a drill")
                 await cluster.drain(timeout: .seconds(5))
+                readiness.fire()
                 return !cluster.publishedStatuses.contains { $0.isLeader && !$0.isStopped }
             },
             takeUp: {

@@ -15,11 +15,16 @@ struct NodeMembership: Sendable {
 
     /// Ends the process in order once the directory has removed this node, which it does after the node's last wipe.
     func watchRemoval() async {
-        repeat {
-            guard (try? await Task.sleep(for: .milliseconds(500))) != nil else { return }
-        } while node.directory.state.node(node.settings.node.number)?.isRemoved != true
-        logger.notice("this node was removed from the federation: keep its audit files, and remove the rest")
-        kill(getpid(), SIGTERM)
+        var isRemoved = false
+        await node.cluster.watchDirectory().run(pause: .milliseconds(500)) { _ in
+            guard !isRemoved, node.directory.state.node(node.settings.node.number)?.isRemoved == true else {
+                return .settled
+            }
+            isRemoved = true
+            logger.notice("this node was removed from the federation: keep its audit files, and remove the rest")
+            kill(getpid(), SIGTERM)
+            return .settled
+        }
     }
 
     /// A fresh disk makes its replica of the directory only after enough others have accepted it: had this node been

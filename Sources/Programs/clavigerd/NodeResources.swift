@@ -56,7 +56,7 @@ struct NodeResources {
 
         // The groups on disk get their state machines here; the views are what the use cases read.
         let (directory, changes) = (directory, changes)
-        var views: [(GroupID, PlacementName, KeyView)] = []
+        var views: [(GroupID, PlacementName, KeyView, ChangedRows)] = []
         cluster = try ClusterNode(
             configuration: try Node.shard(settings, replica: identity.replica), store: store, volume: store.volume,
             network: network,
@@ -65,11 +65,10 @@ struct NodeResources {
                 guard let name = try? PlacementName(String(decoding: stored.label, as: UTF8.self)) else {
                     throw ClusterError.refused("group \(stored.group.rawValue) belongs to no placement")
                 }
-                let view = KeyView()
-                views.append((stored.group, name, view))
-                return (
-                    KeyReplica(view: view, observer: changes.observer(of: stored.group, placement: name.rawValue)), []
-                )
+                let (view, changed) = (KeyView(), ChangedRows())
+                views.append((stored.group, name, view, changed))
+                let observer = changes.observer(of: stored.group, placement: name.rawValue)
+                return (TrackedReplica(KeyReplica(view: view, observer: observer), noting: changed), [])
             },
             observer: { Node.log($0, to: logger, recovery: settings.recovery) },
             fatal: { error in
@@ -77,9 +76,10 @@ struct NodeResources {
                 _exit(70)
             })
         consultDirectory()
-        for (group, name, view) in views {
+        for (group, name, view, changed) in views {
             if let status = cluster.publishedStatus(of: group) {
-                placements.insert(PlacementRuntime(name: name, group: group, view: view, status: status))
+                placements.insert(
+                    PlacementRuntime(name: name, group: group, view: view, status: status, changedRows: changed))
             }
         }
     }

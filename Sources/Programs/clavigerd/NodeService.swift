@@ -32,21 +32,28 @@ struct NodeService {
     func run() async throws {
         let probeLoop = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let probes = try await listen(probeLoop)
+        let threads = node.settings.threads
         logger.notice(
             "node started",
-            metadata: [LogKey.nodeID: "\(node.settings.node.name)", LogKey.region: "\(node.settings.node.region)"])
+            metadata: [
+                LogKey.nodeID: "\(node.settings.node.name)", LogKey.region: "\(node.settings.node.region)",
+                "cores": "\(threads.cores)", "shard.threads": "\(threads.shardThreads)",
+                "event.loops": "\(threads.eventLoops)",
+            ])
         // Open ports count, not a quorum: the first node of a federation has to start without the others.
         ServiceManager.notify(.ready)
 
         let ending = await withTaskGroup(of: Ending?.self) { group -> Ending? in
             group.addTask { await work() }
-            let policies = PolicyLog(placements: node.placements, directory: node.directory, logger: logger)
+            let policies = PolicyLog(keys: node.keys, logger: logger)
             let membership = NodeMembership(node: node, logger: logger)
             let watches: [@Sendable () async -> Void] = [
-                { await watchRefusals() }, { await node.identityReloader.run() }, { await node.isolation.run() },
+                { await watchRefusals() }, { await node.identityReloader.run(on: node.cluster) },
+                { await node.isolation.run() },
                 { await policies.run() }, { await node.controllers.addresses.run() },
                 { await membership.watchRemoval() }, { await node.seals.watch() },
-                { await node.endpoints.run() }, { await reportReadiness() }, { await node.backups.run() },
+                { await node.endpoints.run(on: node.cluster) }, { await reportReadiness() },
+                { await node.backups.run() },
                 { await node.auditing.run() },
                 { await node.compliance.run() },
             ]
@@ -120,7 +127,7 @@ struct NodeService {
     /// Says what to do when peers turn this node away. A store that holds groups is never removed but by an operator.
     private func watchRefusals() async {
         var said: String?
-        while !Task.isCancelled {
+        await node.cluster.watchDirectory(andPeers: true).run(pause: .milliseconds(500)) { _ in
             let refusal = node.cluster.diskAcceptance.refusal?.text
             if let refusal, refusal != said {
                 logger.critical(
@@ -128,26 +135,33 @@ struct NodeService {
                     metadata: [LogKey.errorReason: "\(refusal)"])
             }
             said = refusal
-            try? await Task.sleep(for: .milliseconds(500))
+            // No event tells of a refusal, which only a peer that is not connected can make.
+            let registered = node.directory.state.nodes.count { !$0.isRemoved }
+            let peers = (registered > 0 ? registered : node.settings.topology.nodes.count) - 1
+            return node.network.statistics.connectedPeers < peers ? .soon : .settled
         }
     }
 
     /// Keeps the line of `systemctl status` at what `/readyz` says.
     private func reportReadiness() async {
+        guard ServiceManager.isListening else { return }
         var said: [String]?
-        while !Task.isCancelled {
+        node.cluster.watch { [trigger = node.readinessTrigger] _ in trigger.fire() }
+        // The resync finds an audit log that fails and a certificate that has ended.
+        await node.readinessTrigger.run(pause: .seconds(1), resync: .seconds(10)) { _ in
             let reasons = node.readiness().reasons
             if reasons != said {
                 ServiceManager.notify(.status(reasons.isEmpty ? "ready" : reasons.joined(separator: "; ")))
             }
             said = reasons
-            try? await Task.sleep(for: .seconds(1))
+            return reasons.isEmpty ? .settled : .soon
         }
     }
 
     /// Leadership goes first, then the server closes to new calls and let running ones finish.
     private func leave() async {
         node.drainFlag.set()
+        node.readinessTrigger.fire()
         node.isolation.close()
         logger.notice("draining")
         ServiceManager.notify(.stopping)

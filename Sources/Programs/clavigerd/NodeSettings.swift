@@ -1,6 +1,7 @@
 import Files
 import Identity
 import Peering
+import ProgramSupport
 import Sealing
 import Topology
 
@@ -15,11 +16,13 @@ struct NodeSettings: Sendable {
     var renewal: SignerOptions
     var audit: AuditOptions
     var isProduction: Bool
+    var threads: ThreadPlan
     var descriptors: DescriptorPlan
 
     init(
         topologyPath: String, node name: String, data: String, identityPath: String, passphrasePath: String?,
-        sealsPath: String?, renewal: SignerOptions, audit: AuditOptions, isProduction: Bool, descriptorLimit: Int
+        sealsPath: String?, renewal: SignerOptions, audit: AuditOptions, threads: ThreadPlan, isProduction: Bool,
+        descriptorLimit: Int
     ) throws {
         topology = try FederationTopology.load(from: topologyPath)
         guard let node = topology.node(named: name) else {
@@ -37,7 +40,8 @@ struct NodeSettings: Sendable {
         self.renewal = renewal
         self.audit = audit
         self.isProduction = isProduction
-        descriptors = DescriptorPlan(limit: descriptorLimit, nodes: topology.nodes.count)
+        self.threads = threads
+        descriptors = DescriptorPlan(limit: descriptorLimit, nodes: topology.nodes.count, loops: threads.eventLoops)
         identity = IdentityDirectory(identityPath)
         let material = try IdentityMaterial(reading: identity)
         _ = try material.check(expecting: topology.identity(of: node))

@@ -1,3 +1,4 @@
+import Cluster
 import KeyModel
 import KeyOperations
 import KeyReplication
@@ -8,21 +9,25 @@ import Telemetry
 /// Says in the log which stored policies probably do not mean what their writers did: after a start, and when one is
 /// stored.
 struct PolicyLog: Sendable {
-    let placements: PlacementTable
-    let directory: DirectoryView
+    let keys: KeyService
     let logger: Logger
 
     /// Looks until cancelled.
     func run() async {
-        var watch = PolicyWatch()
-        while !Task.isCancelled {
-            tell(watch.look(at: directory.policies.policies, of: ""), of: "")
-            for runtime in placements.all {
-                let placement = runtime.name.rawValue
-                tell(watch.look(at: runtime.view.policies.policies, of: placement), of: placement)
+        async let placements: Void = keys.controlEach(pause: .seconds(1)) { runtime, _ in
+            let name = runtime.name.rawValue
+            var watch = PolicyWatch()
+            return {
+                tell(watch.look(at: runtime.view.policies.policies, of: name), of: name)
+                return .settled
             }
-            try? await Task.sleep(for: .seconds(1))
         }
+        var watch = PolicyWatch()
+        await keys.cluster.watchDirectory().run(pause: .seconds(1)) { _ in
+            tell(watch.look(at: keys.directory.policies.policies, of: ""), of: "")
+            return .settled
+        }
+        await placements
     }
 
     /// The placement is empty for policies of the federation.

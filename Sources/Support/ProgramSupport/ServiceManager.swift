@@ -18,6 +18,9 @@ package enum ServiceManager {
         }
     }
 
+    /// Whether a manager asked to be told.
+    package static var isListening: Bool { getenv("NOTIFY_SOCKET").map { $0.pointee != 0 } ?? false }
+
     /// Does nothing where no manager asked for it. A failure is said on standard error, and the service goes on.
     package static func notify(_ states: State...) {
         guard let path = getenv("NOTIFY_SOCKET").map({ String(cString: $0) }), !path.isEmpty else { return }

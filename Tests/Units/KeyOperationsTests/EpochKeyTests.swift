@@ -58,6 +58,7 @@ extension Operations {
                     let other = try #require(federation.holders.first { $0.name != node.name })
                     let before = try #require(other.epochs.get(placement: "eu", epoch: 1))
                     #expect(try node.epochs.remove(placement: "eu", epoch: 1))
+                    try await federation.wakeControllers()
                     try await eventually("the key is fetched again") { node.hasEpochKey }
                     let after = try #require(node.epochs.get(placement: "eu", epoch: 1))
                     let hierarchy = try KeyHierarchy(cluster: Federation.cluster)

@@ -130,6 +130,19 @@ final class Federation: Sendable {
         try await follow(written.token)
     }
 
+    /// A write that changes no key. It makes the controllers look at what no event tells of, before their resync would.
+    func wakeControllers() async throws {
+        let policy = Policy(
+            name: "other",
+            statements: [
+                PolicyStatement(
+                    id: "read", effect: .allow, principals: [try PrincipalPattern(parsing: Self.operatorID)],
+                    actions: [.group(.read)])
+            ])
+        _ = try await nodes[0].keys.putPolicy(
+            policy, placement: "eu", idempotencyKey: [], in: nodes[0].context(Self.operatorID))
+    }
+
     /// Until every holder has applied a write.
     func follow(_ token: ConsistencyToken) async throws {
         try await eventually("every holder has applied the write") {
@@ -238,7 +251,8 @@ final class FederationNode: Sendable {
         let view = DirectoryView()
         self.enforcement = enforcement
         let wallClock: @Sendable () -> Int64 = { [clocks] in
-            Int64(Date().timeIntervalSince1970 * 1000) + clocks.wall.load(ordering: .relaxed)
+            clocks.wallReads.add(1, ordering: .relaxed)
+            return Int64(Date().timeIntervalSince1970 * 1000) + clocks.wall.load(ordering: .relaxed)
         }
         keys = KeyService(
             node: name, region: region, clusterID: Federation.cluster, cluster: cluster, placements: placements,
@@ -279,12 +293,12 @@ final class FederationNode: Sendable {
     }
 
     func completeRotations() { tasks.withLock { $0.append(Task { [rotations] in await rotations.run() }) } }
-    func controlLifecycles() {
+    func controlLifecycles(resync: Duration = .seconds(3600)) {
         let controller = LifecycleController(service: keys) { [clocks] in
             clocks.monotonic.add(clocks.step.load(ordering: .relaxed), ordering: .relaxed).newValue
         } observe: { _, _ in
         }
-        tasks.withLock { $0.append(Task { await controller.run(every: .milliseconds(20)) }) }
+        tasks.withLock { $0.append(Task { await controller.run(every: .milliseconds(20), resync: resync) }) }
     }
 
     func distributeEpochKeys() { tasks.withLock { $0.append(Task { [distributor] in await distributor.run() }) } }
@@ -374,6 +388,7 @@ final class FederationNode: Sendable {
 
 /// A node's clocks as a test moves them, in milliseconds.
 final class ClockOffsets: Sendable {
+    let wallReads = Atomic(0)
     let wall = Atomic<Int64>(0)
     /// The clock of deadlines advances by `step` whenever it is read.
     let monotonic = Atomic<Int64>(0)

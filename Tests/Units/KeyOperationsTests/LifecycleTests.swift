@@ -1,4 +1,5 @@
 import Audit
+import Foundation
 import KeyCrypto
 import KeyModel
 import KeyOperations
@@ -11,14 +12,16 @@ extension Operations {
     @Suite struct LifecycleTests {
         private let name = Federation.keyName
 
-        private func run(_ body: (Federation, FederationNode) async throws -> Void) async throws {
+        private func run(resync: Duration = .seconds(3600), _ body: (Federation, FederationNode) async throws -> Void)
+            async throws
+        {
             try await Federation.runWithKey { federation in
                 _ = try await federation.nodes[0].directoryController.propose(.raiseFeatureLevel(FeatureLevel.highest))
                 try await eventually("the level is in force") {
                     federation.holders.allSatisfy { $0.runtime?.view.featureLevel == FeatureLevel.highest }
                 }
                 try await federation.allow(ActionGroup.allCases.map { .group($0) })
-                for node in federation.holders { node.controlLifecycles() }
+                for node in federation.holders { node.controlLifecycles(resync: resync) }
                 try await body(federation, try #require(federation.leader))
             }
         }
@@ -57,13 +60,14 @@ extension Operations {
 
         @Test("A wall clock that jumps turns the epoch over and destroys nothing; time that passes does")
         func deadline() async throws {
-            try await run { federation, node in
+            try await run(resync: .milliseconds(20)) { federation, node in
                 let old = try await node.encrypt([1]).ciphertext
                 _ = try await node.rotateKey()
                 let new = try await node.encrypt([2]).ciphertext
                 try await change(.scheduleDestruction(wait: Milliseconds.hour, evenIfUsed: true), 1, at: node)
                 #expect(await refusal { try await node.decrypt(old) }?.code == .invalidKeyState)
                 for each in federation.holders { each.clocks.wall.store(400 * Milliseconds.day, ordering: .relaxed) }
+                try await federation.wakeControllers()
                 try await untilOnlyEpoch(2, in: federation)
                 #expect(key(at: node)?.versions[0].wrapped != nil)
                 #expect(node.runtime?.view.tenants[0].keys.map(\.number.rawValue) == [1])
@@ -123,9 +127,64 @@ extension Operations {
                 #expect(key(at: node)?.versions.count == 1)
                 _ = try await federation.followers[0].encrypt([1, 2])
                 for each in federation.holders { each.clocks.wall.store(Int64(policy.age), ordering: .relaxed) }
+                if policy.age > 0 { try await federation.wakeControllers() }
                 try await eventually("version 2 protects") { key(at: node)?.primary.rawValue == 2 }
                 try await Task.sleep(for: .milliseconds(100))
                 #expect(key(at: node)?.versions.count == 2)
+            }
+        }
+
+        @Test(
+            "Keys rotate at their time without a write, those that a new default makes due at once, and all else rests")
+        func scheduledRotation() async throws {
+            try await run { federation, node in
+                let names = (0..<600).map { "eu/\($0 < 590 ? "many" : "few")/k\($0)" }
+                try await withThrowingTaskGroup { group in
+                    for lane in 0..<10 {
+                        group.addTask {
+                            for name in names[(lane * 60)...].prefix(60) { _ = try await node.createKey(name) }
+                        }
+                    }
+                    try await group.waitForAll()
+                }
+                let primaries = { (tenant: String) in
+                    Set(
+                        node.runtime?.view.keys(withPrefix: "eu/\(tenant)/", limit: 600).map(\.key.primary.rawValue)
+                            ?? [])
+                }
+                func rotate(_ subject: String, hours: UInt64) async throws {
+                    let policy = RotationPolicy(age: hours * UInt64(Milliseconds.hour))
+                    _ = try await node.keys.setRotation(policy, of: subject, idempotencyKey: [], in: node.context())
+                }
+                try await rotate("eu/few", hours: 3)
+                for each in federation.holders { each.clocks.wall.store(2 * Milliseconds.hour, ordering: .relaxed) }
+                try await Task.sleep(for: .milliseconds(100))
+                try await rotate("eu/many", hours: 2)
+                try await eventually("a tenant's keys have rotated") { primaries("many") == [2] }
+                #expect(primaries("few") == [1])
+
+                // The clock is set to a second before the last of the others is due.
+                let few = try #require(node.runtime).view.keys(withPrefix: "eu/few/", limit: 10)
+                let due = try #require(few.compactMap(\.key.primaryVersion?.activatedAt).max()) + 3 * Milliseconds.hour
+                let offset = due - 1000 - Int64(Date().timeIntervalSince1970 * 1000)
+                for each in federation.holders { each.clocks.wall.store(offset, ordering: .relaxed) }
+                try await federation.wakeControllers()
+                try await eventually("the others have rotated") { primaries("few") == [2] }
+                #expect(primaries("many") == [2] && primaries("acme") == [1])
+
+                _ = try await node.encrypt([1])
+                try await Task.sleep(for: .milliseconds(700))
+                for each in federation.holders { each.clocks.wallReads.store(0, ordering: .relaxed) }
+                try await Task.sleep(for: .seconds(1))
+                let reads = federation.holders.map { $0.clocks.wallReads.load(ordering: .relaxed) }
+                #expect(reads.allSatisfy { $0 < 4 }, "\(reads)")
+
+                let used = try #require(key(at: node)).id
+                #expect(node.runtime?.view.usage(of: used)?.callers.count == 1)
+                _ = try await node.keys.requestTurnover(
+                    of: "eu", tenantKeys: true, idempotencyKey: [], in: node.context())
+                try await untilOnlyEpoch(2, in: federation)
+                #expect(node.runtime?.view.tenants.allSatisfy { $0.keys.map(\.number.rawValue) == [2] } == true)
             }
         }
 

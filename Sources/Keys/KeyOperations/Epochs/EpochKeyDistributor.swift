@@ -44,7 +44,7 @@ package final class EpochKeyDistributor: Sendable {
 
     /// Works for all placements of this node until cancelled.
     package func run() async {
-        await service.placements.maintainEach(every: .milliseconds(250)) { [self] runtime in
+        await service.controlEach(pause: .milliseconds(250)) { [self] runtime, _ in
             { await self.maintain(runtime) }
         }
     }
@@ -91,7 +91,7 @@ package final class EpochKeyDistributor: Sendable {
     }
 
     /// Tries each step that is due once.
-    private func maintain(_ runtime: PlacementRuntime) async {
+    private func maintain(_ runtime: PlacementRuntime) async -> NextPass {
         do {
             try runtime.whileHeld {
                 try service.materials.epochs.reclaim {
@@ -100,7 +100,8 @@ package final class EpochKeyDistributor: Sendable {
                 }
             }
         } catch {
-            return observe(error, runtime.name)
+            observe(error, runtime.name)
+            return .soon
         }
         var tried: [EpochStep] = []
         // The list is read under the lock of `store`, so that it has a key which is being written.
@@ -108,15 +109,28 @@ package final class EpochKeyDistributor: Sendable {
             let due = EpochStep.due(
                 in: runtime.view, replica: own, isLeader: runtime.status.isLeader, stored: stored,
                 now: service.wallClock())
-            guard let step = due.first(where: { !tried.contains($0) }) else { return }
+            guard let step = due.first(where: { !tried.contains($0) }) else {
+                return tried.isEmpty ? nextTurnover(at: runtime) : .soon
+            }
             tried.append(step)
             do {
                 try await take(step, at: runtime)
             } catch {
                 observe(error, runtime.name)
-                if case .begin = step { return }
+                if case .begin = step { break }
             }
         }
+        return .soon
+    }
+
+    /// When the period of the present epoch is over.
+    private func nextTurnover(at runtime: PlacementRuntime) -> NextPass {
+        let view = runtime.view
+        guard runtime.status.isLeader, let since = view.epochStatus.current.flatMap(view.epoch)?.activatedAt else {
+            return .settled
+        }
+        let left = view.lifecycle.settings.epochPeriod &- (service.wallClock() &- since)
+        return left > 0 ? .after(.milliseconds(left)) : .settled
     }
 
     private func take(_ step: EpochStep, at runtime: PlacementRuntime) async throws {

@@ -35,6 +35,8 @@ package final class AddressBook: Sendable {
     private let hinted = Mutex<[PeerAddress]>([])
     /// By number: where peers say that they are. One that moved hears no leader until it is dialed there.
     private let claimed = Mutex<[UInt16: PeerAddress]>([:])
+    /// Fires when a source of the list has changed.
+    private let trigger = Trigger()
 
     /// `own` and `configured` are the nodes of the topology file; `update` gives the network another list.
     package init(
@@ -53,6 +55,7 @@ package final class AddressBook: Sendable {
                 (claim.number, claim.name, claim.region) == (peer.replica.node, peer.name, peer.region)
             {
                 claimed.withLock { $0[claim.number] = claim }
+                trigger.fire()
             }
             let state = service.directory.state
             if state.canReconfigure { return Hint(isFounded: true, peers: Self.registered(in: state)).encoded }
@@ -70,17 +73,31 @@ package final class AddressBook: Sendable {
 
     /// Works until cancelled.
     package func run() async {
-        async let asking: Void = repeatUntilCancelled(every: .seconds(1)) {
-            let age = self.service.cluster.freshness(of: DirectoryController.group)
-            if let age, age < .seconds(3) { self.hinted.withLock { $0 = [] } } else { _ = await self.askPeers() }
-        }
+        async let asking: Void = askWhileUnconfirmed()
         var known: [PeerAddress] = []
-        await repeatUntilCancelled(every: .milliseconds(250)) {
+        await service.cluster.watchDirectory(trigger).run(pause: .milliseconds(250)) { _ in
             let present = peers
             if present != known { update(present) }
             known = present
+            return .settled
         }
         await asking
+    }
+
+    /// Asks the peers once a second while no quorum confirms the directory here.
+    private func askWhileUnconfirmed() async {
+        let (cluster, group) = (service.cluster, DirectoryController.group)
+        var changedAt = monotonicNow()
+        await cluster.watchDirectory(andPeers: true).run(pause: .seconds(1), resync: .seconds(10)) { hasFired in
+            if hasFired { changedAt = monotonicNow() }
+            guard let age = cluster.freshness(of: group), age < .seconds(3) else {
+                _ = await askPeers()
+                return .soon
+            }
+            if !hinted.withLock({ exchange(&$0, with: []) }).isEmpty { trigger.fire() }
+            // A confirmation from before the change says nothing about it.
+            return cluster.publishedStatus(of: group)?.freshAt ?? 0 > changedAt ? .settled : .soon
+        }
     }
 
     /// The hints of all connected peers that answer.
@@ -106,7 +123,7 @@ package final class AddressBook: Sendable {
             return hints
         }
         let peers = Set(hints.flatMap(\.peers)).sorted { ($0.number, $0.host, $0.port) < ($1.number, $1.host, $1.port) }
-        if !peers.isEmpty { hinted.withLock { $0 = peers } }
+        if !peers.isEmpty, hinted.withLock({ exchange(&$0, with: peers) }) != peers { trigger.fire() }
         return hints
     }
 

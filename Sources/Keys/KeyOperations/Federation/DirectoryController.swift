@@ -17,6 +17,7 @@ package final class DirectoryController: Sendable {
 
     /// Assigned endpoints at which this process listens.
     private let opened = Mutex<[EndpointPair]>([])
+    private let trigger = Trigger()
 
     /// What the topology file says of the beginning, and what this node says of itself.
     package struct Start: Sendable {
@@ -46,13 +47,14 @@ package final class DirectoryController: Sendable {
 
     /// Works until cancelled: less often once this node's entry is in the directory as it should be.
     package func run() async {
-        await repeatUntilCancelled(
-            every: isRegistered ? .milliseconds(500) : .milliseconds(200), observe: observe, step: reconcile)
+        await cluster.watchDirectory(trigger).run(pause: .milliseconds(isRegistered ? 500 : 200)) { _ in
+            await attemptPass(observe: observe, reconcile)
+        }
     }
 
-    private func reconcile() async throws(KMSError) {
+    private func reconcile() async throws(KMSError) -> NextPass {
         try await register()
-        try await reconcileMembers()
+        return try await reconcileMembers().or(isRegistered ? .settled : .soon)
     }
 
     /// Whether the directory knows this node with its present store and key, at endpoints where it listens.
@@ -78,7 +80,10 @@ package final class DirectoryController: Sendable {
     package var endpointsToOpen: EndpointPair? { override.flatMap { listens(at: $0.assigned) ? nil : $0.assigned } }
 
     /// Notes that the node is reached there: others are told now.
-    package func didOpen(_ endpoints: EndpointPair) { opened.withLock { $0.append(endpoints) } }
+    package func didOpen(_ endpoints: EndpointPair) {
+        opened.withLock { $0.append(endpoints) }
+        trigger.fire()
+    }
 
     /// This node's entry as it should be; nil if the directory has it so.
     private var changedEntry: DirectoryNode? {
@@ -106,12 +111,14 @@ package final class DirectoryController: Sendable {
         try await propose(view.state.node(entry.number) == nil ? .registerNode(entry) : .renewNode(entry))
     }
 
-    private func reconcileMembers() async throws(KMSError) {
+    private func reconcileMembers() async throws(KMSError) -> NextPass {
         guard cluster.publishedStatus(of: Self.group)?.isLeader == true, view.state.cluster != nil,
             let status = await cluster.statuses().first(where: { $0.group == Self.group })
-        else { return }
-        let plan = MembershipPlan(directory: view.state, members: status.membership)
-        try await cluster.take(plan.next(from: status), in: Self.group)
+        else { return .settled }
+        let step = MembershipPlan(directory: view.state, members: status.membership).next(from: status)
+        try await cluster.take(step, in: Self.group)
+        // No event tells that a learner has caught up.
+        return step == .done ? .settled : .soon
     }
 
     /// Proposes a directory command and returns its outcome; a refusal is thrown.

@@ -16,6 +16,10 @@ package final class LeaderHints: Sendable {
     private let service: KeyService
     private let network: any PeerNetwork
     private let known = Mutex<[UInt64: UInt64]>([:])
+    private let trigger = Trigger()
+
+    /// How long the holders are asked once a second after a hint was read, a peer came or went, or the directory changed.
+    private static let activeTime = Duration.seconds(15)
 
     package init(service: KeyService, network: any PeerNetwork) {
         self.service = service
@@ -29,24 +33,33 @@ package final class LeaderHints: Sendable {
     }
 
     /// The replica that leads the group, zero when nobody has said.
-    package func leader(of group: UInt64) -> UInt64 { known.withLock { $0[group] ?? 0 } }
+    package func leader(of group: UInt64) -> UInt64 {
+        trigger.fire()
+        return known.withLock { $0[group] ?? 0 }
+    }
 
-    /// Asks one reachable holder of each foreign group, again and again until cancelled.
+    /// Keeps the hints up to date until cancelled: once a second while they are used or may change, else every 10.
     package func run() async {
-        while !Task.isCancelled {
-            var asked: [UInt64] = []
-            for group in service.directory.state.groups where service.placements[group.placement] == nil {
-                let holders = group.replicas.filter { network.isConnected(to: ReplicaID($0)) }
-                guard let holder = holders.first, !asked.contains(holder) else { continue }
-                asked.append(holder)
-                guard
-                    let bytes = try? await network.call(
-                        .leaders, on: ReplicaID(holder), body: [1], timeout: .seconds(1)),
-                    let leaders = try? Self.decode(bytes)
-                else { continue }
-                known.withLock { known in for (group, leader) in leaders { known[group] = leader } }
-            }
-            try? await Task.sleep(for: .seconds(1))
+        var activeUntil = ContinuousClock.now + Self.activeTime
+        let trigger = service.cluster.watchDirectory(trigger, andPeers: true)
+        await trigger.run(pause: .seconds(1), resync: .seconds(10)) { hasFired in
+            if hasFired { activeUntil = .now + Self.activeTime }
+            let foreign = service.directory.state.groups.filter { service.placements[$0.placement] == nil }
+            await ask(about: foreign)
+            return !foreign.isEmpty && .now < activeUntil ? .soon : .settled
+        }
+    }
+
+    /// Asks one reachable holder of each group.
+    private func ask(about groups: [DirectoryGroup]) async {
+        var asked: Set<UInt64> = []
+        for group in groups {
+            guard let holder = group.replicas.first(where: { network.isConnected(to: ReplicaID($0)) }),
+                asked.insert(holder).inserted,
+                let bytes = try? await network.call(.leaders, on: ReplicaID(holder), body: [1], timeout: .seconds(1)),
+                let leaders = try? Self.decode(bytes)
+            else { continue }
+            known.withLock { known in for (group, leader) in leaders { known[group] = leader } }
         }
     }
 

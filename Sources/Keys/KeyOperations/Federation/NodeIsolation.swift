@@ -20,6 +20,7 @@ package final class NodeIsolation: Sendable {
     private let state = Mutex(State())
     /// Calls are refused until then; what each call asks for is this one word.
     private let refusedUntil = Atomic<UInt64>(0)
+    private let trigger = Trigger()
     private let handOver: @Sendable () async -> Bool
     private let takeUp: @Sendable () -> Void
     private let clock: @Sendable () -> UInt64
@@ -58,6 +59,7 @@ package final class NodeIsolation: Sendable {
             return state.request
         }
         guard let request else { throw KMSError(.invalidKeyState, "this node is leaving") }
+        trigger.fire()
         let isFree = await handOver()
         let isCurrent = state.withLock { state in
             guard state.request == request, !state.isClosed else {
@@ -92,7 +94,11 @@ package final class NodeIsolation: Sendable {
 
     /// Lets the node lead again when the time is over; until the task is cancelled.
     package func run() async {
-        await repeatUntilCancelled(every: .milliseconds(100)) { expire() }
+        await trigger.run(pause: .milliseconds(100)) { _ in
+            expire()
+            guard let end = state.withLock({ $0.end }) else { return .settled }
+            return .after(.nanoseconds(end - min(end, clock())))
+        }
     }
 
     /// One pass of `run`.

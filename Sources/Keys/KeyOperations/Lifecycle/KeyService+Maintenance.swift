@@ -21,6 +21,29 @@ extension KeyService {
         return outcome
     }
 
+    /// As above for several commands, which enter the log in their order and share its syncs. Throws the first failure.
+    func maintain(_ runtime: PlacementRuntime, byAll bodies: [KeyCommand.Body]) async throws(KMSError) {
+        let header = CommandHeader(proposedAt: wallClock(), principal: "node/\(node)")
+        let (results, sink) = AsyncStream<KMSError?>.makeStream()
+        for body in bodies {
+            let payload = KeyCommandCodec.encode(KeyCommand(body, header: header))
+            cluster.propose(payload, to: runtime.group, timeout: .seconds(5)) { result in
+                switch result {
+                case .success(let applied): sink.yield((applied.outcome as? CommandOutcome)?.refusal)
+                case .failure(let error): sink.yield(Self.kmsError(error, wasProposed: false))
+                }
+            }
+        }
+        var failure: KMSError?
+        for await result in results.prefix(bodies.count) { failure = failure ?? result }
+        if let failure { throw failure }
+    }
+
+    /// What would leave a record waits while none can be written.
+    func requireAudit() throws(KMSError) {
+        if audit.statistics.isFailing { throw KMSError(.auditUnavailable, "the audit log cannot be written") }
+    }
+
     /// Runs a step that leaves an audit record.
     func auditedByItself(
         _ action: Action, at runtime: PlacementRuntime, _ body: (inout AuditRecord) async throws -> Void

@@ -13,9 +13,14 @@ extension PeerService {
 struct UsageReporter: Sendable {
     let service: KeyService
     let runtime: PlacementRuntime
-    /// Keys with unreported uses: those that this round has yet to look at, and those for the next one.
+    /// Keys that were used since they were looked at, the oldest first.
+    private var arrived: ArraySlice<KeyID> = []
+    /// Keys whose uses were not due: those that this round has yet to look at, and those for the next one.
     private var round: [KeyID] = []
     private var later: Set<KeyID> = []
+    /// The first use among `later`, and how far the log was when the last round began.
+    private var oldest: Int64?
+    private var position = LogPosition.zero
 
     /// How far the log's time of a caller's last use may lag.
     private static let precision = Milliseconds.hour
@@ -27,20 +32,40 @@ struct UsageReporter: Sendable {
         self.runtime = runtime
     }
 
-    /// Reports what is due; returns those keys.
-    mutating func reportDue() async throws(KMSError) -> [KeyID] {
-        later.formUnion(service.usage.takeArrivals(in: runtime.name))
-        if round.isEmpty { (round, later) = (Array(later), []) }
-        var due: [KeyID] = []
+    /// Reports what is due.
+    mutating func reportDue() async throws(KMSError) -> NextPass {
+        arrived += service.usage.takeArrivals(in: runtime.name)
         let now = service.wallClock()
-        for _ in 0..<Self.most.looked where due.count < Self.most.reported {
-            guard let id = round.popLast() else { break }
-            guard let unreported = service.usage.peek(id, in: runtime.name) else { continue }
-            later.insert(id)
-            if isDue(unreported, now: now) { due.append(id) }
+        if round.isEmpty, isRoundDue(now: now) {
+            (round, later, oldest, position) = (Array(later), [], nil, runtime.view.position)
         }
-        try await report(due)
-        return due
+        var due: Set<KeyID> = []
+        for turn in 0..<Self.most.looked where due.count < Self.most.reported {
+            // They take turns, so that neither waits for all of the others.
+            let isArrival = round.isEmpty || !arrived.isEmpty && turn.isMultiple(of: 2)
+            guard let id = isArrival ? arrived.popFirst() : round.popLast() else { break }
+            let found =
+                isArrival ? service.usage.look(at: id, in: runtime.name) : service.usage.peek(id, in: runtime.name)
+            guard let unreported = found else { continue }
+            if isDue(unreported, now: now) {
+                due.insert(id)
+            } else {
+                later.insert(id)
+                oldest = min(oldest ?? .max, unreported.since)
+            }
+        }
+        if arrived.isEmpty { arrived = [] }
+        // What is left of a key after its report, or after the failure of that, arrives again.
+        try await report(Array(due))
+        guard arrived.isEmpty, round.isEmpty, !isRoundDue(now: now) else { return .soon }
+        return oldest.map { .after(.milliseconds($0 + Self.precision - now)) } ?? .settled
+    }
+
+    /// Without a further use, a key falls due by its time, or by a write that brings it near a bound of rotation.
+    private func isRoundDue(now: Int64) -> Bool {
+        guard let oldest else { return false }
+        return (now - oldest).magnitude >= Self.precision
+            || runtime.view.hasRotationPolicies && runtime.view.position != position
     }
 
     /// New callers are reported at once, and counts as soon as they matter for a rotation.

@@ -15,6 +15,8 @@ final class UsageTracker: Sendable {
         var since: Int64
         var lastUses: [Caller: Int64] = [:]
         var totals: [KeyUsage.Total] = []
+        /// Whether the key has changed since the last `look`.
+        fileprivate var isChanged = false
 
         mutating func add(_ total: KeyUsage.Total) {
             guard let place = totals.firstIndex(where: { $0.version == total.version }) else {
@@ -27,13 +29,18 @@ final class UsageTracker: Sendable {
 
     private struct Table {
         var keys: [KeyID: Unreported] = [:]
-        /// Keys that came since `takeArrivals`.
+        /// Keys that have changed since they were looked at, and that `takeArrivals` has not given out yet.
         var arrivals: [KeyID] = []
+        var trigger: Trigger?
 
         mutating func change(_ key: KeyID, at now: Int64, _ body: (inout Unreported) -> Void) {
-            let count = keys.count
-            body(&keys[key, default: Unreported(key: key, since: now)])
-            if keys.count > count { arrivals.append(key) }
+            func change(_ unreported: inout Unreported) -> Bool {
+                body(&unreported)
+                return exchange(&unreported.isChanged, with: true)
+            }
+            guard !change(&keys[key, default: Unreported(key: key, since: now)]) else { return }
+            arrivals.append(key)
+            trigger?.fire()
         }
     }
 
@@ -49,6 +56,11 @@ final class UsageTracker: Sendable {
         }
     }
 
+    /// Fires the trigger when there are arrivals.
+    func watch(_ placement: PlacementName, by trigger: Trigger) {
+        tables.withLock { $0[placement, default: Table()].trigger = trigger }
+    }
+
     func takeArrivals(in placement: PlacementName) -> [KeyID] {
         tables.withLock { tables in
             defer { tables[placement]?.arrivals = [] }
@@ -57,6 +69,14 @@ final class UsageTracker: Sendable {
     }
 
     func peek(_ key: KeyID, in placement: PlacementName) -> Unreported? { tables.withLock { $0[placement]?.keys[key] } }
+
+    /// As `peek`; the key arrives again with its next change.
+    func look(at key: KeyID, in placement: PlacementName) -> Unreported? {
+        tables.withLock { tables in
+            tables[placement]?.keys[key]?.isChanged = false
+            return tables[placement]?.keys[key]
+        }
+    }
 
     /// Takes the totals, so that they are reported once. The callers stay until `settle`: whoever asks meanwhile must
     /// not be told that there are none.

@@ -14,6 +14,11 @@ package final class PlacementController: Sendable {
     /// By group: the departure whose wipe has its audit record, so that a confirmation which fails adds no second one.
     private let recorded = Mutex<[UInt64: Departure]>([:])
     private let observe: @Sendable (String) -> Void
+    private let statuses: SharedStatuses
+    /// By group: the leaders that its replica here was last told to prefer.
+    private let preferences = Mutex<[UInt64: [UInt64]]>([:])
+
+    private static let pause = Duration.milliseconds(200)
 
     package init(
         service: KeyService, didWipe: @escaping @Sendable (PlacementName) -> Void = { _ in },
@@ -23,6 +28,7 @@ package final class PlacementController: Sendable {
         GroupReport.serve(at: service)
         self.service = service
         self.observe = observe
+        statuses = SharedStatuses(of: service.cluster)
         service.cluster.guardGroups(by: PlacementGuard(directory: service.directory, region: service.region.name))
     }
 
@@ -30,33 +36,50 @@ package final class PlacementController: Sendable {
 
     /// Works until cancelled.
     package func run() async {
-        await repeatUntilCancelled(every: .milliseconds(200), observe: observe, step: reconcile)
+        async let leading: Void = service.controlEach(pause: Self.pause, followsDirectory: true) { [self] runtime, _ in
+            var known: SettledMembers?
+            return { [self] in
+                await attemptPass(observe: observe) { () throws(KMSError) in try await lead(runtime, known: &known) }
+            }
+        }
+        await service.cluster.watchDirectory().run(pause: Self.pause) { _ in
+            await attemptPass(observe: observe, reconcile)
+        }
+        await leading
     }
 
-    /// Compares every group with the directory and moves it towards it. One that fails holds no other one up.
-    package func reconcile() async throws(KMSError) {
-        var failure: KMSError?
+    /// Creates and wipes replicas as the directory says. One that fails holds no other one up.
+    @discardableResult
+    package func reconcile() async throws(KMSError) -> NextPass {
+        var (next, failure) = (NextPass.settled, KMSError?.none)
         for id in service.directory.state.groups.map(\.id) {
             do {
-                try await reconcile(group: id)
+                next = next.or(try await reconcile(group: id))
             } catch {
                 failure = error
             }
         }
         if let failure { throw failure }
+        return next
     }
 
-    private func reconcile(group id: UInt64) async throws(KMSError) {
-        let state = service.directory.state
-        guard let group = state.group(id), let placement = state.placement(group.placement) else { return }
-        if mustWipe(group) != nil { return try await wipeReplica(of: id) }
+    private func reconcile(group id: UInt64) async throws(KMSError) -> NextPass {
+        let state = service.directory.state.narrowed(toGroup: id)
+        guard let group = state.group(id), let placement = state.placement(group.placement) else { return .settled }
+        if mustWipe(group) != nil {
+            preferences.withLock { $0[id] = nil }
+            try await wipeReplica(of: id)
+            return .soon
+        }
         let preference = Self.preference(of: placement, replicas: group.replicas, in: state)
         if group.replicas.contains(own), service.placements[group.placement] == nil {
             try await createReplica(group, placement: placement, preference: preference, in: state)
         }
-        guard let runtime = service.placements[group.placement] else { return }
-        service.cluster.preferLeaders(preference.map { ReplicaID($0) }, of: runtime.group)
-        try await lead(runtime, group: group, in: state)
+        guard let runtime = service.placements[group.placement] else { return .settled }
+        if preferences.withLock({ $0.updateValue(preference, forKey: id) }) != preference {
+            service.cluster.preferLeaders(preference.map { ReplicaID($0) }, of: runtime.group)
+        }
+        return .settled
     }
 
     /// Fourth lock: a node makes no replica of a group that its own certified region does not allow, whatever it is
@@ -70,8 +93,8 @@ package final class PlacementController: Sendable {
             throw KMSError(
                 .sovereigntyViolation, "placement \(placement.name) may not be held in region \(service.region.name)")
         }
-        let view = KeyView()
-        let machine = KeyReplica(
+        let (view, changed) = (KeyView(), ChangedRows())
+        let replica = KeyReplica(
             view: view, enforcement: SovereigntyLocks.apply.isOpened ? .off : .strict,
             observer: service.changes?.observer(of: GroupID(group.id), placement: placement.name.rawValue))
         // The first members begin together; who is told later begins empty and is brought in by the leader.
@@ -81,9 +104,11 @@ package final class PlacementController: Sendable {
             let specification = GroupSpecification(
                 group: GroupID(group.id), membership: membership, label: Array(placement.name.rawValue.utf8),
                 leaderPreference: preference.map { ReplicaID($0) })
-            let status = try await service.cluster.createGroup(specification, machine: machine)
+            let status = try await service.cluster.createGroup(
+                specification, machine: TrackedReplica(replica, noting: changed))
             service.placements.insert(
-                PlacementRuntime(name: placement.name, group: GroupID(group.id), view: view, status: status))
+                PlacementRuntime(
+                    name: placement.name, group: GroupID(group.id), view: view, status: status, changedRows: changed))
         } catch {
             throw KMSError(.internalError, "a replica of placement \(placement.name) could not be made", cause: error)
         }
@@ -96,22 +121,48 @@ package final class PlacementController: Sendable {
         }
     }
 
+    // MARK: Leading
+
+    /// A group's condition when its members were all that they should be. Only its leader changes them, so this holds
+    /// for the rest of the term, and spares the shard a question after each write.
+    private struct SettledMembers {
+        let status: GroupStatus
+        let end = ContinuousClock.now + Trigger.resync * 2 / 3
+    }
+
     /// Proposals follow each other at once; a change of members needs time to take effect.
-    private func lead(_ runtime: PlacementRuntime, group: DirectoryGroup, in state: DirectoryState)
-        async throws(KMSError)
-    {
-        var last: LeaderStep?
-        while runtime.status.isLeader,
-            let status = await service.cluster.statuses().first(where: { $0.group == runtime.group }),
-            let step = LeaderStep(for: group, in: state, view: runtime.view, status: status), step != last
+    private func lead(_ runtime: PlacementRuntime, known: inout SettledMembers?) async throws(KMSError) -> NextPass {
+        guard runtime.status.isLeader else { return .settled }
+        let state = service.directory.state.narrowed(toGroup: runtime.group.rawValue)
+        guard let group = state.groups.first, !group.replicas.isEmpty, mustWipe(group) == nil else { return .settled }
+        let plan = MembershipPlan(voters: group.replicas.map { ReplicaID($0) })
+        let next = { LeaderStep(for: group, in: state, view: runtime.view, status: $0) }
+        if let known, .now < known.end, known.status.term == runtime.status.term,
+            plan.next(from: known.status) == .done, next(known.status) == nil
         {
+            return .settled
+        }
+        known = nil
+        var last: LeaderStep?
+        while runtime.status.isLeader, let status = await statuses.status(of: runtime.group) {
+            guard let step = next(status) else {
+                // No event tells that a learner has caught up.
+                guard plan.next(from: status) == .done else { return .soon }
+                known = SettledMembers(status: status)
+                return .settled
+            }
+            guard step != last, !Task.isCancelled else { break }
             last = step
             switch step {
-            case .propose(let body): _ = try await service.propose(body, at: runtime, for: "placement")
-            case .changeMembers(let change): return try await service.cluster.take(change, in: runtime.group)
-            case .tellDirectory(let body): return try await service.proposeToDirectory(body)
+            case .propose(let body):
+                _ = try await service.propose(body, at: runtime, for: "placement")
+                continue
+            case .changeMembers(let change): try await service.cluster.take(change, in: runtime.group)
+            case .tellDirectory(let body): try await service.proposeToDirectory(body)
             }
+            break
         }
+        return .soon
     }
 
     // MARK: Leaving
@@ -161,5 +212,25 @@ package final class PlacementController: Sendable {
         guard await GroupReport.ask(about: group, from: service)?.needsCaller == false else {
             throw KMSError(.invalidKeyState, "placement \(runtime.name) has not confirmed that this replica may go")
         }
+    }
+}
+
+extension DirectoryState {
+    /// With no other group and no other placement, so that what is looked up for each group is found at once.
+    fileprivate func narrowed(toGroup id: UInt64) -> DirectoryState {
+        var state = self
+        state.groups = Self.find(id, in: groups, by: \.id)
+        state.placements = state.groups.flatMap { Self.find($0.placement, in: placements, by: \.name) }
+        return state
+    }
+
+    /// Binary search: the view keeps the rows in order.
+    private static func find<Row, ID: Comparable>(_ wanted: ID, in rows: [Row], by id: (Row) -> ID) -> [Row] {
+        var (low, high) = (0, rows.count)
+        while low < high {
+            let middle = (low + high) / 2
+            if id(rows[middle]) < wanted { low = middle + 1 } else { high = middle }
+        }
+        return rows[low...].prefix(1).filter { id($0) == wanted }
     }
 }

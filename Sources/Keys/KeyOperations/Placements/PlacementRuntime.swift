@@ -10,10 +10,16 @@ package final class PlacementRuntime: Sendable {
     package let group: GroupID
     package let view: KeyView
     package let status: PublishedGroupStatus
+    let changedRows: ChangedRows
     let limiter = Mutex(RateLimiter())
     private let isHeld = Mutex(true)
 
-    package init(name: PlacementName, group: GroupID, view: KeyView, status: PublishedGroupStatus) {
+    /// `changedRows` is where the group's `TrackedReplica` notes its writes.
+    package init(
+        name: PlacementName, group: GroupID, view: KeyView, status: PublishedGroupStatus,
+        changedRows: ChangedRows = ChangedRows()
+    ) {
+        self.changedRows = changedRows
         self.name = name
         self.group = group
         self.view = view
@@ -42,13 +48,44 @@ package final class PlacementRuntime: Sendable {
 
 /// The placements of this node by name. Read on every call, changed almost never.
 package final class PlacementTable: Sendable {
-    private let table = Mutex<[PlacementName: PlacementRuntime]>([:])
+    private struct State {
+        var byName: [PlacementName: PlacementRuntime] = [:]
+        /// Nil after a change, until somebody asks.
+        var sorted: [PlacementRuntime]?
+        var triggers: [Trigger] = []
+    }
+
+    private let state = Mutex(State())
 
     package init() {}
 
-    package subscript(name: PlacementName) -> PlacementRuntime? { table.withLock { $0[name] } }
-    package var all: [PlacementRuntime] { table.withLock { $0.values.sorted { $0.name < $1.name } } }
+    package subscript(name: PlacementName) -> PlacementRuntime? { state.withLock { $0.byName[name] } }
+
+    /// By name.
+    package var all: [PlacementRuntime] {
+        state.withLock { state in
+            let sorted = state.sorted ?? state.byName.values.sorted { $0.name < $1.name }
+            state.sorted = sorted
+            return sorted
+        }
+    }
+
     /// Adds or replaces a placement.
-    package func insert(_ runtime: PlacementRuntime) { table.withLock { $0[runtime.name] = runtime } }
-    package func remove(_ name: PlacementName) { table.withLock { $0[name] = nil } }
+    package func insert(_ runtime: PlacementRuntime) { set(runtime, for: runtime.name) }
+    package func remove(_ name: PlacementName) { set(nil, for: name) }
+
+    /// A trigger that fires when a placement comes or goes.
+    func watch() -> Trigger {
+        let trigger = Trigger()
+        state.withLock { $0.triggers.append(trigger) }
+        return trigger
+    }
+
+    private func set(_ runtime: PlacementRuntime?, for name: PlacementName) {
+        let triggers = state.withLock { state in
+            (state.byName[name], state.sorted) = (runtime, nil)
+            return state.triggers
+        }
+        for trigger in triggers { trigger.fire() }
+    }
 }

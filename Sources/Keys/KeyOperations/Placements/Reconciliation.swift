@@ -5,16 +5,13 @@ import Raft
 // What the controllers of the directory and of placements share: they compare what is with what should be, and take one
 // step, again and again.
 
-/// Repeats a step until the task is cancelled. What it throws is told; the next try may succeed.
-func repeatUntilCancelled(
-    every pause: @autoclosure () -> Duration, observe: (String) -> Void, step: () async throws(KMSError) -> Void
-) async {
-    await repeatUntilCancelled(every: pause()) {
-        do throws(KMSError) {
-            try await step()
-        } catch {
-            observe("\(error)")
-        }
+/// Makes a pass. What it throws is told; the next try may succeed.
+func attemptPass(observe: (String) -> Void, _ pass: () async throws(KMSError) -> NextPass) async -> NextPass {
+    do throws(KMSError) {
+        return try await pass()
+    } catch {
+        observe("\(error)")
+        return .soon
     }
 }
 
@@ -54,25 +51,18 @@ extension ClusterNode {
 }
 
 extension PlacementTable {
-    /// Repeats a step for each placement while this node holds it, until cancelled. Each has a task of its own, so that
-    /// one without a quorum holds no other one up.
+    /// Repeats a step for each placement while this node holds it, until cancelled, whether anything changes or not.
+    /// All placements wake together.
     func maintainEach(
         every pause: Duration, makeStep: @escaping @Sendable (PlacementRuntime) -> () async -> Void
     ) async {
-        await withDiscardingTaskGroup { group in
-            var known: [PlacementRuntime] = []
-            await repeatUntilCancelled(every: pause) {
-                let present = all
-                for runtime in present where !known.contains(where: { $0 === runtime }) {
-                    group.addTask {
-                        let step = makeStep(runtime)
-                        while !Task.isCancelled, self[runtime.name] === runtime {
-                            await step()
-                            try? await Task.sleep(for: pause)
-                        }
-                    }
-                }
-                known = present
+        await runEach { runtime in
+            let step = makeStep(runtime)
+            await step()
+            try? await Task.sleep(for: pause)
+            await Trigger().run(pause: pause) { _ in
+                await step()
+                return .soon
             }
         }
     }

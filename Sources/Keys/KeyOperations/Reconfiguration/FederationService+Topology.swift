@@ -81,6 +81,7 @@ extension FederationService {
                 "nothing was changed, for this cannot be made so: \(plan.obstacles.joined(separator: "; "))")
         }
         var rest = plan
+        let end = ContinuousClock.now + min(.seconds(1), context.remaining / 2)
         for step in plan.steps {
             switch step.action {
             case .propose(let body): _ = try await service.proposeToDirectory(body, in: context)
@@ -93,6 +94,8 @@ extension FederationService {
                 return rest
             }
             rest.steps.removeFirst()
+            // The steps for hundreds of placements take longer than a call may.
+            if plan.caller.repeats, rest.steps.count > 32, .now >= end { break }
         }
         return rest
     }

@@ -84,6 +84,8 @@ package struct TopologySteps: Sendable {
     let cluster: ClusterRecord
     /// The nodes that the steps announce.
     var announced: [DirectoryNode] = []
+    /// Every step that was added, so that none is added twice.
+    private var added: Set<Step> = []
 
     init(_ seen: Observation, for caller: Caller) throws(KMSError) {
         guard let cluster = seen.state.cluster else {
@@ -113,8 +115,8 @@ package struct TopologySteps: Sendable {
 
     mutating func add(_ phase: Phase, _ text: String, _ action: Action = .wait) {
         let step = Step(text: text, action: action, phase: phase)
-        guard !steps.contains(step) else { return }
-        steps.insert(step, at: steps.firstIndex { $0.phase > phase } ?? steps.count)
+        guard added.insert(step).inserted else { return }
+        steps.insert(step, at: steps.lastIndex { $0.phase <= phase }.map { $0 + 1 } ?? 0)
     }
 
     mutating func refuse(_ difference: String, _ reason: String) {

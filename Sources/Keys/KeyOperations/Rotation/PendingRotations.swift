@@ -17,11 +17,6 @@ package struct PendingVersion: Hashable, Sendable {
 ///
 /// Nothing in it needs to survive the process: whoever begins anew waits longer, never too short.
 package final class PendingRotations: Sendable {
-    private struct Entry {
-        var placement: PlacementName
-        var pending: PendingVersion
-    }
-
     /// How long a placement's holders may serve unconfirmed state, and until when some may go by an earlier, longer
     /// bound.
     private struct Staleness {
@@ -30,7 +25,7 @@ package final class PendingRotations: Sendable {
     }
 
     private struct State {
-        var entries: [KeyID: Entry] = [:]
+        var entries: [PlacementName: [KeyID: PendingVersion]] = [:]
         var staleness: [PlacementName: Staleness] = [:]
     }
 
@@ -43,19 +38,18 @@ package final class PendingRotations: Sendable {
         _ version: KeyVersionNumber, of key: KeyID, in placement: PlacementName, index: UInt64, now: UInt64
     ) -> PendingVersion {
         state.withLock { state in
-            if let known = state.entries[key]?.pending, known.version == version { return known }
+            if let known = state.entries[placement]?[key], known.version == version { return known }
             let pending = PendingVersion(version: version, index: index, seenAt: now)
-            state.entries[key] = Entry(placement: placement, pending: pending)
+            state.entries[placement, default: [:]][key] = pending
             return pending
         }
     }
 
     /// Forgets what waits no longer.
     func keep(_ keys: [KeyID], of placement: PlacementName) {
+        let kept = Set(keys)
         state.withLock { state in
-            guard !state.entries.isEmpty else { return }
-            let kept = Set(keys)
-            state.entries = state.entries.filter { $0.value.placement != placement || kept.contains($0.key) }
+            state.entries[placement] = kept.isEmpty ? nil : state.entries[placement]?.filter { kept.contains($0.key) }
         }
     }
 

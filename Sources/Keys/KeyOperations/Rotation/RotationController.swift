@@ -13,8 +13,8 @@ package final class RotationController: Sendable {
 
     /// A call that rotates completes what it began; this long nobody else needs to, in nanoseconds.
     private static let grace: UInt64 = 1_000_000_000
-    /// Most versions that one pass completes.
-    private static let batch = 64
+    /// Most versions that are activated at a time.
+    private static let width = 64
 
     package init(service: KeyService, observe: @escaping @Sendable (any Error, PlacementName) -> Void) {
         self.service = service
@@ -27,13 +27,13 @@ package final class RotationController: Sendable {
 
     /// Works for all placements of this node until cancelled.
     package func run() async {
-        await repeatUntilCancelled(every: .milliseconds(250)) {
-            for runtime in service.placements.all { await maintain(runtime) }
+        await service.controlEach(pause: .milliseconds(250)) { [self] runtime, _ in
+            { await self.maintain(runtime) }
         }
     }
 
-    private func maintain(_ runtime: PlacementRuntime) async {
-        guard let record = runtime.view.placement else { return }
+    private func maintain(_ runtime: PlacementRuntime) async -> NextPass {
+        guard let record = runtime.view.placement else { return .settled }
         // In this order: what is seen to wait was written at an earlier time and up to the position read after it.
         let keys = runtime.view.pendingKeys
         let index = runtime.view.position.index.rawValue
@@ -46,21 +46,25 @@ package final class RotationController: Sendable {
             let pending = service.rotations.observe(version, of: key.id, in: runtime.name, index: index, now: now)
             if key.isEnabled, pending.age(at: now) >= Self.grace { waiting.append((key.name, pending)) }
         }
-        guard runtime.status.isLeader, !waiting.isEmpty else { return }
-        await complete(Array(waiting.prefix(Self.batch)), at: runtime)
+        guard runtime.status.isLeader, keys.contains(where: \.isEnabled) else { return .settled }
+        if !waiting.isEmpty { await complete(waiting, at: runtime) }
+        // Many that wait for a holder are read less often.
+        return .after(.microseconds(100) * keys.count)
     }
 
     private func complete(_ waiting: [(name: KeyName, pending: PendingVersion)], at runtime: PlacementRuntime) async {
         let index = waiting.map(\.pending.index).max() ?? 0
         let question = AppliedIndexQuery(placement: runtime.name, index: index, service: service)
         let left = await question.unanswered(of: runtime.view.holders, timeout: .seconds(1))
-        for (name, pending) in waiting where !Task.isCancelled {
-            let isOver = monotonicNanoseconds() >= service.rotations.expiry(of: pending, in: runtime.name)
-            guard left.isEmpty || isOver else { continue }
+        let now = monotonicNanoseconds()
+        let ready = waiting.filter { left.isEmpty || now >= service.rotations.expiry(of: $0.pending, in: runtime.name) }
+        _ = await runConcurrently(ready, width: Self.width) { [self] version in
             do {
-                try await activate(pending.version, of: name, at: runtime)
+                try await activate(version.pending.version, of: version.name, at: runtime)
+                return true
             } catch {
-                return observe(error, runtime.name)
+                observe(error, runtime.name)
+                return false
             }
         }
     }

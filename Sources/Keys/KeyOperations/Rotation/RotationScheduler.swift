@@ -1,0 +1,202 @@
+import Audit
+import Cluster
+import KeyCrypto
+import KeyModel
+import KeyReplication
+
+/// Adds a version to each key of a placement that has reached a bound; `RotationController` activates it.
+///
+/// Only the leader does so, since its clock dates the activation. It reads all keys once when it begins to lead, and a
+/// tenant's when that gets another default. Otherwise it looks at the keys that were written or whose time has come.
+struct RotationScheduler {
+    /// Keys that are read at once.
+    private static let page = 512
+    /// Most versions that wait for their activation: each pass of `RotationController` reads all of them.
+    private static let mostPending = 4096
+    /// Versions of a key that are left for people, who may need one after a compromise.
+    private static let spareVersions = 10
+
+    private let service: KeyService
+    private let runtime: PlacementRuntime
+    private let observe: @Sendable (any Error, PlacementName) -> Void
+    private var work = Work()
+
+    private struct Work {
+        /// The tenants' defaults, as their keys were judged by.
+        var defaults: [TenantName: RotationPolicy] = [:]
+        /// Tenants whose keys have to be read, the next one last, and how far that one is.
+        var tenants: [TenantName] = []
+        var cursor: KeyName?
+        /// Keys to look at, the next one last. Those that were only used are in the schedule already.
+        var keys: [KeyID] = []
+        var used: Set<KeyID> = []
+        var schedule = RotationSchedule()
+        var lastTime: Int64 = 0
+    }
+
+    private struct Due: Sendable {
+        let key: Key
+        let bound: String
+    }
+
+    init(
+        service: KeyService, runtime: PlacementRuntime, observe: @escaping @Sendable (any Error, PlacementName) -> Void
+    ) {
+        self.service = service
+        self.runtime = runtime
+        self.observe = observe
+    }
+
+    /// Works for some seconds at most.
+    mutating func pass() async -> NextPass {
+        guard runtime.status.isLeader, runtime.view.hasRotationPolicies, runtime.view.damage == nil else {
+            runtime.changedRows.stop()
+            work = Work()
+            return .settled
+        }
+        takeChanges()
+        let end = ContinuousClock.now + .seconds(2)
+        var room: Int?
+        while let due = nextPage() {
+            if !due.isEmpty {
+                let left = room ?? Self.mostPending - runtime.view.pendingKeys.count(where: \.isEnabled)
+                let rest = left > 0 ? await rotate(due) : due
+                work.keys += rest.map(\.key.id)
+                guard rest.isEmpty else { return .soon }
+                room = left - due.count
+            }
+            guard .now < end, runtime.status.isLeader, !Task.isCancelled else { return .soon }
+            await Task.yield()
+        }
+        return work.schedule.earliest.map { .after(.milliseconds($0 - service.wallClock())) } ?? .settled
+    }
+
+    // MARK: Finding
+
+    private mutating func takeChanges() {
+        let (view, now) = (runtime.view, service.wallClock())
+        defer { work.lastTime = now }
+        // Times from before the clock was set back would put rotations off. Each write of a key adds it to the
+        // schedule once more, so that is made anew before it grows without bound.
+        guard let batch = runtime.changedRows.take(), now >= work.lastTime - Milliseconds.minute,
+            work.schedule.count + work.keys.count <= 4 * view.keyCount + 1024
+        else {
+            let tenants = view.tenants
+            work = Work(tenants: tenants.map(\.name).reversed())
+            for tenant in tenants { work.defaults[tenant.name] = tenant.rotation }
+            return
+        }
+        work.keys += batch.keys
+        work.used.formUnion(batch.used)
+        for tenant in batch.tenants.flatMap(Self.tenants(in:)) where work.defaults[tenant.name] != tenant.rotation {
+            work.defaults[tenant.name] = tenant.rotation
+            // The last one may be half read.
+            if !work.tenants.dropLast().contains(tenant.name) { work.tenants.insert(tenant.name, at: 0) }
+        }
+    }
+
+    /// A row that cannot be read is the view's damage.
+    @inline(never)
+    private static func tenants(in bucket: [UInt8]) -> [Tenant] {
+        (try? Bucket(bytes: bucket).rows.map(Tenant.init(bytes:))) ?? []
+    }
+
+    /// Looks at some keys, and returns those that have reached a bound. Nil when there are none to look at.
+    private mutating func nextPage() -> [Due]? {
+        let (view, now) = (runtime.view, service.wallClock())
+        if !work.used.isEmpty {
+            let used = exchange(&work.used, with: [])
+            work.keys += used.filter { id in view.key(id).flatMap { bound(of: $0.key, now: now) } != nil }
+        }
+        if work.keys.isEmpty { work.keys = work.schedule.takeDue(now: now) }
+        let entries: [KeyEntry]
+        if !work.keys.isEmpty {
+            entries = Set(work.keys.suffix(Self.page)).compactMap { view.key($0) }
+            work.keys.removeLast(min(Self.page, work.keys.count))
+        } else if let tenant = work.tenants.last {
+            entries = view.keys(of: tenant, after: work.cursor, limit: Self.page)
+            work.cursor = entries.count == Self.page ? entries.last?.key.name : nil
+            if work.cursor == nil { work.tenants.removeLast() }
+        } else {
+            return nil
+        }
+        return entries.compactMap { judge($0.key, now: now) }
+    }
+
+    private func policy(of key: Key) -> RotationPolicy {
+        RotationPolicy(of: key, tenant: runtime.view.tenant(key.tenant))
+    }
+
+    private func bound(of key: Key, now: Int64) -> String? {
+        let policy = policy(of: key)
+        let usage = policy.uses > 0 || policy.bytes > 0 ? runtime.view.usage(of: key.id) : nil
+        return policy.reachedBound(of: key, usage: usage, now: now)
+    }
+
+    /// Schedules a key that is not due. One that cannot rotate now comes up again with the write that changes this.
+    private mutating func judge(_ key: Key, now: Int64) -> Due? {
+        guard let bound = bound(of: key, now: now) else {
+            if let since = key.primaryVersion?.activatedAt, key.pendingVersion == nil {
+                let (due, isEndless) = since.addingReportingOverflow(Int64(clamping: policy(of: key).age))
+                if !isEndless, due > max(since, now) { work.schedule.add(key.id, due: due, now: now) }
+            }
+            return nil
+        }
+        guard key.versions.count >= Key.mostVersions - Self.spareVersions else { return Due(key: key, bound: bound) }
+        observe(KMSError(.quotaExceeded, "key \(key.id) is due for rotation, and has too many versions"), runtime.name)
+        work.schedule.add(key.id, due: now + Milliseconds.minute, now: now)
+        return nil
+    }
+
+    // MARK: Rotating
+
+    /// Returns the keys that are left after a failure which would meet every further one too. A key that fails for a
+    /// reason of its own comes up again in a second.
+    private mutating func rotate(_ due: [Due]) async -> [Due] {
+        let (service, runtime, observe) = (service, runtime, observe)
+        var rest: [Due] = []
+        for (width, keys) in Dictionary(grouping: due, by: { Self.width(for: $0.key) }).sorted(by: { $0.key > $1.key })
+        {
+            guard rest.isEmpty else {
+                rest += keys
+                continue
+            }
+            rest = await runConcurrently(keys, width: width) { due in
+                do throws(KMSError) {
+                    try await Self.addVersion(to: due.key, by: due.bound, at: runtime, of: service)
+                } catch {
+                    observe(error, runtime.name)
+                    return ![.noLeader, .outcomeUnknown, .auditUnavailable, .sealed].contains(error.code)
+                }
+                return true
+            }
+        }
+        let (now, left) = (service.wallClock(), Set(rest.map(\.key.id)))
+        for key in due.map(\.key) where !left.contains(key.id) {
+            guard runtime.view.key(key.id)?.key.versions.count == key.versions.count else { continue }
+            work.schedule.add(key.id, due: now + 1000, now: now)
+        }
+        return rest
+    }
+
+    /// How many such keys rotate at a time. Asymmetric ones are made by the pools that callers use, too.
+    private static func width(for key: Key) -> Int {
+        if case .rsa = key.algorithm.keyType { return 1 }
+        return key.algorithm.keyType.isSymmetric ? 64 : 8
+    }
+
+    private static func addVersion(to key: Key, by bound: String, at runtime: PlacementRuntime, of service: KeyService)
+        async throws(KMSError)
+    {
+        try service.requireAudit()
+        try await service.auditedByItself(.rotateKey, at: runtime) { record in
+            record.describe(key.name)
+            (record.keyVersion, record.effect) = (UInt32(key.versions.count) + 1, "rotated by \(bound)")
+            var context = service.ownContext
+            // An RSA key takes seconds.
+            context.deadline += key.algorithm == .aes256 ? .zero : .seconds(20)
+            _ = try await service.addVersion(
+                to: key, expected: 0, at: runtime, idempotencyKey: [], in: context, record: &record)
+        }
+    }
+}
