@@ -11,7 +11,8 @@ struct ClavigerBench: AsyncParsableCommand {
         version: ProgramVersion.line(of: "claviger-bench"),
         subcommands: [
             CryptoCommand.self, WritesCommand.self, FailoverCommand.self, KillLoopCommand.self, HostileCommand.self,
-            FairnessCommand.self, TurnoverCommand.self, RestoreCommand.self,
+            FairnessCommand.self, TurnoverCommand.self, RestoreCommand.self, IdleCommand.self, KeysCommand.self,
+            CoresCommand.self,
         ])
 
     static func main() async { await Program(cleanUp: Cleanup.run).run(Self.self) }

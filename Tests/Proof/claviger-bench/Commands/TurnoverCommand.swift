@@ -114,7 +114,7 @@ struct TurnoverCommand: AsyncParsableCommand {
         _ = try await generator.run(plain)
         Progress.tell("load with a turnover")
         let with = try await generator.run(loads(on: population, seconds: Double(federation.limit))) {
-            let duration = try await turnOver(bench)
+            let duration = try await bench.turnOver()
             results.turnoverSeconds = (duration / .seconds(1)).rounded(to: 1)
         }.counts
         // The longest of more calls is longer by itself, so both phases last equally long.
@@ -135,17 +135,5 @@ struct TurnoverCommand: AsyncParsableCommand {
         }
         let tags = TagWorkload(keys: population.names, size: 32)
         return try population.workloads().map { ($0, plan(rate / 2)) } + [(tags, plan(writes))]
-    }
-
-    /// The time from the request until every holder has wiped the old epoch key.
-    private func turnOver(_ bench: BenchFederation) async throws -> Duration {
-        let old = try await bench.client.epochs(of: bench.placement).epochs.map(\.number)
-        let start = ContinuousClock.now
-        var status = try await bench.client.requestTurnover(of: bench.placement, tenantKeys: true)
-        while !status.complete || status.epochs.contains(where: { old.contains($0.number) }) {
-            try await Task.sleep(for: .milliseconds(100))
-            status = try await bench.client.epochs(of: bench.placement)
-        }
-        return .now - start
     }
 }

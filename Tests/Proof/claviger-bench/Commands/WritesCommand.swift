@@ -1,6 +1,5 @@
 import ArgumentParser
 import FoundationEssentials
-import ProgramSupport
 import TestSupport
 
 /// `claviger-bench writes`
@@ -30,16 +29,16 @@ struct WritesCommand: AsyncParsableCommand {
     @Flag(help: "Measures etcd alone.")
     var onlyEtcd = false
 
-    @Option(help: "The etcd program.")
-    var etcd = "/usr/bin/etcd"
+    @Flag(help: "etcd has mutual TLS for clients and peers, as kubeadm sets it up.")
+    var etcdTls = false
 
-    @Option(help: "The first of six ports for etcd.")
-    var etcdPort = 19_500
+    @OptionGroup var etcd: EtcdOptions
 
     func validate() throws {
         guard (1...10_000).contains(keys), (16...256).contains(size) else {
             throw ValidationError("--keys is from 1 to 10000, --size from 16 to 256")
         }
+        if etcdTls, !againstEtcd, !onlyEtcd { throw ValidationError("--etcd-tls needs --against-etcd or --only-etcd") }
     }
 
     /// Claviger's figures over etcd's, each the mean of two measurements.
@@ -51,18 +50,30 @@ struct WritesCommand: AsyncParsableCommand {
         let p50Ratio: Double
         let p99Ratio: Double
         let cpuPerWriteRatio: Double?
+
+        init(_ comparison: Comparison) {
+            shape = comparison.ours[0].shape
+            claviger = comparison.ours.map(\.callsPerSecond)
+            etcd = comparison.theirs.map(\.callsPerSecond)
+            rateRatio = comparison.ratio(\.callsPerSecond) ?? 0
+            p50Ratio = comparison.ratio(\.latencyMicroseconds.p50) ?? 0
+            p99Ratio = comparison.ratio(\.latencyMicroseconds.p99) ?? 0
+            cpuPerWriteRatio = comparison.ratio(\.allServersMicrosecondsPerCall)
+        }
     }
 
     private struct Results: Encodable {
         let leader: String?
         let valueBytes: Int
         let etcdVersion: String?
+        let etcdHasTLS: Bool?
         let measurements: [Measurement]
         let ratios: [Ratio]
     }
 
     func run() async throws {
         let started = Date()
+        if againstEtcd || onlyEtcd { try etcd.check() }
         if onlyEtcd { return try await runEtcd(started) }
         let bench = try await BenchFederation.open(federation)
         let machine = Machine(directory: bench.directory)
@@ -70,82 +81,52 @@ struct WritesCommand: AsyncParsableCommand {
         let ours = try await bench.generator(for: bench.node(leader))
         let tags = try await TagWorkload(bench, keys: keys, size: size)
         var results: [Measurement] = []
-        var ratios: [Ratio] = []
+        var comparisons: [Comparison] = []
         var version: String?
         if againstEtcd {
-            let cluster = try await startEtcd(TemporaryDirectory(isKept: federation.keep))
+            let cluster = try await etcd.start(in: TemporaryDirectory(isKept: federation.keep), hasTLS: etcdTls)
             version = cluster.version
             let theirs = try await cluster.generator()
             let puts = EtcdPutWorkload(keys: keys, size: size)
-            for shape in shapes {
-                var round: [Measurement] = []
-                for isOurs in [true, false, false, true] {
-                    let workload: any Workload = isOurs ? tags : puts
-                    round.append(try await measure(isOurs ? ours : theirs, workload, shape))
-                }
-                results += round
-                ratios.append(Self.ratio(shape, round))
+            for plan in shapes.map(load.plan) {
+                comparisons.append(
+                    try await Comparison(
+                        ours: { try await ours.measure(tags, plan) }, theirs: { try await theirs.measure(puts, plan) }))
             }
+            results = comparisons.flatMap(\.measurements)
         } else {
-            for shape in shapes { results.append(try await measure(ours, tags, shape)) }
+            for shape in shapes { results.append(try await ours.measure(tags, load.plan(shape))) }
         }
         if create {
-            for shape in shapes { results.append(try await measure(ours, CreateWorkload(bench), shape)) }
+            for shape in shapes { results.append(try await ours.measure(CreateWorkload(bench), load.plan(shape))) }
         }
         await bench.close()
-        try emit(
-            Results(leader: leader, valueBytes: size, etcdVersion: version, measurements: results, ratios: ratios),
-            started, machine)
-    }
-
-    private func startEtcd(_ directory: TemporaryDirectory) async throws -> EtcdCluster {
-        try await EtcdCluster.start(program: etcd, directory: directory.path, port: etcdPort)
+        try emit(results, comparisons, leader: leader, etcdVersion: version, started, machine)
     }
 
     private func runEtcd(_ started: Date) async throws {
         Cleanup.arm(limit: federation.limit)
         let directory = try TemporaryDirectory(isKept: federation.keep)
         let machine = Machine(directory: directory.path)
-        let cluster = try await startEtcd(directory)
+        let cluster = try await etcd.start(in: directory, hasTLS: etcdTls)
         let generator = try await cluster.generator()
         var results: [Measurement] = []
         for shape in shapes {
-            results.append(try await measure(generator, EtcdPutWorkload(keys: keys, size: size), shape))
+            results.append(try await generator.measure(EtcdPutWorkload(keys: keys, size: size), load.plan(shape)))
         }
         try await blocking { Cleanup.run() }
-        try emit(
-            Results(leader: nil, valueBytes: size, etcdVersion: cluster.version, measurements: results, ratios: []),
-            started, machine)
+        try emit(results, [], leader: nil, etcdVersion: cluster.version, started, machine)
     }
 
-    private func emit(_ results: Results, _ started: Date, _ machine: Machine) throws {
-        try Report("writes", started: started, machine: machine, results)
-            .emit(federation.output, titles: Measurement.titles, rows: results.measurements.map(\.row))
-        if federation.output == .table {
-            for ratio in results.ratios { try Console.say("\(ratio.shape): \(ratio.rateRatio) times the rate of etcd") }
-        }
-    }
-
-    private func measure(
-        _ generator: LoadGenerator, _ workload: any Workload, _ shape: LoadShape
-    ) async throws -> Measurement {
-        let result = try await generator.measure(workload, load.plan(shape))
-        Progress.tell(result.row.joined(separator: "  "))
-        return result
-    }
-
-    private static func ratio(_ shape: LoadShape, _ round: [Measurement]) -> Ratio {
-        let ours = round.filter { $0.subject == "claviger" }
-        let theirs = round.filter { $0.subject == "etcd" }
-        func ratio(_ value: (Measurement) -> Double) -> Double {
-            let below = theirs.map(value).reduce(0, +)
-            return below > 0 ? (ours.map(value).reduce(0, +) / below).rounded(to: 2) : 0
-        }
-        let hasTimes = (ours + theirs).allSatisfy { $0.allServersMicrosecondsPerCall != nil }
-        return Ratio(
-            shape: shape.description, claviger: ours.map(\.callsPerSecond), etcd: theirs.map(\.callsPerSecond),
-            rateRatio: ratio(\.callsPerSecond), p50Ratio: ratio(\.latencyMicroseconds.p50),
-            p99Ratio: ratio(\.latencyMicroseconds.p99),
-            cpuPerWriteRatio: hasTimes ? ratio { $0.allServersMicrosecondsPerCall ?? 0 } : nil)
+    private func emit(
+        _ measurements: [Measurement], _ comparisons: [Comparison], leader: String?, etcdVersion: String?,
+        _ started: Date, _ machine: Machine
+    ) throws {
+        let results = Results(
+            leader: leader, valueBytes: size, etcdVersion: etcdVersion, etcdHasTLS: etcdVersion == nil ? nil : etcdTls,
+            measurements: measurements, ratios: comparisons.map(Ratio.init))
+        let report = Report("writes", started: started, machine: machine, results)
+        try report.emit(federation.output, titles: Measurement.titles, rows: measurements.map(\.row))
+        try report.append(federation.output, titles: Comparison.titles(over: "etcd"), rows: comparisons.map(\.row))
     }
 }

@@ -5,13 +5,15 @@ import Glibc
 import LocalDeployment
 import NIOCore
 import NIOPosix
+import NIOSSL
 import SwiftProtobuf
+import TestSupport
 import UnaryGRPC
 
-/// Three members of etcd on this machine, with its default timers and without TLS: the measure for replicated writes.
+/// Three members of etcd on this machine, with its default timers: the measure for replicated writes.
 struct EtcdCluster: Sendable {
     private struct Member: Sendable {
-        let clientPort: Int
+        let target: LoadTarget
         let pid: Int32
     }
 
@@ -21,15 +23,23 @@ struct EtcdCluster: Sendable {
     var pids: [Int32] { members.map(\.pid) }
 
     /// Starts the members in `directory`, on six ports from `port` on.
-    static func start(program: String, directory: String, port: Int) async throws -> EtcdCluster {
-        guard access(program, X_OK) == 0 else {
-            throw BenchFailure("\(program): there is no such program; apt-get install etcd-server, or --etcd PATH")
+    ///
+    /// - Parameter hasTLS: whether clients and peers need TLS and a certificate, as under kubeadm.
+    static func start(program: String, directory: String, port: Int, hasTLS: Bool) async throws -> EtcdCluster {
+        let identity = hasTLS ? try await blocking { try LoopbackIdentity(in: directory) } : nil
+        let tls = try identity?.clientContext(showsCertificate: true)
+        let security = ["--", "--peer-"].flatMap { side -> [String] in
+            guard let identity else { return [] }
+            return [
+                "\(side)cert-file", identity.certificate, "\(side)key-file", identity.key,
+                "\(side)trusted-ca-file", identity.authority, "\(side)client-cert-auth=true",
+            ]
         }
-        let cluster = (0..<3).map { "m\($0)=http://127.0.0.1:\(port + 3 + $0)" }.joined(separator: ",")
+        let host = hasTLS ? "https://127.0.0.1" : "http://127.0.0.1"
+        let cluster = (0..<3).map { "m\($0)=\(host):\(port + 3 + $0)" }.joined(separator: ",")
         var members: [Member] = []
         for index in 0..<3 {
-            let client = "http://127.0.0.1:\(port + index)"
-            let peer = "http://127.0.0.1:\(port + 3 + index)"
+            let (client, peer) = ("\(host):\(port + index)", "\(host):\(port + 3 + index)")
             let process = try DetachedProcess.spawn(
                 program,
                 arguments: [
@@ -37,9 +47,11 @@ struct EtcdCluster: Sendable {
                     "--advertise-client-urls", client, "--listen-peer-urls", peer, "--initial-advertise-peer-urls",
                     peer,
                     "--initial-cluster", cluster, "--initial-cluster-state", "new", "--initial-cluster-token", "bench",
-                ], log: "\(directory)/etcd-\(index).log")
+                ] + security, log: "\(directory)/etcd-\(index).log")
             Cleanup.add { process.stop() }
-            members.append(Member(clientPort: port + index, pid: process.pid))
+            let secure = tls.map { LoadTarget.http2(HTTP2Target(port: port + index, tls: $0, encoding: .grpc)) }
+            members.append(
+                Member(target: secure ?? .unary(.cleartext(host: "127.0.0.1", port: port + index)), pid: process.pid))
         }
         return EtcdCluster(members: members, version: Self.version(in: "\(directory)/etcd-0.log"))
     }
@@ -61,9 +73,7 @@ struct EtcdCluster: Sendable {
                 if let status = try? await status(of: member), status.leader != 0,
                     status.leader == status.header.memberID
                 {
-                    return LoadGenerator(
-                        subject: "etcd", target: .cleartext(host: "127.0.0.1", port: member.clientPort),
-                        server: [member.pid], servers: pids)
+                    return LoadGenerator(subject: "etcd", target: member.target, server: [member.pid], servers: pids)
                 }
             }
             try await Task.sleep(for: .milliseconds(250))
@@ -72,21 +82,10 @@ struct EtcdCluster: Sendable {
     }
 
     private func status(of member: Member) async throws -> Etcdserverpb_StatusResponse {
-        var configuration = UnaryClientConfiguration()
-        configuration.waitsForReady = true
-        let client = try UnaryClient(
-            target: .cleartext(host: "127.0.0.1", port: member.clientPort), configuration: configuration,
-            eventLoop: MultiThreadedEventLoopGroup.singleton.any())
-        let answer: Result<ByteBuffer, GRPCStatus>
-        do {
-            answer = .success(
-                try await client.call(
-                    "/etcdserverpb.Maintenance/Status", ByteBuffer(), deadline: .now() + .seconds(2)))
-        } catch {
-            answer = .failure(error)
-        }
-        await client.close()
-        return try Etcdserverpb_StatusResponse(serializedBytes: Array(try answer.get().readableBytesView))
+        let reply = try await member.target.reply(
+            to: "/etcdserverpb.Maintenance/Status", ByteBuffer(), on: MultiThreadedEventLoopGroup.singleton.any(),
+            within: .seconds(2))
+        return try Etcdserverpb_StatusResponse(serializedBytes: Array(reply.readableBytesView))
     }
 }
 

@@ -52,7 +52,8 @@ extension BenchFederation {
 
     /// A generator of load for one node.
     func generator(for node: BenchNode) -> LoadGenerator {
-        LoadGenerator(subject: "claviger", target: node.target, server: node.pid.map { [$0] } ?? [], servers: pids)
+        LoadGenerator(
+            subject: "claviger", target: .unary(node.target), server: node.pid.map { [$0] } ?? [], servers: pids)
     }
 }
 

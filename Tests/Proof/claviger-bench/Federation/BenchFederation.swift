@@ -25,12 +25,18 @@ struct BenchFederation: Sendable {
 
     /// Finds the federation or starts one, and waits until the placement serves.
     ///
-    /// - Parameter absent: a node that is not started with the others.
-    static func open(_ options: FederationOptions, without absent: String? = nil) async throws -> BenchFederation {
+    /// - Parameters:
+    ///   - topology: the text of one, in place of the file that the options name.
+    ///   - absent: a node that is not started with the others.
+    static func open(
+        _ options: FederationOptions, topology: String? = nil, without absent: String? = nil
+    ) async throws -> BenchFederation {
         Cleanup.arm(limit: options.limit)
         let federation: BenchFederation
         if options.isOwn {
-            federation = try await started(options, without: absent)
+            let file = options.topology ?? "topology/local.yaml"
+            let text = try topology ?? TextFile.read(file, limit: FederationTopology.fileLimit)
+            federation = try await started(options, topology: text, without: absent)
         } else if let directory = options.directory {
             let layout = try LocalLayout(directory)
             guard let topology = layout.recordedTopologyPath() else {
@@ -47,26 +53,34 @@ struct BenchFederation: Sendable {
     }
 
     private static func started(
-        _ options: FederationOptions, without absent: String?
+        _ options: FederationOptions, topology: String, without absent: String?
     ) async throws -> BenchFederation {
         let directory = try TemporaryDirectory(isKept: options.keep).path
         let path = "\(directory)/topology.yaml"
-        let topology = options.topology ?? "topology/local.yaml"
-        let text = try PortShift.apply(
-            options.portOffset, to: try TextFile.read(topology, limit: FederationTopology.fileLimit))
-        try PrivateFile.write(text, to: path)
+        try PrivateFile.write(try PortShift.apply(options.portOffset, to: topology), to: path)
         let local = try LocalFederation(topologyPath: path, layout: try LocalLayout("\(directory)/local"))
         Cleanup.add { _ = LocalProcess.stop(local.topology.nodes.map { local.process(of: $0) }) }
         let running = RunningFederation(local, daemon: try options.daemonPath())
         try await running.begin(without: absent.map { [$0] } ?? [], progress: Progress.tell)
         let federation = try await connected(to: running, options)
         try await running.applyTopology(by: federation.client)
-        let caller = try local.layout.identity(named: "admin").summary().identity?.uri ?? ""
-        try await retrying("the policy is not taken") {
-            _ = try await federation.client.putPolicy(
-                placement: options.placement, name: "bench", document: policy(for: caller), timeout: .seconds(5))
-        }
+        try await federation.allowCaller(in: options.placement)
         return federation
+    }
+
+    /// The nodes, which must run on this machine.
+    func running() throws -> RunningFederation {
+        guard let local else { throw BenchFailure("no node runs on this machine") }
+        return local
+    }
+
+    /// Puts the policy that the measurements need into a placement of a federation that was started here.
+    func allowCaller(in placement: String) async throws {
+        let caller = try running().local.layout.identity(named: "admin").summary().identity?.uri ?? ""
+        try await retrying("the policy of \(placement) is not taken") {
+            _ = try await client.putPolicy(
+                placement: placement, name: "bench", document: Self.policy(for: caller), timeout: .seconds(5))
+        }
     }
 
     /// The caller makes and uses the keys of every tenant.

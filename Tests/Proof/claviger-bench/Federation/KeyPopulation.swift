@@ -13,14 +13,9 @@ struct KeyPopulation: Sendable {
     init(keys: Int, tenants: Int, in bench: BenchFederation) async throws {
         let run = RunName.make()
         names = (0..<keys).map { "\(bench.placement)/bench-\($0 % tenants)/t\(run)-\($0)" }.shuffled()
-        try await withThrowingTaskGroup(of: Void.self) { [names] group in
-            for (index, name) in names.enumerated() {
-                if index >= 64 { try await group.next() }
-                if index % 10_000 == 0 { Progress.tell("\(index) of \(keys) keys made") }
-                group.addTask { _ = try await bench.client.createKey(name, timeout: .seconds(30)) }
-            }
-            try await group.waitForAll()
-        }
+        try await KeyCreator.create(names.indices, in: bench) { [names] in names[$0] }
+        // The Encrypts may go to any holder.
+        try await bench.waitUntilHoldersApplied()
         for range in batches {
             for item in try await bench.client.encryptBatch(names[range].map(Self.request), timeout: .seconds(30)) {
                 guard item.hasResult else { throw BenchFailure("a new key does not encrypt: \(item.status.message)") }

@@ -3,7 +3,7 @@ import UnaryGRPC
 
 /// One connection's share of the load. Confined to its client's loop.
 final class LoadConnection {
-    private let client: UnaryClient
+    private let client: any LoadClient
     private let workload: any Workload
     private let tally: Tally
     private let plan: LoadPlan
@@ -13,7 +13,7 @@ final class LoadConnection {
     private let idlePromise: EventLoopPromise<Void>
 
     init(
-        client: UnaryClient, workload: any Workload, tally: Tally, plan: LoadPlan, end: LoadEnd, index: Int
+        client: any LoadClient, workload: any Workload, tally: Tally, plan: LoadPlan, end: LoadEnd, index: Int
     ) {
         self.client = client
         self.workload = workload
@@ -40,7 +40,7 @@ final class LoadConnection {
         let start = due ?? .now()
         // The callback runs on the client's loop, where this object lives.
         let bound = NIOLoopBound(self, eventLoop: client.eventLoop)
-        client.call(workload.method, message, deadline: .now() + plan.callTimeout) { result in
+        client.send(workload.method, message, deadline: .now() + plan.callTimeout) { result in
             bound.value.ended(start: start, isOpen: due != nil, result)
         }
     }

@@ -1,19 +1,25 @@
 import NIOCore
 import NIOPosix
-import UnaryGRPC
+import Synchronization
 
 /// Loads one server over its own connections and says what came of it.
 struct LoadGenerator: Sendable {
-    /// Name of what is measured: `claviger` or `etcd`.
+    /// Name of what is measured: `claviger`, `etcd` or `openbao`.
     let subject: String
-    let target: UnaryTarget
+    let target: LoadTarget
     /// The process that serves the calls, and all that work for it, if known.
     var server: [Int32] = []
     var servers: [Int32] = []
 
+    /// Numbers the connections of the whole run. A request number that came twice would repeat an idempotency key, and
+    /// the node would answer from its record instead of writing.
+    private static let connectionCount = Atomic(0)
+
     func measure(_ workload: any Workload, _ plan: LoadPlan) async throws -> Measurement {
         let (counts, used) = try await run([(workload, plan)])
-        return Measurement(subject: subject, workload: workload, plan: plan, counts: counts[0], used: used)
+        let result = Measurement(subject: subject, workload: workload, plan: plan, counts: counts[0], used: used)
+        Progress.tell(result.row.joined(separator: "  "))
+        return result
     }
 
     /// Runs loads side by side, each on connections and threads of its own, for the times of the first plan.
@@ -22,17 +28,17 @@ struct LoadGenerator: Sendable {
         _ loads: [(any Workload, LoadPlan)], during event: (() async throws -> Void)? = nil
     ) async throws -> (counts: [Tally.Counts], used: Usage) {
         let groups = loads.map { MultiThreadedEventLoopGroup(numberOfThreads: $1.threads) }
-        var clients: [[UnaryClient]] = []
+        var clients: [[any LoadClient]] = []
         for ((_, plan), group) in zip(loads, groups) { clients.append(try await connect(plan, group)) }
         let (start, times) = (NIODeadline.now() + .milliseconds(20), loads[0].1)
         let window = (start + times.warmup)..<(start + times.warmup + times.duration)
         let end = LoadEnd(window.upperBound)
         let running = zip(loads, clients).map { load, clients in
-            let byLoop = Dictionary(grouping: zip(0..., clients)) { ObjectIdentifier($1.eventLoop) }.values
+            let byLoop = Dictionary(grouping: clients) { ObjectIdentifier($0.eventLoop) }.values
             let share = (load.1.rate ?? 0) / Double(byLoop.count)
             return byLoop.map {
                 Self.start(
-                    $0, load.0, load.1, on: $0[0].1.eventLoop, rate: share, start: start, window: window, end: end)
+                    $0, load.0, load.1, on: $0[0].eventLoop, rate: share, start: start, window: window, end: end)
             }
         }
         let before = try await usage(at: window.lowerBound)
@@ -50,35 +56,26 @@ struct LoadGenerator: Sendable {
         return (counts, after - before)
     }
 
-    /// Makes all connections and one call to be sure of each.
-    private func connect(_ plan: LoadPlan, _ group: MultiThreadedEventLoopGroup) async throws -> [UnaryClient] {
-        var configuration = UnaryClientConfiguration()
-        configuration.maximumInFlight = 65_536
-        configuration.waitsForReady = true
-        configuration.connectTimeout = .seconds(5)
-        let clients = try (0..<plan.shape.connections).map { _ in
-            try UnaryClient(target: target, configuration: configuration, eventLoop: group.next())
-        }
-        for client in clients {
-            do {
-                // A method that no server has: the answer only shows that the connection carries calls.
-                _ = try await client.call("/claviger.bench/Hello", ByteBuffer(), deadline: .now() + .seconds(10))
-            } catch  where error.code == .deadlineExceeded || error.code == .unavailable {
-                throw BenchFailure("\(subject): cannot connect: \(error.message)")
-            } catch {}
+    private func connect(_ plan: LoadPlan, _ group: MultiThreadedEventLoopGroup) async throws -> [any LoadClient] {
+        var clients: [any LoadClient] = []
+        do {
+            for _ in 0..<plan.shape.connections { clients.append(try await target.connect(on: group.next())) }
+        } catch {
+            throw BenchFailure("\(subject): cannot connect: \(error)")
         }
         return clients
     }
 
     private static func start(
-        _ clients: [(Int, UnaryClient)], _ workload: any Workload, _ plan: LoadPlan, on loop: any EventLoop,
+        _ clients: [any LoadClient], _ workload: any Workload, _ plan: LoadPlan, on loop: any EventLoop,
         rate: Double, start: NIODeadline, window: Range<NIODeadline>, end: LoadEnd
     ) -> EventLoopFuture<Tally.Counts> {
         loop.flatScheduleTask(deadline: start) {
             let tally = Tally(window: window)
-            let connections = clients.map { index, client in
+            let connections = clients.map { client in
                 LoadConnection(
-                    client: client, workload: workload, tally: tally, plan: plan, end: end, index: index)
+                    client: client, workload: workload, tally: tally, plan: plan, end: end,
+                    index: connectionCount.add(1, ordering: .relaxed).oldValue)
             }
             if plan.rate == nil {
                 for connection in connections { connection.startClosedLoop() }

@@ -59,6 +59,13 @@ struct Measurement: Encodable, Sendable {
         allServersMicrosecondsPerCall = used.servers > 0 ? perCall(used.servers) : nil
     }
 
+    /// Throws if a call failed or none was answered: such figures compare with nothing.
+    func check() throws {
+        let load = "\(operation) \(shape) of \(subject)"
+        if let (error, count) = errors.first { throw BenchFailure("\(load): \(count) calls failed with \(error)") }
+        if calls == 0 { throw BenchFailure("\(load): no call was answered") }
+    }
+
     static let titles = [
         "subject", "operation", "shape", "loop", "calls/s", "items/s", "p50 us", "p90", "p99", "p99.9", "max", "errors",
         "client us/call", "server", "all",

@@ -24,8 +24,9 @@ enum Cleanup {
         for step in taken.reversed() { step() }
     }
 
-    /// Ends the program in order when it is interrupted or has run for `seconds`.
+    /// Ends the program in order when it is interrupted or has run for `seconds`. The first call counts.
     static func arm(limit seconds: Int) {
+        guard guards.withLock({ $0 == nil }) else { return }
         let queue = DispatchQueue(label: "cleanup")
         var sources: [any DispatchSourceProtocol] = []
         for number in [SIGINT, SIGTERM, SIGHUP] {

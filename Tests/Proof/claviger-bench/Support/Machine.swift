@@ -24,6 +24,9 @@ struct Machine: Encodable {
         syncMicroseconds = Self.syncTime(in: directory)
     }
 
+    /// For a measurement of several federations, before the first.
+    static func probe() throws -> Machine { Machine(directory: try TemporaryDirectory(isKept: false).path) }
+
     private static func syncTime(in directory: String) -> Double {
         let path = "\(directory)/sync-probe"
         let file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)

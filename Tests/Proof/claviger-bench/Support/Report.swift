@@ -28,6 +28,17 @@ struct Report<Results: Encodable>: Encodable {
             encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
             return try Console.say(String(decoding: try encoder.encode(self), as: UTF8.self))
         }
+        try say(titles, rows)
+    }
+
+    /// Prints a further table, if there are rows and the format has tables.
+    func append(_ format: OutputFormat, titles: [String], rows: [[String]]) throws {
+        guard format == .table, !rows.isEmpty else { return }
+        try Console.say("")
+        try say(titles, rows)
+    }
+
+    private func say(_ titles: [String], _ rows: [[String]]) throws {
         let lines = [titles.map { $0.uppercased() }] + rows
         let widths = titles.indices.map { column in lines.map { $0[column].count }.max() ?? 0 }
         for line in lines {

@@ -1,0 +1,31 @@
+/// One load on Claviger and on another system, twice each. The order (ours, theirs, theirs, ours) cancels a steady
+/// drift of the machine's speed.
+struct Comparison {
+    let measurements: [Measurement]
+    var ours: [Measurement] { [measurements[0], measurements[3]] }
+    var theirs: [Measurement] { [measurements[1], measurements[2]] }
+
+    init(ours: () async throws -> Measurement, theirs: () async throws -> Measurement) async throws {
+        measurements = [try await ours(), try await theirs(), try await theirs(), try await ours()]
+    }
+
+    /// Claviger's mean over the other's. Nil if a figure is absent, or the other's are zero.
+    func ratio(_ figure: (Measurement) -> Double?) -> Double? {
+        let (above, below) = (ours.compactMap(figure), theirs.compactMap(figure))
+        guard above.count == 2, below.count == 2, below[0] + below[1] > 0 else { return nil }
+        return ((above[0] + above[1]) / (below[0] + below[1])).rounded(to: 2)
+    }
+
+    /// The titles of `row`.
+    static func titles(over other: String) -> [String] {
+        ["over \(other)", "shape", "rate", "p50", "p99", "CPU of the asked", "CPU of all"]
+    }
+
+    var row: [String] {
+        let ratios = [
+            ratio(\.callsPerSecond), ratio(\.latencyMicroseconds.p50), ratio(\.latencyMicroseconds.p99),
+            ratio(\.serverMicrosecondsPerCall), ratio(\.allServersMicrosecondsPerCall),
+        ]
+        return [measurements[0].operation, measurements[0].shape] + ratios.map { $0?.description ?? "-" }
+    }
+}

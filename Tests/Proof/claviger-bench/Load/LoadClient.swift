@@ -1,0 +1,71 @@
+import NIOCore
+import UnaryGRPC
+
+/// One connection that carries a load, whatever its protocol.
+protocol LoadClient: Sendable {
+    var eventLoop: any EventLoop { get }
+    /// Called on `eventLoop`, where the completion runs too.
+    func send(_ method: String, _ message: ByteBuffer, deadline: NIODeadline, then: @escaping UnaryClient.Completion)
+    func close() async
+}
+
+extension UnaryClient: LoadClient {
+    func send(_ method: String, _ message: ByteBuffer, deadline: NIODeadline, then: @escaping Completion) {
+        call(method, message, deadline: deadline, completion: then)
+    }
+}
+
+extension LoadClient {
+    /// One call beside a load.
+    func reply(to method: String, _ message: ByteBuffer, within time: TimeAmount) async throws -> ByteBuffer {
+        let promise = eventLoop.makePromise(of: ByteBuffer.self)
+        eventLoop.execute {
+            send(method, message, deadline: .now() + time) { promise.completeWith($0.mapError { $0 }) }
+        }
+        return try await promise.futureResult.get()
+    }
+}
+
+/// A server, and the client that reaches it.
+enum LoadTarget: Sendable {
+    case unary(UnaryTarget)
+    /// For servers that `UnaryClient` cannot reach: it speaks gRPC only, and no TLS below 1.3.
+    case http2(HTTP2Target)
+
+    /// Returns when the connection carries calls.
+    func connect(on loop: any EventLoop) async throws -> any LoadClient {
+        switch self {
+        case .http2(let target):
+            return try await HTTP2Client(target, on: loop)
+        case .unary(let target):
+            var configuration = UnaryClientConfiguration()
+            configuration.maximumInFlight = 65_536
+            configuration.waitsForReady = true
+            configuration.connectTimeout = .seconds(5)
+            let client = try UnaryClient(target: target, configuration: configuration, eventLoop: loop)
+            do {
+                // No server has this method: the answer only shows that the connection carries calls.
+                _ = try await client.call("/claviger.bench/Hello", ByteBuffer(), deadline: .now() + .seconds(10))
+            } catch  where error.code == .deadlineExceeded || error.code == .unavailable {
+                await client.close()
+                throw BenchFailure(error.message)
+            } catch {}
+            return client
+        }
+    }
+
+    /// One call on a connection of its own.
+    func reply(
+        to method: String, _ message: ByteBuffer, on loop: any EventLoop, within time: TimeAmount
+    ) async throws -> ByteBuffer {
+        let client = try await connect(on: loop)
+        do {
+            let reply = try await client.reply(to: method, message, within: time)
+            await client.close()
+            return reply
+        } catch {
+            await client.close()
+            throw error
+        }
+    }
+}
