@@ -237,7 +237,7 @@ let package = Package(
             dependencies: [
                 "Addressing", "Files", "UnaryGRPC", "ClientAPI", "EtcdClient", "ProgramSupport", "Topology", "Identity",
                 "LocalDeployment", "FederationHarness", "Adversary", "TestSupport", nio, nioPosix, protobuf, arguments,
-                histogram,
+                histogram, nioHPACK, nioHTTP2, nioSSL,
             ]),
 
         // Tests, one target per module
@@ -301,7 +301,7 @@ let package = Package(
             name: "KeyOperationsTests",
             dependencies: [
                 "Addressing", "Raft", "KeyModel", "Wire", "KeyCrypto", "Audit", "Topology", "Storage", "Peering",
-                "Cluster", "KeyReplication", "KeyOperations", "TestSupport", "Identity", "Compliance", logging,
+                "Cluster", "KeyReplication", "KeyOperations", "TestSupport", "Identity", "Compliance", logging, grdb,
             ]),
         .testTarget(
             name: "NodeEndpointsTests",
@@ -393,9 +393,9 @@ for target in package.targets where target.type != .system {
     ]
 }
 
-// Their small functions and generic state machines run for every write. Other modules can inline and specialize what
-// is `package` only with this flag.
-for target in package.targets where ["Bytes", "KeyModel", "Raft"].contains(target.name) {
+// Indices, terms and the core's properties are read all over for every message. Other modules can inline what is
+// `package` only with this flag.
+for target in package.targets where target.name == "Raft" {
     target.swiftSettings?.append(.unsafeFlags(["-enable-cmo-everything"]))
 }
 

@@ -17,7 +17,8 @@ package enum NameRules {
 
     /// Printable ASCII from space to tilde, within `lengths` bytes.
     package static func isPrintable(_ text: String, _ lengths: ClosedRange<Int>) -> Bool {
-        lengths.contains(text.utf8.count) && text.utf8.allSatisfy { (0x20...0x7e).contains($0) }
+        var text = text
+        return text.withUTF8 { bytes in lengths.contains(bytes.count) && bytes.allSatisfy { $0 >= 0x20 && $0 <= 0x7e } }
     }
 
     /// Byte order of two texts, the order of every sorted list in the model.
@@ -27,10 +28,12 @@ package enum NameRules {
     package static func same(_ a: String, _ b: String) -> Bool { a.utf8.elementsEqual(b.utf8) }
 
     private static func isBounded(_ text: String, by limit: Int, inner signs: String) -> Bool {
-        let bytes = text.utf8
-        guard let first = bytes.first, let last = bytes.last, bytes.count <= limit else { return false }
-        return isLowercaseOrDigit(first) && isLowercaseOrDigit(last)
-            && bytes.allSatisfy { isLowercaseOrDigit($0) || signs.utf8.contains($0) }
+        var text = text
+        return text.withUTF8 { bytes in
+            guard let first = bytes.first, let last = bytes.last, bytes.count <= limit else { return false }
+            return isLowercaseOrDigit(first) && isLowercaseOrDigit(last)
+                && bytes.allSatisfy { isLowercaseOrDigit($0) || signs.utf8.contains($0) }
+        }
     }
 
     /// Of `a-z 0-9`.

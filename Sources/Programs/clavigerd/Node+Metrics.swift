@@ -83,9 +83,7 @@ extension Node {
             $0.view.lifecycle.formerHolders.count { $0.wipe.confirmedAt == nil }
         }
         observe(MetricName.pendingDestruction, "Versions whose destruction is scheduled.") {
-            $0.view.keysWithDeadline.lazy.flatMap(\.versions).count {
-                if case .pendingDestruction = $0.state { true } else { false }
-            }
+            $0.view.versionsPendingDestruction
         }
         observe(MetricName.approvalsPending, "Requests that wait for approvers.") { keys.pendingApprovals(at: $0) }
         metrics.observe(MetricName.throttled, help: "Uses of keys that a rate limit refused.", isCounter: true) {

@@ -73,6 +73,9 @@ extension Node {
         configuration.tick = UInt64(timing.tick / .nanoseconds(1))
         configuration.heartbeatTicks = timing.heartbeatTicks
         configuration.electionTicks = timing.electionTicks
+        configuration.threads = settings.threads.shardThreads
+        // Long enough for a caller's next write to arrive, and far less than any way between regions.
+        configuration.commitDelay = 3_000_000
         return configuration
     }
 

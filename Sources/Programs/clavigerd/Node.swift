@@ -138,8 +138,7 @@ final class Node: Sendable {
         return UnaryServer(
             services: [
                 IsolationGate(crypto, isolation: federation.isolation),
-                IsolationGate(
-                    AsyncUnaryAdapter(KeyHandler(service: keys, metrics: operations)), isolation: federation.isolation),
+                IsolationGate(KeyDispatcher(service: keys, metrics: operations), isolation: federation.isolation),
                 IsolationGate(
                     FairOperations(service: keys, scheduler: scheduler, metrics: operations),
                     isolation: federation.isolation),

@@ -104,10 +104,7 @@ struct NodeResources {
             clusterID: settings.topology.clusterID, cluster: cluster, placements: placements, directory: directory,
             materials: try KeyUnwrapper(cluster: settings.topology.clusterID, epochs: epochs), audit: audit,
             changes: changes,
-            random: { count in
-                var generator = SystemRandomNumberGenerator()
-                return (0..<count).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
-            }, wallClock: Node.wallClock)
+            random: { try SystemRandom().bytes($0) }, wallClock: Node.wallClock)
     }
 }
 

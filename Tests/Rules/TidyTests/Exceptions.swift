@@ -11,7 +11,7 @@ struct Exception: Sendable {
             reason: unheard),
         Exception(path: "Tests/Proof/Fuzzing/Run/FuzzWorker.swift", text: "Glibc.write(2", reason: unheard),
         Exception(
-            path: "Sources/Consensus/Storage/RocksDB/DurableMark.swift", text: "Self.noteOffset",
+            path: "Sources/Consensus/Storage/RocksDB/DurableMark.swift", text: "_ = write(",
             reason: "the note is a hint; the mark is synced"),
         Exception(
             path: "Sources/Keys/Audit/File/AuditHeadFile.swift", text: "system.write(",

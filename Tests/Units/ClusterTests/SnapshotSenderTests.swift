@@ -21,9 +21,7 @@ struct SnapshotSenderTests {
             group, membership: Membership(voters: [ReplicaID(node: 1)]),
             at: LogPosition(term: Term(1), index: LogIndex(5)), label: [])
         let source = try store.snapshot(of: group)
-        let offer = SnapshotOffer(
-            group: group, from: ReplicaID(node: 1), to: replica, term: Term(1), descriptor: source.descriptor)
-        return SnapshotDispatch(offer: offer, to: replica, source: source)
+        return SnapshotDispatch(group: group, from: ReplicaID(node: 1), to: replica, term: Term(1), source: source)
     }
 
     @Test("Neither offer nor chunk goes to a region that may not hold the group", arguments: ["eu", "us"])

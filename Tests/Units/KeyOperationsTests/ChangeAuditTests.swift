@@ -83,7 +83,7 @@ extension Operations {
             let anchor = AuditAnchor(replica: 0, publicKeys: [], previous: [], statement: [], signature: [])
             let payload = KeyCommandCodec.encode(KeyCommand(.maintenance(.anchorAudit(anchor)), header: header))
             let index = try await node.cluster.propose(payload, to: group, timeout: .seconds(20)).position.index
-            let found = await node.cluster.inspect {
+            let found = await node.cluster.inspect(group) {
                 try? AppliedChange.read(of: group, from: index, to: index, in: $0)
             }
             return try #require(found?.changes.first)

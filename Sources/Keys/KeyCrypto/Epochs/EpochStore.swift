@@ -18,6 +18,8 @@ package final class EpochStore: Sendable, Redacted {
     private let paths: [String]
     private let seal: any Seal
     private let entries: Mutex<[EpochID: StoredEpoch]>
+    /// `list` by placement. Nil after a change, until somebody asks.
+    private let listings = Mutex<[String: [EpochListing]]?>(nil)
     /// Generation of the last write. Held for the length of a write.
     private let writer: Mutex<UInt64>
 
@@ -125,6 +127,14 @@ package final class EpochStore: Sendable, Redacted {
             .sorted { $0.id < $1.id }
     }
 
+    /// The same for one placement, at a cost that the others add nothing to.
+    package func list(of placement: String) -> [EpochListing] {
+        listings.withLock { listings in
+            if listings == nil { listings = Dictionary(grouping: list(), by: \.id.placement) }
+            return listings?[placement] ?? []
+        }
+    }
+
     /// Applies a change to a copy, makes it durable, and only then shows it. Returns whether anything changed.
     @discardableResult
     private func change(
@@ -137,6 +147,7 @@ package final class EpochStore: Sendable, Redacted {
             try save(next, generation: generation)
             let visible = next
             entries.withLock { $0 = visible }
+            listings.withLock { $0 = nil }
             return true
         }
     }

@@ -20,7 +20,7 @@ package final class BackupService: Sendable {
     private struct Source: Sendable {
         let runtime: PlacementRuntime
         let epoch: EpochNumber
-        let runs: [[BackupItem]]
+        let runs: BackupRuns
         /// Where each chunk comes from. Chunks are made again when asked for, so that none is kept.
         var places: [(run: Int, part: Int)] = []
         var summary = ""

@@ -74,7 +74,7 @@ package final class ReportService: Sendable {
             self.queue.async {
                 self.make(id, as: format) {
                     var source = source
-                    source.keys = image.keys
+                    (source.keys, source.usage) = (image.keys, image.usage)
                     return source.report(kind, against: policy, tenant: tenant)
                 }
             }
@@ -156,7 +156,7 @@ package final class ReportService: Sendable {
         state.featureLevel = runtime.view.featureLevel
         var source = ReportSource(state, now: service.wallClock())
         (source.tenants, source.policies) = (image.tenants, image.policies.policies)
-        (source.grants, source.usage, source.limits) = (image.grants, image.usage, image.limits.all)
+        (source.grants, source.limits) = (image.grants, image.limits.all)
         (source.approvers, source.operators) = (image.approvers, service.directory.state.cluster?.operators ?? [])
         (source.cluster, source.logIndex) = (Hexadecimal.encode(service.clusterID), image.position.index.rawValue)
         (source.holder, source.requester) = (service.node, principal)

@@ -86,7 +86,7 @@ package final class EpochKeyDistributor: Sendable {
     }
 
     private func stored(at runtime: PlacementRuntime) -> [(epoch: EpochNumber, checkValue: [UInt8])] {
-        service.materials.epochs.list().filter { $0.id.placement == runtime.name.rawValue }
+        service.materials.epochs.list(of: runtime.name.rawValue)
             .map { (EpochNumber($0.id.epoch), $0.checkValue) }
     }
 

@@ -192,7 +192,8 @@ package final class PlacementController: Sendable {
             throw KMSError(
                 .internalError, "the replica of placement \(group.placement) could not be wiped", cause: error)
         }
-        guard await service.cluster.inspect({ $0.isSwept && (try? $0.log(of: GroupID(id))) == nil }) else { return }
+        let isGone = await service.cluster.inspect(GroupID(id)) { $0.isSwept && (try? $0.log(of: GroupID(id))) == nil }
+        guard isGone else { return }
         if recorded.withLock({ $0[id] != departure }) {
             try await service.audited(.manageNodes, in: service.ownContext) { record in
                 record.decision = .allow

@@ -108,7 +108,9 @@ package final class ChangeAuditor: Sendable {
     ) async -> (rows: Int, isInHaste: Bool) {
         var (commit, rows, isInHaste, hasFailed) = (Commit(), 0, false, false)
         for cursor in working {
-            if cursor.isBehind { await cluster.inspect(cursor.group) { cursor.catchUp(in: $0, limit: Self.commitRows) } }
+            if cursor.isBehind {
+                await cluster.inspect(cursor.group) { cursor.catchUp(in: $0, limit: Self.commitRows) }
+            }
             guard let taken = cursor.take(limit: Self.commitRows) else { continue }
             isInHaste = isInHaste || !taken.isAll
             for batch in taken.batches { add(batch, of: cursor, to: &commit.rows, skipping: written) }

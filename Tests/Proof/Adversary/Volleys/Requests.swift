@@ -34,6 +34,7 @@ enum Requests {
             (KeyMethod.encryptBatch, (0..<3).flatMap { _ in ProtobufBytes.bytes(1, encrypt) }),
             (KeyMethod.decryptBatch, (0..<3).flatMap { _ in ProtobufBytes.bytes(1, decrypt) }),
             (KeyMethod.createKey, ProtobufBytes.text(1, other) + ProtobufBytes.bytes(3, pair("a", "b"))),
+            (KeyMethod.createKeys, ProtobufBytes.bytes(1, ProtobufBytes.text(1, other))),
             (KeyMethod.describeKey, ProtobufBytes.text(1, other) + ProtobufBytes.bytes(2, [1, 2, 3])),
             (
                 KeyMethod.listKeys,

@@ -74,7 +74,7 @@ enum KeyDecoders {
                     index: 7, at: 8
                 ).bytes
             }
-        }, decode: { try IdempotencyRecord(bytes: $0) }, encode: { $0.bytes })
+        }, decode: { try IdempotencyRecord(bytes: $0) }, encode: { $0.generatedBytes })
 
     /// A stored row: equal values give equal bytes, and no other bytes are read.
     static func row<Row: StoredRow & Equatable & Sendable>(
@@ -82,6 +82,7 @@ enum KeyDecoders {
     ) -> FuzzedDecoder {
         FuzzedDecoder(
             name, from: "a table", shape: .protobuf, isCanonical: true,
-            seeds: { try values(KeySamples()).map(\.bytes) }, decode: { try Row(bytes: $0) }, encode: { $0.bytes })
+            seeds: { try values(KeySamples()).map(\.bytes) }, decode: { try Row(bytes: $0) },
+            encode: { $0.generatedBytes })
     }
 }
