@@ -267,6 +267,7 @@ let package = Package(
         .testTarget(name: "AddressingTests", dependencies: ["Addressing"]),
         .testTarget(name: "RaftTests", dependencies: ["Raft", "Simulation", "TestSupport"], exclude: ["scenarios"]),
         .testTarget(name: "KeyModelTests", dependencies: ["Sovereignty", "Raft", "KeyModel", "InMemoryTables"]),
+        .testTarget(name: "ProgramSupportTests", dependencies: ["ProgramSupport"]),
         .testTarget(name: "WireTests", dependencies: ["Bytes", "Raft", "Wire"]),
         .testTarget(name: "KeyCryptoTests", dependencies: ["Bytes", "KeyCrypto", "TestSupport", crypto]),
         .testTarget(name: "SealingTests", dependencies: ["Files", "YAMLGuard", "KeyCrypto", "Sealing", "TestSupport"]),

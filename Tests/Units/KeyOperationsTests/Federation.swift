@@ -130,19 +130,6 @@ final class Federation: Sendable {
         try await follow(written.token)
     }
 
-    /// A write that changes no key. It makes the controllers look at what no event tells of, before their resync would.
-    func wakeControllers() async throws {
-        let policy = Policy(
-            name: "other",
-            statements: [
-                PolicyStatement(
-                    id: "read", effect: .allow, principals: [try PrincipalPattern(parsing: Self.operatorID)],
-                    actions: [.group(.read)])
-            ])
-        _ = try await nodes[0].keys.putPolicy(
-            policy, placement: "eu", idempotencyKey: [], in: nodes[0].context(Self.operatorID))
-    }
-
     /// Until every holder has applied a write.
     func follow(_ token: ConsistencyToken) async throws {
         try await eventually("every holder has applied the write") {

@@ -94,3 +94,18 @@ extension Operations {
         }
     }
 }
+
+extension Federation {
+    /// A write that changes no key. It makes the controllers look at what no event tells of, before their resync would.
+    func wakeControllers() async throws {
+        let policy = Policy(
+            name: "other",
+            statements: [
+                PolicyStatement(
+                    id: "read", effect: .allow, principals: [try PrincipalPattern(parsing: Self.operatorID)],
+                    actions: [.group(.read)])
+            ])
+        _ = try await nodes[0].keys.putPolicy(
+            policy, placement: "eu", idempotencyKey: [], in: nodes[0].context(Self.operatorID))
+    }
+}

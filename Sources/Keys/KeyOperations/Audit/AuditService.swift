@@ -48,6 +48,7 @@ package final class AuditService: Sendable {
                     try await anchoring.catchUp(until: .now + schedule.headInterval)
                     let lagging = anchoring.scan.lagging
                     for runtime in anchoring.runtimes where !lagging.contains(runtime.name.rawValue) {
+                        guard !Task.isCancelled else { return }
                         // With a head in the open file, the closed ones may be moved away.
                         do throws(KMSError) { try await anchoring.anchor(runtime, closed: open - 1) } catch {
                             observe(error)

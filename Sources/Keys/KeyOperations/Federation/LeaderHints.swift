@@ -18,7 +18,7 @@ package final class LeaderHints: Sendable {
     private let known = Mutex<[UInt64: UInt64]>([:])
     private let trigger = Trigger()
 
-    /// How long the holders are asked once a second after a hint was read, a peer came or went, or the directory changed.
+    /// How long holders are asked once a second after a hint was read, a peer came or went, or the directory changed.
     private static let activeTime = Duration.seconds(15)
 
     package init(service: KeyService, network: any PeerNetwork) {

@@ -52,7 +52,7 @@ package final class PlacementController: Sendable {
     @discardableResult
     package func reconcile() async throws(KMSError) -> NextPass {
         var (next, failure) = (NextPass.settled, KMSError?.none)
-        for id in service.directory.state.groups.map(\.id) {
+        for id in service.directory.state.groups.map(\.id) where !Task.isCancelled {
             do {
                 next = next.or(try await reconcile(group: id))
             } catch {

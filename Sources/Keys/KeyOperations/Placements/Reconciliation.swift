@@ -49,21 +49,3 @@ extension ClusterNode {
         }
     }
 }
-
-extension PlacementTable {
-    /// Repeats a step for each placement while this node holds it, until cancelled, whether anything changes or not.
-    /// All placements wake together.
-    func maintainEach(
-        every pause: Duration, makeStep: @escaping @Sendable (PlacementRuntime) -> () async -> Void
-    ) async {
-        await runEach { runtime in
-            let step = makeStep(runtime)
-            await step()
-            try? await Task.sleep(for: pause)
-            await Trigger().run(pause: pause) { _ in
-                await step()
-                return .soon
-            }
-        }
-    }
-}
