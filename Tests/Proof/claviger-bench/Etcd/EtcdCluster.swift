@@ -5,7 +5,6 @@ import Glibc
 import LocalDeployment
 import NIOCore
 import NIOPosix
-import NIOSSL
 import SwiftProtobuf
 import TestSupport
 import UnaryGRPC
@@ -27,7 +26,7 @@ struct EtcdCluster: Sendable {
     /// - Parameter hasTLS: whether clients and peers need TLS and a certificate, as under kubeadm.
     static func start(program: String, directory: String, port: Int, hasTLS: Bool) async throws -> EtcdCluster {
         let identity = hasTLS ? try await blocking { try LoopbackIdentity(in: directory) } : nil
-        let tls = try identity?.clientContext(showsCertificate: true)
+        let tls = hasTLS ? try TLSCredentials(directory: directory) : nil
         let security = ["--", "--peer-"].flatMap { side -> [String] in
             guard let identity else { return [] }
             return [
@@ -49,9 +48,11 @@ struct EtcdCluster: Sendable {
                     "--initial-cluster", cluster, "--initial-cluster-state", "new", "--initial-cluster-token", "bench",
                 ] + security, log: "\(directory)/etcd-\(index).log")
             Cleanup.add { process.stop() }
-            let secure = tls.map { LoadTarget.http2(HTTP2Target(port: port + index, tls: $0, encoding: .grpc)) }
-            members.append(
-                Member(target: secure ?? .unary(.cleartext(host: "127.0.0.1", port: port + index)), pid: process.pid))
+            let secure = tls.map {
+                UnaryTarget.tls(host: "127.0.0.1", port: port + index, credentials: $0) { $0 == LoopbackIdentity.uri }
+            }
+            let target = secure ?? .cleartext(host: "127.0.0.1", port: port + index)
+            members.append(Member(target: .unary(target), pid: process.pid))
         }
         return EtcdCluster(members: members, version: Self.version(in: "\(directory)/etcd-0.log"))
     }

@@ -29,7 +29,7 @@ extension LoadClient {
 /// A server, and the client that reaches it.
 enum LoadTarget: Sendable {
     case unary(UnaryTarget)
-    /// For servers that `UnaryClient` cannot reach: it speaks gRPC only, and no TLS below 1.3.
+    /// For a server that speaks JSON instead of gRPC.
     case http2(HTTP2Target)
 
     /// Returns when the connection carries calls.

@@ -31,7 +31,9 @@ struct OpenBaoCluster: Sendable {
         let nodes = try (0..<3).map { index in
             try launch(program, home: "\(directory)/bao-\(index)", port: port + index, identity)
         }
-        var cluster = OpenBaoCluster(nodes: nodes, tls: try identity.clientContext(showsCertificate: false))
+        var tls = TLSConfiguration.makeClientConfiguration()
+        (tls.applicationProtocols, tls.trustRoots) = (["h2"], .file(identity.authority))
+        var cluster = OpenBaoCluster(nodes: nodes, tls: try NIOSSLContext(configuration: tls))
         do {
             try await cluster.form(authority: TextFile.read(identity.authority, limit: 1 << 16))
             try await cluster.enableTransit()
@@ -174,7 +176,7 @@ struct OpenBaoCluster: Sendable {
 
     private func target(_ node: Node) -> LoadTarget {
         let headers = token.isEmpty ? [:] : ["x-vault-token": token]
-        return .http2(HTTP2Target(port: node.port, tls: tls, encoding: .json(headers: headers)))
+        return .http2(HTTP2Target(port: node.port, tls: tls, headers: headers))
     }
 
     @discardableResult

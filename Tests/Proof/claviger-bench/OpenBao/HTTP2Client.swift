@@ -4,20 +4,16 @@ import NIOPosix
 import NIOSSL
 import UnaryGRPC
 
-/// A server on this machine that speaks HTTP/2 over TLS.
+/// A server on this machine that takes JSON by HTTP/2 over TLS.
 struct HTTP2Target: Sendable {
-    enum Encoding: Sendable {
-        case grpc
-        /// POST, or GET without a body. Only a status of 2xx is an answer.
-        case json(headers: [String: String])
-    }
-
     let port: Int
     let tls: NIOSSLContext
-    let encoding: Encoding
+    /// Sent with every request.
+    let headers: [String: String]
 }
 
-/// One connection to an `HTTP2Target`. It does not connect again: after its end all calls fail.
+/// One connection to an `HTTP2Target`. A call is a POST, or without a body a GET, and only a status of 2xx is an
+/// answer. It does not connect again: after its end all calls fail.
 final class HTTP2Client: LoadClient {
     private let channel: any Channel
     private let streams: NIOLoopBound<HTTP2Streams>
@@ -33,13 +29,9 @@ final class HTTP2Client: LoadClient {
                     HTTP2Setting(parameter: .enablePush, value: 0),
                     HTTP2Setting(parameter: .initialWindowSize, value: HTTP2Streams.window),
                 ]
-                var connection = NIOHTTP2Handler.ConnectionConfiguration()
-                connection.initialSettings = settings
-                // A gRPC server pings as data arrive, more often than the library allows.
-                connection.controlFrameRateLimit.windowLength = .zero
                 try channel.pipeline.syncOperations.addHandlers(
                     NIOSSLClientHandler(context: target.tls, serverHostname: nil), WriteGatherer(),
-                    NIOHTTP2Handler(mode: .client, connectionConfiguration: connection), streams.value)
+                    NIOHTTP2Handler(mode: .client, initialSettings: settings), streams.value)
             }
         }.connect(host: "127.0.0.1", port: target.port).get()
         try await loop.flatSubmit { streams.value.ready(on: loop) }.get()

@@ -47,24 +47,15 @@ final class HTTP2Streams: ChannelInboundHandler {
         guard let context, ending == nil else {
             return completion(.failure(ending ?? GRPCStatus(.unavailable, "there is no connection")))
         }
-        var (method, body) = ("POST", message)
-        var fields: [(String, String)]
-        switch target.encoding {
-        case .grpc:
-            fields = [("content-type", "application/grpc"), ("te", "trailers")]
-            body = ByteBuffer(integer: UInt8(0))
-            body.writeInteger(UInt32(message.readableBytes))
-            body.writeImmutableBuffer(message)
-        case .json(let headers):
-            fields = headers.map { ($0, $1) }
-            if body.readableBytes == 0 { method = "GET" } else { fields.append(("content-type", "application/json")) }
-        }
+        let hasBody = message.readableBytes > 0
+        let method = hasBody ? "POST" : "GET"
+        let fields = target.headers.map { ($0, $1) } + (hasBody ? [("content-type", "application/json")] : [])
         let head = [(":method", method), (":scheme", "https"), (":authority", "127.0.0.1"), (":path", path)]
         let stream = HTTP2StreamID(nextStream)
         nextStream += 2
         calls[stream] = Call(deadline: deadline, completion: completion)
-        write(.headers(.init(headers: HPACKHeaders(head + fields), endStream: body.readableBytes == 0)), to: stream)
-        if body.readableBytes > 0 { write(.data(.init(data: .byteBuffer(body), endStream: true)), to: stream) }
+        write(.headers(.init(headers: HPACKHeaders(head + fields), endStream: !hasBody)), to: stream)
+        if hasBody { write(.data(.init(data: .byteBuffer(message), endStream: true)), to: stream) }
         if !isReading { context.flush() }
     }
 
@@ -118,18 +109,11 @@ final class HTTP2Streams: ChannelInboundHandler {
     }
 
     private func finish(_ stream: HTTP2StreamID) {
-        guard var call = calls.removeValue(forKey: stream) else { return }
+        guard let call = calls.removeValue(forKey: stream) else { return }
         let status = call.headers.first(name: ":status") ?? ""
         guard status.hasPrefix("2") else {
             let text = String(decoding: call.body.readableBytesView.prefix(200).filter { $0 >= 0x20 }, as: UTF8.self)
             return call.completion(.failure(GRPCStatus(.unknown, "HTTP status \(status) \(text)")))
-        }
-        if case .grpc = target.encoding {
-            let code = call.headers.first(name: "grpc-status") ?? "absent"
-            guard code == "0", call.body.readSlice(length: 5) != nil else {
-                let text = call.headers.first(name: "grpc-message") ?? ""
-                return call.completion(.failure(GRPCStatus(.unknown, "gRPC status \(code) \(text)")))
-            }
         }
         call.completion(.success(call.body))
     }
