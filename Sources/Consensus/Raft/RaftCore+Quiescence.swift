@@ -13,6 +13,9 @@ extension RaftCore {
             && membership.contains(replica)
     }
 
+    /// Whether a leader has reads, also of its followers, that wait for answers to heartbeats.
+    package var hasWaitingReads: Bool { !reads.heartbeatContext.isEmpty }
+
     /// The leader has said, so many ticks ago and not by a message of this group, that it still leads in this term.
     package mutating func hearLeader(ticksAgo: Int) {
         if role == .follower { electionElapsed = min(electionElapsed, ticksAgo) }

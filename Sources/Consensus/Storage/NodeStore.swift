@@ -93,6 +93,8 @@ package protocol NodeStore: AnyObject {
     func removeGroup(_ group: GroupID) throws(StorageError)
     /// Whether the bytes of removed groups have left the files. That takes a rewrite, which may wait for room.
     var isSwept: Bool { get }
+    /// Whether the rows that were there at the start are all known to match their digests.
+    var areRowsChecked: Bool { get }
     /// Removes a group's tombstone, if there is one, so that the group can be made again. Synced.
     func removeTombstone(of group: GroupID) throws(StorageError)
 
@@ -139,6 +141,9 @@ package protocol NodeStore: AnyObject {
 }
 
 extension NodeStore {
+    /// A store that checks nothing later has checked all when it opens.
+    package var areRowsChecked: Bool { true }
+
     /// A store without a mark has nothing to renew.
     package func refreshMark() throws(StorageError) {}
     /// A store without files has none to merge.

@@ -14,7 +14,9 @@ struct QuiescenceTests {
         /// Of the nodes, in their order.
         let published: [PublishedGroupStatus]
 
-        init(_ count: UInt64 = 3, adjust: (inout ShardConfiguration) -> Void = { _ in }) throws {
+        init(_ count: UInt64 = 3, settling: UInt64 = 5_000, adjust: (inout ShardConfiguration) -> Void = { _ in })
+            throws
+        {
             let cluster = try ShardCluster(count, voters: 0, adjust: adjust)
             let members = Membership(voters: cluster.nodes.map(\.replica))
             published = try cluster.nodes.map { node in
@@ -24,7 +26,7 @@ struct QuiescenceTests {
                 cluster.turn(node, cluster.nodes.filter { $0 !== node }.map { .peerUp($0.replica) })
                 return try #require(made.value).get()
             }
-            cluster.sleep(milliseconds: 5_000)
+            cluster.sleep(milliseconds: settling)
             let leader = try #require(cluster.leader)
             (self.cluster, self.leader, followers) = (cluster, leader, cluster.nodes.filter { $0 !== leader })
             cluster.frames = []
@@ -77,6 +79,39 @@ struct QuiescenceTests {
             cluster.sleep(milliseconds: 2_000)
             #expect(resting.isQuiet && cluster.leader === resting.leader)
         }
+    }
+
+    @Test(
+        "A group comes to rest whatever the way between its nodes takes, and whenever each sends its heartbeats",
+        arguments: [0, 1, 30, 75, 160] as [UInt64], [0, 40, 110] as [UInt64])
+    func restsOutOfStep(latency: UInt64, shift: UInt64) throws {
+        let resting = try Resting()
+        let cluster = resting.cluster
+        for (place, node) in cluster.nodes.enumerated() where place > 0 {
+            node.isUp = false
+            cluster.sleep(milliseconds: 1_000) { node.core.nextTurn <= cluster.now }
+            cluster.sleep(milliseconds: shift * UInt64(place))
+            node.isUp = true
+        }
+        cluster.latency = latency * 1_000_000
+        for round in 0..<5 as Range<UInt64> {
+            let deadline = cluster.deadline(in: 2)
+            cluster.turn(resting.leader, [.propose(ShardCluster.group, Array("a=1".utf8), deadline: deadline) { _ in }])
+            cluster.settle()
+            cluster.sleep(milliseconds: 4_000 + 53 * round)
+            cluster.frames = []
+            cluster.sleep(milliseconds: 2_000)
+            #expect(resting.isQuiet && cluster.leader === resting.leader)
+        }
+    }
+
+    @Test("Under a long election timeout a follower that reaches only its leader stays fresh by rounds")
+    func freshThroughLeader() throws {
+        let resting = try Resting(5, settling: 70_000) { $0.electionTicks = 3_000 }
+        let (cluster, follower) = (resting.cluster, resting.followers[0])
+        for other in resting.followers.dropFirst() { cluster.cut.insert([follower.replica, other.replica].sorted()) }
+        cluster.sleep(milliseconds: 5_000)
+        #expect(cluster.now - resting.freshAt(follower) <= 1_000_000_000)
     }
 
     @Test("A leader that falls silent is replaced within two election timeouts", arguments: [0, 60, 130, 240])

@@ -93,6 +93,9 @@ final class ShardCluster {
     private(set) var snapshots: [SnapshotDispatch] = []
     /// When each replica was asked to take leadership, in virtual milliseconds.
     private(set) var asked: [ReplicaID: [UInt64]] = [:]
+    /// Nanoseconds that each frame takes; only `sleep` lets them pass.
+    var latency: UInt64 = 0
+    private var underWay: [(at: UInt64, to: Node, frames: [PeerFrame])] = []
     /// Every frame that was sent.
     var frames: [PeerFrame] = []
     /// Frames, by receiver, that stay under way in `late`.
@@ -140,7 +143,11 @@ final class ShardCluster {
             if deliveries.isEmpty { return }
             for delivery in deliveries where !cut.contains([delivery.from, delivery.to].sorted()) {
                 guard let node = nodes.first(where: { $0.replica == delivery.to }) else { continue }
-                turn(node, [.frames(delivery.frames)])
+                if latency > 0 {
+                    underWay.append((now + latency, node, delivery.frames))
+                } else {
+                    turn(node, [.frames(delivery.frames)])
+                }
             }
         }
     }
@@ -161,7 +168,11 @@ final class ShardCluster {
         let end = now + milliseconds * 1_000_000
         var turns = 0
         while now < end, !condition() {
-            now = max(now + 1, min(end, nodes.filter(\.isUp).map(\.core.nextTurn).min() ?? end))
+            now = max(now + 1, (nodes.filter(\.isUp).map(\.core.nextTurn) + underWay.map(\.at)).reduce(end, min))
+            while let first = underWay.first, first.at <= now {
+                underWay.removeFirst()
+                turn(first.to, [.frames(first.frames)])
+            }
             for node in nodes where node.isUp && node.core.nextTurn <= now {
                 turn(node)
                 turns += 1

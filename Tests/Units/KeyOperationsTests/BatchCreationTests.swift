@@ -52,6 +52,22 @@ extension Operations {
             }
         }
 
+        @Test("More items without idempotency keys than a group has records leave another write's record alone")
+        func keepsRecords() async throws {
+            try await Federation.runWithKey { federation in
+                let node = try #require(federation.leader)
+                let first = requests(["eu/acme/first"])
+                let made = try await node.keys.createKeys(first, in: node.context())[0].get().value
+                let many = (0...KeyStateMachine.mostIdempotencyRecords).map {
+                    KeyRequest("eu/acme/k\($0)", as: KeySpecification(.aes256), tags: [], idempotencyKey: [])
+                }
+                for result in await node.keys.createKeys(many, in: node.context(within: .seconds(120))) {
+                    _ = try result.get()
+                }
+                #expect(try await node.keys.createKeys(first, in: node.context())[0].get().value == made)
+            }
+        }
+
         @Test("A node outside the placement writes down no name")
         func outsider() async throws {
             try await Federation.runWithKey { federation in

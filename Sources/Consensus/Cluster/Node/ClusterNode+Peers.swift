@@ -5,7 +5,8 @@ package import Wire
 extension ClusterNode: PeerNetworkDelegate {
     package func peerWillConnect(_ peer: PeerIdentity, hello: PeerHello) -> String? {
         let (refusal, isNew) = peerDisks.judge(hello)
-        if isNew { shards.all[0].post(.fact(key: PeerDiskRegistry.key(hello.replica), value: hello.store)) }
+        // Each shard writes it, so that none counts on the peer before it is on disk.
+        if isNew { shards.broadcast { .fact(key: PeerDiskRegistry.key(hello.replica), value: hello.store) } }
         return refusal?.text
     }
 

@@ -39,6 +39,7 @@ extension ShardCore {
         case .snapshotSent(let id, let replica, let succeeded):
             guard let group = group(id) else { return }
             group.sendingSnapshots.removeAll { $0 == replica }
+            if succeeded { group.catchUpUntil = now + 60_000_000_000 }
             group.core.reportSnapshot(replica, succeeded: succeeded)
         case .snapshotOffer(let offer, let completion):
             let result = Result { () throws(ClusterError) in try stage(offer) }
@@ -89,7 +90,8 @@ extension ShardCore {
             step(message, on: group)
         case .beats(let beats, let from, let to):
             for beat in beats {
-                guard let group = group(beat.group) else { continue }
+                guard to == configuration.replica, let group = group(beat.group), !absorbs(beat, from: from, in: group)
+                else { continue }
                 step(
                     Message(
                         kind: beat.isResponse ? .heartbeatResponse : .heartbeat, to: to, from: from, term: beat.term,

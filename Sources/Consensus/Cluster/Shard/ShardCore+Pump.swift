@@ -187,7 +187,10 @@ extension ShardCore {
             progress.match < target
                 && (isActive(progress.replica, in: group) || group.sendingSnapshots.contains(progress.replica))
         }
-        if isNeeded, excess.partialValue <= configuration.compactionStep * configuration.patientSteps { return }
+        // A snapshot of a million keys takes longer than many steps of a busy log.
+        let isJoining = space == .good && (!group.sendingSnapshots.isEmpty || now < group.catchUpUntil)
+        let steps = configuration.patientSteps * (isJoining ? 10 : 1)
+        if isNeeded, excess.partialValue <= configuration.compactionStep * steps { return }
         guard mustSucceed({ try store.compact(group.id, through: target) }) != nil else { return }
         group.truncated = target
     }

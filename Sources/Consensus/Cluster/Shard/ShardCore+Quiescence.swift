@@ -40,9 +40,10 @@ extension ShardCore {
                 }
             }
             let freshAt = group.quiescence.freshAt(own: configuration.replica, now: now)
+            // It stands for a round. One of its own would wake the others.
+            if freshAt > group.published.freshAt { group.lastRoundAt = now }
             group.published.publish(freshAt: freshAt)
-            group.lastRoundAt = max(group.lastRoundAt, freshAt)
-            if freshAt == 0 || !mayQuiesce(group, in: state) {
+            if freshAt == 0 || now - freshAt > 3 * configuration.freshnessInterval || !mayQuiesce(group, in: state) {
                 wake(group)
             } else if !group.quiescence.isQuiescent {
                 group.rounds = []
@@ -56,6 +57,27 @@ extension ShardCore {
                 from: configuration.replica, to: peer, stamp: stamp, echo: echo, groups: groups)
             outbox.send([.nodeHeartbeat(heartbeat)], to: peer)
         }
+    }
+
+    /// Takes a heartbeat or its answer that changes nothing in a quiescent group; false for any other. Replicas come to
+    /// rest one after the other, and would wake each other in turn without this.
+    func absorbs(_ beat: Heartbeat, from sender: ReplicaID, in group: ShardGroup) -> Bool {
+        guard group.quiescence.isQuiescent, !group.isTouched, group.stopped == nil, let state = group.quiescence.state,
+            beat.term == state.term
+        else { return false }
+        if beat.isResponse {
+            guard state.leader == configuration.replica, group.quiescence.agreement(of: sender) != nil,
+                group.hasAnswered(sender)
+            else { return false }
+        } else {
+            guard sender == state.leader, beat.commit <= state.index else { return false }
+            let answer = Message(
+                kind: .heartbeatResponse, to: sender, from: configuration.replica, term: beat.term,
+                context: beat.context)
+            beatAnswers.add(answer, of: group.id)
+        }
+        group.hear(sender, at: now)
+        return true
     }
 
     /// Gives the group ticks again, if it had none.
@@ -91,9 +113,10 @@ extension ShardCore {
         guard state.leader == own else { return true }
         let peers = group.quiescence.peers.filter { connected.contains($0) || isActive($0, in: group) }
         guard peers.allSatisfy(agrees) else { return false }
+        if group.quiescence.isQuiescent { return true }
         // Leadership is handed only to one whose acknowledgement has arrived.
-        return group.quiescence.isQuiescent
-            || group.core.progressStatus.allSatisfy {
+        return !group.core.hasWaitingReads
+            && group.core.progressStatus.allSatisfy {
                 !peers.contains($0.replica) || $0.match == state.index && group.hasAnswered($0.replica)
             }
     }

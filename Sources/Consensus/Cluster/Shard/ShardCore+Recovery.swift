@@ -13,6 +13,7 @@ extension ShardCore {
         wake(group)
         pump()
         if let stopped = group.stopped { throw stopped }
+        guard store.areRowsChecked else { throw .refused("the rows here are still being checked: try again") }
         // A learner remembers its leader however long that is silent.
         guard group.core.leader == .none || group.core.membership.learners.contains(configuration.replica) else {
             throw .refused("group \(id.rawValue) has a leader")

@@ -21,6 +21,8 @@ package final class ShardCore<Outbox: ShardOutbox> {
     var now: UInt64 = 0
     var isDraining = false
     var schedule = Schedule()
+    /// Answers of quiescent groups to the heartbeats of this turn.
+    var beatAnswers = OutgoingFrames()
     /// Peers with a connection.
     var connected: [ReplicaID] = []
     /// Of each peer the stamp of its last node heartbeat.
@@ -69,6 +71,7 @@ package final class ShardCore<Outbox: ShardOutbox> {
         self.now = max(now, self.now)
         let ticks = catchUp()
         for event in events { handle(event) }
+        for (replica, frames) in beatAnswers.drain() { outbox.send(frames, to: replica) }
         for group in touched.groups { proposeQueued(of: group) }
         if let lastSync { noteSync(lastSync) }
         writtenGroups.removeAll(keepingCapacity: true)

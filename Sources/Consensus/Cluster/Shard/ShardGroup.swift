@@ -51,6 +51,8 @@ final class ShardGroup {
     var prompt: [(replica: ReplicaID, at: UInt64)] = []
     var standsAsideAgainAt: UInt64 = 0
     var sendingSnapshots: [ReplicaID] = []
+    /// Until then the receiver of a snapshot may be catching up from the log.
+    var catchUpUntil: UInt64 = 0
     var staging: (offer: SnapshotOffer, store: any SnapshotStaging)?
     /// Digests noted at marks, newest last.
     var digestMarks: [(index: LogIndex, digest: [UInt8])] = []

@@ -251,7 +251,6 @@ package final class RocksDBStore: NodeStore {
     /// The disk under the store.
     package var volume: StoreVolume { StoreVolume(path: shared.path) }
 
-    /// Whether the rows that were there at the start are all known to match their digests.
     package var areRowsChecked: Bool { rowCheck?.hasPassed ?? true }
 
     package func updateCompaction() {

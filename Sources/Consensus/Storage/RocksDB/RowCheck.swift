@@ -110,12 +110,13 @@ final class RowCheck: @unchecked Sendable {
             }
             isPassed.store(true, ordering: .releasing)
         } catch {
-            shared.hasFailed.store(true, ordering: .releasing)
             let files = shared.options.files
             let failure =
                 files.write([], at: 0, of: Self.suspicion(of: shared), .createSynced)
                 ?? files.syncDirectory(shared.path)
             shared.options.terminate("\(error)" + (failure.map { "; the next start is not told: \($0)" } ?? ""))
+            // Only now: a shard that saw it earlier would end the process before the file is there.
+            shared.hasFailed.store(true, ordering: .releasing)
         }
     }
 }

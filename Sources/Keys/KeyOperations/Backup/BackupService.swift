@@ -6,6 +6,7 @@ import KeyCrypto
 package import KeyModel
 import KeyReplication
 import Raft
+import Storage
 import Topology
 
 /// Makes backups. A node writes none itself: it hands ciphertext to a caller, who stores it.
@@ -42,6 +43,9 @@ package final class BackupService: Sendable {
         try await service.audited(.createBackup, in: context) { record in
             let time = service.wallClock()
             let runtime = try await service.administered(placement, .createBackup, in: context, record: &record)
+            guard await service.cluster.inspect(runtime.group, { $0.areRowsChecked }) else {
+                throw KMSError(.overloaded, "this node is still checking its rows after a start")
+            }
             let image = runtime.view.image()
             let epochs = try needed(by: image, of: runtime)
             for place in [location, shares] { try check(place, for: image, in: context) }

@@ -62,16 +62,14 @@ package final class AnomalyDetector: Sendable {
                 defer { (backlog.batches, backlog.records) = ([], 0) }
                 return backlog.batches
             }
-            var hasNewKeys = false
             for (name, uses) in uses(in: batches) {
                 guard let placement = try? PlacementName(name), let runtime = service.placements[placement] else {
                     continue
                 }
-                for event in score(uses, at: runtime, hasNewKeys: &hasNewKeys) { act(on: event, at: runtime) }
+                for event in score(uses, at: runtime) { act(on: event, at: runtime) }
             }
-            // Short beside the pause of `UsageReporter`, after which the usage rows know a new key; shorter
-            // while such keys come.
-            try? await Task.sleep(for: .milliseconds(hasNewKeys ? 20 : 100))
+            // Short beside the pause of `UsageReporter`, after which the usage rows know a new key.
+            try? await Task.sleep(for: .milliseconds(20))
         }
     }
 
@@ -137,16 +135,13 @@ package final class AnomalyDetector: Sendable {
         }
     }
 
-    private func score(_ uses: [AnomalyScorer.Use], at runtime: PlacementRuntime, hasNewKeys: inout Bool) -> [Event] {
+    private func score(_ uses: [AnomalyScorer.Use], at runtime: PlacementRuntime) -> [Event] {
         watch(runtime) { watch, now in
             uses.compactMap { use in
                 let verdict = watch.scorer.observe(use, at: now) { key in
                     let callers = runtime.view.usage(of: key)?.callers ?? []
                     // A full row may have forgotten the principal.
-                    let isKnown =
-                        callers.count >= KeyUsage.mostCallers || callers.contains { $0.principal == use.principal }
-                    if !isKnown { hasNewKeys = true }
-                    return isKnown
+                    return callers.count >= KeyUsage.mostCallers || callers.contains { $0.principal == use.principal }
                 }
                 return verdict.map { Event(placement: runtime.name, principal: use.principal, verdict: $0) }
             }

@@ -27,6 +27,7 @@ struct RotationScheduler {
         /// Tenants whose keys have to be read, the next one last, and how far that one is.
         var tenants: [TenantName] = []
         var cursor: KeyName?
+        var readsTenant = false
         /// Keys to look at, the next one last. Those that were only used are in the schedule already.
         var keys: [KeyID] = []
         var used: Set<KeyID> = []
@@ -60,8 +61,9 @@ struct RotationScheduler {
         while let due = nextPage() {
             if !due.isEmpty {
                 let left = room ?? Self.mostPending - runtime.view.pendingKeys.count(where: \.isEnabled)
-                let rest = left > 0 ? await rotate(due) : due
-                work.keys += rest.map(\.key.id)
+                let rest = left > 0 ? await rotate(due, until: end) : due
+                // Behind the others, so that slow keys hold up no quick ones.
+                work.keys.insert(contentsOf: rest.map(\.key.id), at: 0)
                 guard rest.isEmpty else { return .soon }
                 room = left - due.count
             }
@@ -108,7 +110,11 @@ struct RotationScheduler {
             let used = exchange(&work.used, with: [])
             work.keys += used.filter { id in view.key(id).flatMap { bound(of: $0.key, now: now) } != nil }
         }
-        if work.keys.isEmpty { work.keys = work.schedule.takeDue(now: now) }
+        if work.keys.isEmpty {
+            // They take turns, or keys that fail again and again would keep tenants from being read.
+            work.readsTenant = !work.tenants.isEmpty && !work.readsTenant
+            if !work.readsTenant { work.keys = work.schedule.takeDue(now: now) }
+        }
         let entries: [KeyEntry]
         if !work.keys.isEmpty {
             entries = Set(work.keys.suffix(Self.page)).compactMap { view.key($0) }
@@ -150,9 +156,9 @@ struct RotationScheduler {
 
     // MARK: Rotating
 
-    /// Returns the keys that are left after a failure which would meet every further one too. A key that fails for a
-    /// reason of its own comes up again in a second.
-    private mutating func rotate(_ due: [Due]) async -> [Due] {
+    /// Returns the keys that are left at `end`, or after a failure which would meet every further one too. A key that
+    /// fails for a reason of its own comes up again in a second.
+    private mutating func rotate(_ due: [Due], until end: ContinuousClock.Instant) async -> [Due] {
         let (service, runtime, observe) = (service, runtime, observe)
         var rest: [Due] = []
         for (width, keys) in Dictionary(grouping: due, by: { Self.width(for: $0.key) }).sorted(by: { $0.key > $1.key })
@@ -162,11 +168,12 @@ struct RotationScheduler {
                 continue
             }
             rest = await runConcurrently(keys, width: width) { due in
+                guard .now < end, runtime.status.isLeader else { return false }
                 do throws(KMSError) {
                     try await Self.addVersion(to: due.key, by: due.bound, at: runtime, of: service)
                 } catch {
                     observe(error, runtime.name)
-                    return ![.noLeader, .outcomeUnknown, .auditUnavailable, .sealed].contains(error.code)
+                    return ![.noLeader, .outcomeUnknown, .auditUnavailable, .sealed, .overloaded].contains(error.code)
                 }
                 return true
             }

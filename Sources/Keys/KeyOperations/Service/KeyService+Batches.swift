@@ -44,7 +44,8 @@ extension KeyService {
         let id: KeyID
         let name: KeyName
         let material: SharedSecret
-        let idempotency: Idempotency
+        /// Nil unless the caller gave a key: thousands of records a second would push out those of other callers.
+        let idempotency: Idempotency?
     }
 
     /// Makes keys of one placement, that of the first valid name. Returns a result for each request, in their order.
@@ -95,13 +96,15 @@ extension KeyService {
         let runtime = try runtime(for: name, record: &item.record)
         try authorize(
             .createKey, AccessTarget(name, tags: request.tags), at: runtime, in: context, record: &item.record)
+        try requireAudit()
         try await waitUntilCurrent(context)
         try request.specification.check(featureLevel: runtime.view.featureLevel)
         let text = Self.request(toCreate: name, as: request.specification, tags: request.tags)
         item.admitted = Admitted(
             id: try newKeyID(), name: name,
             material: try await generateMaterial(for: request.specification.algorithm, of: name),
-            idempotency: try idempotency(request.idempotencyKey, request: text.utf8))
+            idempotency: request.idempotencyKey.isEmpty
+                ? nil : try idempotency(request.idempotencyKey, request: text.utf8))
         return runtime
     }
 
@@ -131,7 +134,15 @@ extension KeyService {
                 }
             }
             for (index, error) in failures {
-                guard let name = items[index].admitted?.name else { continue }
+                guard let admitted = items[index].admitted else { continue }
+                let name = admitted.name
+                // Its id shows that an earlier entry of this very call has made it.
+                if error.code == .alreadyExists, let key = runtime.view.key(admitted.id)?.key {
+                    let applied = runtime.view.position.index.rawValue
+                    items[index].result = .success(
+                        Written(key, token: ConsistencyToken(group: runtime.group.rawValue, index: applied)))
+                    continue
+                }
                 if error.code == .stale, case .success(let used) = tenants[name.tenant],
                     runtime.view.tenant(name.tenant)?.current?.number != used
                 {

@@ -30,7 +30,7 @@ extension KeyService {
 
     /// The entry of a caller's command, with the call's record where the group and the audit log allow it.
     func entry(
-        _ body: KeyCommand.Body, at runtime: PlacementRuntime, idempotency: Idempotency, expected: UInt64 = 0,
+        _ body: KeyCommand.Body, at runtime: PlacementRuntime, idempotency: Idempotency?, expected: UInt64 = 0,
         in context: RequestContext, record: inout AuditRecord
     ) -> CommandEntry {
         var header = CommandHeader(

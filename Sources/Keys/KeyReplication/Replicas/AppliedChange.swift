@@ -22,10 +22,15 @@ package struct AppliedChange: Sendable {
             guard let (envelope, body) = ProposalEnvelope.decode(entry.payload), envelope.kind == .command else {
                 continue
             }
-            let header = try KeyCommandCodec.decode(Array(body)).header
+            let command = try KeyCommandCodec.decode(Array(body))
+            let header = command.header
             guard !header.auditRecord.isEmpty else { continue }
             let row = try table.value(for: RowKey.number(.idempotency, entry.index.rawValue))
-            let outcome = try row.map(IdempotencyRecord.init(bytes:))?.outcome
+            var outcome = try row.map(IdempotencyRecord.init(bytes:))?.outcome
+            // A new key's id is in no other command, so its row tells the outcome.
+            if outcome == nil, case .createKey(let creation) = command.body {
+                outcome = try table.value(for: RowKey.id(.key, creation.id)).map { .created(try Key(bytes: $0)) }
+            }
             changes.append(AppliedChange(position: entry.position, header: header, outcome: outcome))
         }
         return (changes, entries.last?.index ?? last)

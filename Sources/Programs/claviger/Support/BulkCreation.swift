@@ -90,7 +90,7 @@ struct BulkCreation: Sendable {
             return item
         }
         do throws(ClientError) {
-            return .success(try await client.createKeys(items, timeout: timeout))
+            return .success(try await client.createKeys(items, addsIdempotencyKeys: false, timeout: timeout))
         } catch {
             guard error.code == .unsupported else { return .failure(error) }
             return .failure(ClientError(.unsupported, "the node is of a release that makes no keys in batches"))

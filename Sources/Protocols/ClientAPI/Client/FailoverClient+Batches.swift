@@ -20,9 +20,10 @@ extension Claviger_V1_CreateKeyRequest {
 
 extension FailoverClient {
     /// Makes 1 to 1000 keys of one placement. Returns a result for each, in their order, and throws if no node served
-    /// any. Items that a node could not serve are repeated while there is time; each happens once.
+    /// any. Items that a node could not serve are repeated while there is time; each happens once. Without
+    /// `addsIdempotencyKeys`, an item whose first answer was lost ends with `alreadyExists`.
     package func createKeys(
-        _ items: [Claviger_V1_CreateKeyRequest], timeout: TimeAmount? = nil
+        _ items: [Claviger_V1_CreateKeyRequest], addsIdempotencyKeys: Bool = true, timeout: TimeAmount? = nil
     ) async throws(ClientError) -> [Claviger_V1_CreateKeysResponse.Result] {
         guard let first = items.first else { return [] }
         let route = try route(toKey: first.name, isWrite: true)
@@ -32,7 +33,7 @@ extension FailoverClient {
             guard try self.route(toKey: items[index].name, isWrite: true) == route else {
                 throw ClientError(.invalidRequest, "the keys of a batch are of one placement")
             }
-            guard items[index].idempotencyKey.isEmpty else { continue }
+            guard addsIdempotencyKeys, items[index].idempotencyKey.isEmpty else { continue }
             let number = [UInt8(truncatingIfNeeded: index >> 8), UInt8(truncatingIfNeeded: index)]
             items[index].idempotencyKey = Data(prefix + number)
         }

@@ -35,7 +35,8 @@ final class KeyBatches: Sendable {
             if case .failure(let error) = item { .failure(error) } else { made.next() }
         }
         let isUnserved = results.allSatisfy { $0.error.map { Self.ofNode.contains($0.code) } ?? false }
-        if isUnserved, let error = results.first?.error { throw error }
+        let unknown = results.first { $0.error?.code == .outcomeUnknown }
+        if isUnserved, let error = (unknown ?? results.first)?.error { throw error }
         return Self.reply(results)
     }
 

@@ -12,7 +12,6 @@ struct KeyCreator: Sendable {
 
     private let bench: BenchFederation
     private let leader: UnaryClient
-    private let run = UInt64.random(in: .min ... .max)
     private let name: @Sendable (Int) -> String
 
     /// Makes the keys of these numbers by CreateKeys, or by CreateKey where the node does not know that call.
@@ -48,14 +47,12 @@ struct KeyCreator: Sendable {
         }
     }
 
-    /// Repeats the items that failed, under the same idempotency keys.
+    /// Repeats the items that failed. Like `claviger key create --file` it sends no idempotency keys.
     private func create(_ numbers: [Int]) async throws {
         var open = numbers
         try await retrying("keys are not made", for: .seconds(120)) {
             var request = Claviger_V1_CreateKeysRequest()
-            request.items = open.map { number in
-                .with { ($0.name, $0.idempotencyKey) = (name(number), WriteValue.identifier(run, UInt64(number))) }
-            }
+            request.items = open.map { number in .with { $0.name = name(number) } }
             let reply = try await leader.call(
                 KeyMethod.createKeys, KeyWorkloads.bytes(request), deadline: .now() + .seconds(60))
             let results = try Claviger_V1_CreateKeysResponse(serializedBytes: Array(reply.readableBytesView)).results
