@@ -20,6 +20,8 @@ struct Quiescence {
     var membership = Membership()
     /// Those of them that are elsewhere.
     var peers: [ReplicaID] = []
+    /// The last time as of which node heartbeats confirmed a state.
+    var confirmedAt: UInt64 = 0
     private var reports: [Report] = []
 
     mutating func note(_ report: Report) {

@@ -41,7 +41,9 @@ extension ShardCore {
             }
             let freshAt = group.quiescence.freshAt(own: configuration.replica, now: now)
             // It stands for a round. One of its own would wake the others.
-            if freshAt > group.published.freshAt { group.lastRoundAt = now }
+            if freshAt > group.quiescence.confirmedAt {
+                (group.quiescence.confirmedAt, group.lastRoundAt) = (freshAt, now)
+            }
             group.published.publish(freshAt: freshAt)
             if freshAt == 0 || now - freshAt > 3 * configuration.freshnessInterval || !mayQuiesce(group, in: state) {
                 wake(group)
