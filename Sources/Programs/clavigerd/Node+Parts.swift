@@ -2,6 +2,7 @@ import Cluster
 import Glibc
 import Logging
 import Peering
+import ProgramSupport
 import Raft
 import Storage
 import Telemetry

@@ -1,3 +1,5 @@
+// It declares the C structs of times a second time, and the compiler takes that declaration.
+import CoreFoundation
 import Glibc
 
 /// CPU time that processes used so far.
