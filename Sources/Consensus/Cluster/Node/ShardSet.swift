@@ -2,8 +2,8 @@ import Raft
 import Storage
 import Wire
 
-/// A node's shards, and which of them has a group. That follows from the group's id and is stored nowhere, so the number
-/// of shards may change with every start, and differ between nodes.
+/// A node's shards, and which of them has a group. That follows from the group's id and is stored nowhere, so the
+/// number of shards may change with every start, and differ between nodes.
 struct ShardSet: Sendable {
     typealias Shard = GroupShard<NetworkOutbox>
 

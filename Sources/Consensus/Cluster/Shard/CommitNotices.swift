@@ -1,7 +1,7 @@
 import Raft
 
-/// A leader's appends without entries, held back for a moment. Such an append tells the commit index and costs a turn at
-/// both ends; under load the next one with entries comes first and makes it needless.
+/// A leader's appends without entries, held back for a moment. Such an append tells the commit index and costs a turn
+/// at both ends; under load the next one with entries comes first and makes it needless.
 struct CommitNotices {
     /// A follower that forwarded a write within this time has callers who wait for the commit index.
     private static let forwardingWindow: UInt64 = 1_000_000_000
