@@ -82,7 +82,7 @@ final class ChangeCursor: ChangeObserver {
         wake()
     }
 
-    /// Queues entries from the log until `limit` changes wait. On the shard's thread, so that none is applied meanwhile.
+    /// Queues entries from the log until `limit` changes wait. On the shard's thread, so none is applied meanwhile.
     @inline(never)
     func catchUp(in store: any NodeStore, limit: Int) {
         state.withLock { state in
