@@ -4,8 +4,6 @@ import NIOCore
 struct ConnectionOutput {
     /// Bytes gathered before the socket is asked whether it takes more.
     static let burstBytes = 64 << 10
-    /// Most bytes queued while the socket takes none. Statuses have no window, and end their streams at once.
-    static let mostBacklog = 4 << 20
 
     var frames = HTTP2FrameWriter()
     var window = 65_535
@@ -13,7 +11,6 @@ struct ConnectionOutput {
     /// The calls with an unsent part, the oldest first. Their streams stay open, which bounds their number.
     var waiting: [UnaryCall] = []
     var isWritable = true
-    var backlog = 0
     var isDirty = false
 
     /// Bytes of DATA that may be written on a stream now, in one frame.
@@ -107,11 +104,6 @@ extension ServerConnection {
         while let context {
             writeWaiting()
             guard output.frames.count > 0 else { return }
-            output.backlog = output.isWritable ? 0 : output.backlog + output.frames.count
-            guard output.backlog <= ConnectionOutput.mostBacklog else {
-                _ = output.frames.take()
-                return context.close(promise: nil)
-            }
             context.writeAndFlush(wrapOutboundOut(output.frames.take()), promise: nil)
         }
     }

@@ -1,6 +1,4 @@
-// It declares the C structs of times a second time, and the compiler takes that declaration.
-import CoreFoundation
-import Glibc
+import Foundation
 
 /// CPU time that processes used so far.
 enum ProcessTime {

@@ -112,6 +112,8 @@ struct SimulatedFederationTests {
         let everything = Faults.names.reduce(into: Faults()) { $0.insert($1.fault) }.subtracting(.reconfigurations)
         var totals = SimulationTotals()
         for seed: UInt64 in 1...30 { totals.add(SeedRun.result(of: seed, faults: everything)) }
+        // Among all faults a leader seldom lives long enough to find its disk slow.
+        for seed: UInt64 in 1...3 { totals.add(SeedRun.result(of: seed, faults: [.diskStalls])) }
         #expect(totals.failures == 0)
         // A disk that forgets acknowledged writes is let loose only where messages are not late.
         let rarest: Set<RareEvent> = [

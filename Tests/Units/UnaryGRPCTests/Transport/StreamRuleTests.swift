@@ -72,24 +72,26 @@ import UnaryGRPC
         #expect(test.echo.cancelled.load(ordering: .relaxed) == test.echo.held.load(ordering: .relaxed))
     }
 
-    @Test func `a client that reads none of its statuses is cut off`() async throws {
+    @Test func `a client that reads none of its statuses is read no further`() async throws {
         let test = try await SocketServer { _ in }
         let path = test.path
-        let isCutOff = try await blocking {
+        let stalls = try await blocking {
             let peer = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0)
             defer { close(peer) }
             let status = try SocketAddress(unixDomainSocketPath: path).withSockAddr { connect(peer, $0, socklen_t($1)) }
             try #require(status == 0)
-            let takes = { (bytes: [UInt8]) in send(peer, bytes, bytes.count, Int32(MSG_NOSIGNAL)) == bytes.count }
-            try #require(
-                takes(Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8) + RawFrames.frame(.settings, stream: 0, [])))
+            let takes = { (bytes: [UInt8]) in
+                var socket = pollfd(fd: peer, events: Int16(POLLOUT), revents: 0)
+                return poll(&socket, 1, 1_000) == 1 && send(peer, bytes, bytes.count, Int32(MSG_NOSIGNAL)) > 0
+            }
+            try #require(takes(Array("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".utf8) + RawFrames.frame(.settings)))
             let request = RawFrames.request("/no/Such")
             // Their answers are 30 MB.
             return !(0..<300_000 as Range<UInt32>).allSatisfy {
                 takes(Self.headers(request, flags: RawFrames.endStream, stream: 2 * $0 + 1))
             }
         }
-        #expect(isCutOff)
+        #expect(stalls)
         withExtendedLifetime(test) {}
     }
 
