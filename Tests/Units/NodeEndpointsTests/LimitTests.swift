@@ -112,6 +112,24 @@ import UnaryGRPC
         for _ in 0..<300 { try #require(await dataKey() == nil) }
     }
 
+    @Test func `a connection that floods the node with reads of keys shuts no other one out`() async throws {
+        let (flooding, other) = (try node.client(as: TestNode.operatorID), try node.client(as: TestNode.operatorID))
+        let request = Claviger_V1_DescribeKeyRequest.with { $0.name = Self.quiet }
+        let body = ByteBuffer(bytes: try request.serializedBytes() as [UInt8])
+        for client in [flooding, other] { _ = try await client.raw("DescribeKey", body) }
+        node.disk.stall(true)
+        defer { node.disk.stall(false) }
+        await withTaskGroup(of: GRPCStatus?.self) { group in
+            for _ in 0..<300 { group.addTask { await failure { try await flooding.raw("DescribeKey", body) } } }
+            #expect(await group.next()??.code == .resourceExhausted)
+            let held = await failure {
+                try await other.call("/claviger.v1.KeyService/DescribeKey", body, deadline: .now() + .seconds(1))
+            }
+            #expect(held?.code == .deadlineExceeded)
+            node.disk.stall(false)
+        }
+    }
+
     @Test func `a ciphertext counts for the tenant of its key, from the cache too`() async throws {
         let (keys, lane) = (node.keys, try node.keys.makeLane())
         for key in [Self.busy, Self.quiet, Self.busy, Self.quiet] {

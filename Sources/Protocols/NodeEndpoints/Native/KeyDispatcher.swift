@@ -7,11 +7,13 @@ package import UnaryGRPC
 /// other thread only, the shard's; making a key pair leaves it for the worker pool. Other calls run on the task pool.
 package final class KeyDispatcher: UnaryService {
     private static let mostCalls = 256
+    /// Beyond `mostCalls` a connection with few calls is still served, so that no flood shuts it out.
+    private static let reserve = (ofConnection: 8, inAll: 1024)
     /// Longer requests would hold up the loop's other calls while they are decoded and checked.
     private static let mostBytesOnLoop = 4096
 
     private let handler: KeyHandler
-    private let running = Atomic(0)
+    private let running = Mutex<(inAll: Int, byConnection: [UInt64: Int])>((0, [:]))
 
     package init(service: KeyService, metrics: OperationMetrics) {
         handler = KeyHandler(service: service, metrics: metrics)
@@ -20,8 +22,8 @@ package final class KeyDispatcher: UnaryService {
     package var methods: [String] { handler.methods }
 
     package func handle(_ call: UnaryCall) {
-        guard running.add(1, ordering: .relaxed).newValue <= Self.mostCalls else {
-            running.subtract(1, ordering: .relaxed)
+        let connection = call.peer.number
+        guard begin(on: connection) else {
             return call.fail(GRPCStatus(.resourceExhausted, "too many calls at a time", wasProcessed: false))
         }
         let isShort = handler.isShortWrite(call) && call.message.readableBytes <= Self.mostBytesOnLoop
@@ -32,9 +34,29 @@ package final class KeyDispatcher: UnaryService {
             } catch {
                 call.fail(error)
             }
-            running.subtract(1, ordering: .relaxed)
+            end(on: connection)
         }
         call.onCancel { task.cancel() }
+    }
+
+    private func begin(on connection: UInt64) -> Bool {
+        running.withLock { running in
+            let own = running.byConnection[connection] ?? 0
+            guard running.inAll < (own < Self.reserve.ofConnection ? Self.reserve.inAll : Self.mostCalls) else {
+                return false
+            }
+            running.inAll += 1
+            running.byConnection[connection] = own + 1
+            return true
+        }
+    }
+
+    private func end(on connection: UInt64) {
+        running.withLock { running in
+            let own = running.byConnection[connection] ?? 1
+            running.inAll -= 1
+            running.byConnection[connection] = own > 1 ? own - 1 : nil
+        }
     }
 }
 
