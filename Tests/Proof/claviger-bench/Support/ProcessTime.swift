@@ -1,4 +1,6 @@
-import Foundation
+// CoreFoundation declares the C structs of times again, and in this module the compiler takes that declaration.
+import CoreFoundation
+import Glibc
 
 /// CPU time that processes used so far.
 enum ProcessTime {

@@ -18,7 +18,9 @@ enum ImportRule {
         return imports(of: file).compactMap { index, name in
             if Repository.dependencies[file.module]?.contains(name) == true { return nil }
             // What proves the product may be as large as it likes.
-            let isWhole = name == "Foundation" && (isConditional || file.path.hasPrefix("Tests/"))
+            let isWhole =
+                file.path.hasPrefix("Tests/")
+                ? ["Foundation", "CoreFoundation"].contains(name) : name == "Foundation" && isConditional
             let part = isWhole ? "FoundationEssentials" : name
             if (narrow[file.module] ?? toolchain).contains(part) { return nil }
             return file.finding(.imports, at: index, "\(file.module) may not import \(name)")
