@@ -112,18 +112,21 @@ import UnaryGRPC
         for _ in 0..<300 { try #require(await dataKey() == nil) }
     }
 
-    @Test func `a connection that floods the node with reads of keys shuts no other one out`() async throws {
-        let (flooding, other) = (try node.client(as: TestNode.operatorID), try node.client(as: TestNode.operatorID))
-        let request = Claviger_V1_DescribeKeyRequest.with { $0.name = Self.quiet }
+    @Test func `a connection that floods the node with writes shuts no other one out`() async throws {
+        let (flooding, other) = (client, try node.client())
+        let request = Claviger_V1_CreateKeyRequest.with { $0.name = Self.quiet }
         let body = ByteBuffer(bytes: try request.serializedBytes() as [UInt8])
-        for client in [flooding, other] { _ = try await client.raw("DescribeKey", body) }
+        for client in [flooding, other] {
+            #expect(await failure { try await client.raw("CreateKey", body) }?.code == .alreadyExists)
+        }
+        // Each refusal now waits for its audit record.
         node.disk.stall(true)
         defer { node.disk.stall(false) }
         await withTaskGroup(of: GRPCStatus?.self) { group in
-            for _ in 0..<300 { group.addTask { await failure { try await flooding.raw("DescribeKey", body) } } }
+            for _ in 0..<300 { group.addTask { await failure { try await flooding.raw("CreateKey", body) } } }
             #expect(await group.next()??.code == .resourceExhausted)
             let held = await failure {
-                try await other.call("/claviger.v1.KeyService/DescribeKey", body, deadline: .now() + .seconds(1))
+                try await other.call("/claviger.v1.KeyService/CreateKey", body, deadline: .now() + .seconds(1))
             }
             #expect(held?.code == .deadlineExceeded)
             node.disk.stall(false)
