@@ -425,3 +425,38 @@ for target in package.targets where target.type == .executable && target.name !=
     let flags = (isSmall ? [] : wholeFoundation) + staticRuntime
     target.linkerSettings = [.unsafeFlags(flags, .when(platforms: [.linux]))]
 }
+
+// MARK: - Selection
+
+// `swift build` builds one product or all of them. So that one invocation can build several, CLAVIGER_TARGETS names the
+// targets that the package shall have, with commas between them. What they depend on is added.
+let demoPrograms = ["claviger", "claviger-demo", "claviger-kms-plugin", "clavigerd"]
+let proofTools = [
+    "CChaos", "CFaultPage", "CFaults", "CFuzzer", "Chaos", "ChaosTests", "FederationHarnessTests", "Fuzzing",
+    "FuzzingTests", "claviger-bench", "claviger-chaos", "claviger-fuzz",
+]
+let selections = [
+    "demo": demoPrograms,
+    "quick": package.targets.map(\.name).filter { !proofTools.contains($0) },
+]
+
+/// The named targets and all targets of this package that they depend on.
+@MainActor func targetsNeeded(by names: [String]) -> Set<String> {
+    var needed: Set<String> = []
+    var waiting = names
+    while let name = waiting.popLast() {
+        guard let target = package.targets.first(where: { $0.name == name }) else {
+            fatalError("CLAVIGER_TARGETS names '\(name)', which is neither a target nor 'demo' or 'quick'")
+        }
+        guard needed.insert(name).inserted else { continue }
+        for case .byNameItem(let dependency, _) in target.dependencies { waiting.append(dependency) }
+    }
+    return needed
+}
+
+if let selection = Context.environment["CLAVIGER_TARGETS"], !selection.isEmpty {
+    let names = selection.split(separator: ",").map(String.init).flatMap { selections[$0] ?? [$0] }
+    let needed = targetsNeeded(by: names)
+    package.targets.removeAll { !needed.contains($0.name) }
+    package.products.removeAll { ($0 as? Product.Library)?.targets.allSatisfy(needed.contains) == false }
+}

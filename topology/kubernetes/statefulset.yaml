@@ -75,7 +75,7 @@ spec:
             - --seal-passphrase-file=/etc/claviger/secret/passphrase
             - --profile=production
             - --identity=/etc/claviger/secret
-          image: "registry.example/claviger:0.2.0"
+          image: "registry.example/claviger:0.3.0"
           securityContext:
             readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false

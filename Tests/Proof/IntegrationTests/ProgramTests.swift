@@ -7,11 +7,12 @@ import Testing
 /// What all programs have in common: how they print, how they end, and what docs/command-line.md says of them.
 @Suite(.serialized, .enabled(if: Programs.areBuilt, Programs.absence), .timeLimit(.minutes(2)))
 struct ProgramTests {
-    @Test("A program says its version", arguments: Programs.all)
+    @Test("A program says its version, and whether it is unoptimized", arguments: Programs.all)
     func version(program: String) async throws {
         let ending = try await Shell.run("\(program) --version")
-        #expect(
-            ending.code == 0 && ending.text.wholeMatch(of: /([\w-]+) \d+\.\d+\.\d+\n/)?.1 == program[...], "\(ending)")
+        let line = try #require(ending.text.wholeMatch(of: /([\w-]+) \d+\.\d+\.\d+(.*)\n/), "\(ending)")
+        #expect(ending.code == 0 && line.1 == program[...], "\(ending)")
+        #expect(line.2 == (BuildFolder.isOptimized ? "" : " (unoptimized build)"))
     }
 
     @Test("A program whose output has no room says so and fails", arguments: Programs.all)

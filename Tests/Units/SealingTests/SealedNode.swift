@@ -26,7 +26,7 @@ final class SealedNode {
         func problem(of name: String) -> SealError? { keyring.status.first { $0.name == name }?.proof.problem }
     }
 
-    static let daemon = "\(SourceTree.root)/.build/release/clavigerd"
+    static let daemon = "\(BuildFolder.path)/clavigerd"
 
     let folder: TemporaryFolder
     var hasPassphrase = true

@@ -2,19 +2,20 @@ import FederationHarness
 import TestSupport
 import Testing
 
-/// The programs of the release build, found beside this source tree.
+/// The programs of the build that these tests belong to.
 enum Programs {
     static let root = SourceTree.root
-    static let built = FederationPrograms(folder: "\(root)/.build/release")
+    static let built = FederationPrograms(folder: BuildFolder.path)
     static var daemon: String { built.daemon }
     static var plugin: String { built.plugin }
-    /// All that are shipped, those of developers included.
-    static let all = [
-        "claviger", "clavigerd", "claviger-kms-plugin", "claviger-bench", "claviger-chaos", "claviger-demo",
-        "claviger-fuzz", "claviger-sim",
-    ]
+    /// The programs that only the optimized build has.
+    static let proofTools = ["claviger-bench", "claviger-chaos", "claviger-fuzz"]
+    /// All programs of this build, those for developers included.
+    static let all =
+        ["claviger", "clavigerd", "claviger-kms-plugin", "claviger-demo", "claviger-sim"]
+        + (BuildFolder.isOptimized ? proofTools : [])
     static var areBuilt: Bool { built.areComplete }
-    static let absence: Comment = "SKIPPED: the programs are not in .build/release; run 'swift build -c release' first"
+    static let absence: Comment = "SKIPPED: the programs are not beside the tests; run 'make test'"
 }
 
 extension Release {

@@ -4,12 +4,12 @@ import Glibc
 import LocalDeployment
 import TestSupport
 
-/// Lines of shell as a person types them, with the programs of the release build in the path.
+/// Lines of shell as a person types them, with the programs of this build in the path.
 enum Shell {
     /// Runs a line with only those variables of ours that are given, and waits for its end.
     static func run(_ line: String, _ variables: [String: String] = [:]) async throws -> ProgramEnd {
         var environment = ["CLAVIGER_ENDPOINT": "", "CLAVIGER_IDENTITY": "", "CLAVIGER_DIR": ""]
-        environment["PATH"] = "\(Programs.root)/.build/release:/usr/bin:/bin"
+        environment["PATH"] = "\(BuildFolder.path):/usr/bin:/bin"
         environment.merge(variables) { $1 }
         return try await blocking { [environment] in
             try runProgram("/bin/bash", ["-c", line], environment: environment)

@@ -10,7 +10,7 @@ import Testing
 /// Runs the program as it ships on real nodes.
 @Suite("Playing scenarios", .serialized)
 struct ChaosRunTests {
-    private let program = "\(SourceTree.root)/.build/release/claviger-chaos"
+    private let program = "\(BuildFolder.path)/claviger-chaos"
 
     /// Writes a scenario whose fault comes after a second.
     private func makeScenario(expecting bounds: String, length: Int = 6, in folder: String) throws -> String {
