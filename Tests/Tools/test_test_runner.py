@@ -1,0 +1,244 @@
+"""The test runner, started as `make test` starts it, in a project of stand-ins."""
+
+import json
+import os
+import shlex
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+import pytest
+
+from test_runner.skips import is_ci, read_allowed_skips
+
+TOOLS = Path(__file__).resolve().parents[2] / "tools"
+STAND_IN = Path(__file__).with_name("swift_stand_in.py")
+ONE_IN_EACH_STAGE = {
+    "RaftTests.Log/appends()": "pass",
+    "PeeringTests.Link/opens()": "pass",
+    "IdentityTests.Files/opens()": "pass",
+    "IntegrationTests.Federation/starts()": "pass",
+}
+
+
+class Project:
+    def __init__(self, root: Path) -> None:
+        self.root = root
+
+    def write(self, path: str, text: str) -> None:
+        file = self.root / path
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(text)
+        file.chmod(0o755)
+
+    def plan(self, tests: dict[str, str]) -> None:
+        self.write("plan.json", json.dumps(tests))
+        command = shlex.join([sys.executable, "-S", str(STAND_IN)])
+        self.write(".build/debug/clavigerPackageTests.xctest", f'#!/bin/sh\nexec {command} "$@"\n')
+
+    def python_tests(self, text: str) -> None:
+        self.write(".build/python/bin/python", f'#!/bin/sh\nexec {shlex.quote(sys.executable)} "$@"\n')
+        self.write("Tests/EndToEnd/test_it.py", f"import os, time, pytest\n{text}")
+        (self.root / "Tests/Tools").mkdir()
+
+    def start(self, *arguments: str, ci: str = "") -> "subprocess.Popen[str]":
+        return subprocess.Popen(
+            [sys.executable, "-m", "test_runner", "--build", ".build/debug", *arguments],
+            cwd=self.root,
+            env={**os.environ, "PYTHONPATH": str(TOOLS), "CI": ci},
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+        )
+
+    def run(self, *arguments: str, ci: str = "") -> tuple[int, str]:
+        process = self.start(*arguments, ci=ci)
+        output = process.communicate(timeout=60)[0]
+        return process.returncode, output
+
+    def survivors(self) -> list[str]:
+        return [pid for pid in (self.root / "pids").read_text().split() if Path("/proc", pid).exists()]
+
+
+@pytest.fixture
+def project(tmp_path: Path) -> Project:
+    return Project(tmp_path.resolve())
+
+
+def test_each_test_runs_once_in_the_mode_of_its_stage(project: Project) -> None:
+    project.plan(ONE_IN_EACH_STAGE)
+    status, output = project.run()
+    assert status == 0
+    assert output.endswith("\n4 passed, 0 failed, 1 skipped\n")
+    assert "remedy: make deps-python" in output
+    assert (project.root / "played").read_text().splitlines() == [
+        "RaftTests parallel",
+        "PeeringTests serial",
+        "IdentityTests parallel",
+        "IntegrationTests serial",
+    ]
+
+
+def test_a_filter_keeps_the_modes(project: Project) -> None:
+    project.plan(ONE_IN_EACH_STAGE)
+    assert project.run("--filter", "opens")[0] == 0
+    assert (project.root / "played").read_text() == "PeeringTests serial\nIdentityTests parallel\n"
+
+
+def test_a_filter_that_matches_nothing_is_an_error(project: Project) -> None:
+    project.plan(ONE_IN_EACH_STAGE)
+    status, output = project.run("--filter", "Nothing", "--only", "units,pytest")
+    assert status == 2
+    assert "no test matches 'Nothing'" in output
+
+
+def test_a_failure_is_shown_in_full_and_later_stages_run(project: Project) -> None:
+    project.plan({**ONE_IN_EACH_STAGE, "RaftTests.Log/cuts(at:)": "fail", "RaftTests.Log/knows()": "known"})
+    status, output = project.run()
+    assert status == 1
+    assert "   Tests/A.swift:8: Expectation failed: 1 == 2" in output
+    assert r"repeat: make test FILTER='RaftTests.Log/cuts\b'" in output
+    assert output.endswith("\n5 passed, 1 failed, 1 skipped\n")
+
+
+@pytest.mark.parametrize(
+    ("action", "words"),
+    [
+        ("crash", "Fatal error: boom"),
+        ("crash", "still running: RaftTests.Log/appends()"),
+        ("exit", "ended with status 0 before its tests were done"),
+        ("bad status", "ended with status 3 although no test failed"),
+    ],
+)
+def test_a_stage_that_ends_badly_is_a_failure(project: Project, action: str, words: str) -> None:
+    project.plan({"RaftTests.Log/appends()": action})
+    status, output = project.run("--only", "units")
+    assert status == 1
+    assert words in output
+    assert output.endswith(" passed, 1 failed, 0 skipped\n")
+
+
+def test_a_stage_without_tests_is_a_failure(project: Project) -> None:
+    project.plan({})
+    assert project.run("--only", "units")[0] == 1
+
+
+def test_a_hang_is_ended_and_named(project: Project) -> None:
+    project.plan({"RaftTests.Log/waits()": "hang", "RaftTests.Log/follows()": "pass"})
+    status, output = project.run("--only", "units", "--limit", "3")
+    assert status == 1
+    assert "still running: RaftTests.Log/waits()" in output
+    assert "1 of its 2 tests did not start" in output
+    assert project.survivors() == []
+
+
+def test_an_interrupt_leaves_no_process(project: Project) -> None:
+    project.plan({**ONE_IN_EACH_STAGE, "RaftTests.Log/waits()": "hang"})
+    process = project.start()
+    while process.poll() is None and not (project.root / "pids").exists():
+        time.sleep(0.02)
+    process.send_signal(signal.SIGINT)
+    output = process.communicate(timeout=60)[0]
+    assert process.returncode == 130
+    assert output.endswith("\n1 passed, 1 failed, 0 skipped\n")
+    assert project.survivors() == []
+
+
+def test_a_detached_process_ends_with_its_stage(project: Project) -> None:
+    project.plan({"RaftTests.Log/leaks()": "leak"})
+    assert project.run("--only", "units")[0] == 0
+    assert project.survivors() == []
+
+
+def test_in_ci_only_the_listed_skips_are_allowed(project: Project) -> None:
+    project.plan(
+        {
+            "ClusterTests.Clock/isAhead()": "skip started by another test",
+            "RaftTests.Log/needs()": "skip SKIPPED: there is no moto; make deps-interop",
+        }
+    )
+    status, output = project.run("--only", "units", ci="true")
+    assert status == 1
+    assert "remedy: make deps-interop" in output
+    assert output.endswith("\n0 passed, 1 failed, 1 skipped\n")
+
+
+@pytest.mark.parametrize("has_shared", [False, True])
+def test_released_programs_may_be_missing_only_without_the_shared_folder(tmp_path: Path, has_shared: bool) -> None:
+    project = Project(tmp_path / "main")
+    project.plan({"IntegrationTests.Upgrade/works()": "skip SKIPPED: there are no released programs; make released"})
+    if has_shared:
+        (tmp_path / "shared").mkdir()
+    assert project.run("--only", "integration", "--strict")[0] == int(has_shared)
+
+
+def test_ci_is_off_when_it_is_empty_false_or_zero() -> None:
+    assert [is_ci({"CI": value}) for value in ("", "false", "0", "1", "true")] == [False, False, False, True, True]
+
+
+def test_an_unknown_word_among_the_allowed_skips_is_refused(tmp_path: Path) -> None:
+    path = tmp_path / "skips.toml"
+    path.write_text("[[skip]]\ntest = ''\ncomment = ''\nreason = 'r'\nunless = 'x'\n")
+    with pytest.raises(ValueError, match="unless"):
+        read_allowed_skips(path, root=tmp_path)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "words"),
+    [(["--only", "unit"], "choose among units"), (["--filter", "("], "no regular expression"), ([], "make test")],
+)
+def test_a_mistake_is_refused_with_the_next_step(project: Project, arguments: list[str], words: str) -> None:
+    status, output = project.run(*arguments)
+    assert status == 2
+    assert words in output
+
+
+def test_pytest_is_counted_and_filtered(project: Project) -> None:
+    project.python_tests(
+        """
+@pytest.fixture
+def brittle():
+    yield
+    raise OSError("in the teardown")
+def test_yes_passes(): assert os.environ["CLAVIGER_BIN"] == os.path.abspath(".build/debug")
+def test_yes_fails(): assert 1 == 2
+def test_yes_skips(): pytest.skip("SKIPPED: there is no x; make x")
+def test_yes_tears_down(brittle): pass
+def test_no(): assert False
+"""
+    )
+    status, output = project.run("--only", "pytest", "--filter", "_(yes|ja)_")
+    assert status == 1
+    assert "in the teardown" in output
+    assert "remedy: make x" in output
+    assert r"make test FILTER='Tests/EndToEnd/test_it.py::test_yes_fails\b'" in output
+    assert output.endswith("\n1 passed, 2 failed, 1 skipped\n")
+
+
+def test_a_python_file_that_cannot_be_loaded_is_a_failure(project: Project) -> None:
+    project.python_tests("import nothing_of_this_name")
+    status, output = project.run("--only", "pytest")
+    assert status == 1
+    assert "nothing_of_this_name" in output
+
+
+def test_an_interrupt_lets_pytest_tear_down(project: Project) -> None:
+    project.python_tests(
+        """
+@pytest.fixture
+def federation():
+    yield
+    open("stopped", "w").close()
+def test_waits(federation):
+    open("started", "w").close()
+    time.sleep(60)
+"""
+    )
+    process = project.start("--only", "pytest")
+    while process.poll() is None and not (project.root / "started").exists():
+        time.sleep(0.02)
+    process.send_signal(signal.SIGINT)
+    assert "still running: Tests/EndToEnd/test_it.py::test_waits" in process.communicate(timeout=60)[0]
+    assert (project.root / "stopped").exists()

@@ -1,0 +1,1 @@
+"""Runs all tests in stages and gives one account of them."""

@@ -1,0 +1,59 @@
+"""The stages of a test run, in their order."""
+
+from dataclasses import dataclass
+
+# These targets hold real connections to deadlines. They run one test after another, so that none starves the others.
+TIMED = (
+    "FederationHarnessTests",
+    "KubernetesKMSTests",
+    "PeeringTests",
+    "UnaryGRPCTests",
+    "NodeEndpointsTests",
+    "AdversaryTests",
+    "AuditTests",
+)
+# These targets start programs. They run apart, because Swift Testing's watch over exit tests takes the first dead
+# child of any kind for its own, and waits for ever behind one that is not.
+SPAWNING = ("IdentityTests", "LocalDeploymentTests", "ChaosTests", "ObjectStorageTests", "SealingTests")
+# This target starts a federation for nearly every test. One runs at a time, so that each finds the machine free.
+FEDERATIONS = ("IntegrationTests",)
+
+
+@dataclass(frozen=True)
+class SwiftStage:
+    """One start of the Swift tests' program. It runs every test whose identifier `excluded` does not match."""
+
+    name: str
+    excluded: str
+    is_parallel: bool
+    limit_seconds: float = 1800
+
+
+@dataclass(frozen=True)
+class PytestStage:
+    """One start of pytest."""
+
+    name: str
+    folders: tuple[str, ...]
+    limit_seconds: float = 1800
+
+
+Stage = SwiftStage | PytestStage
+
+
+def _inside(targets: tuple[str, ...]) -> str:
+    return rf"^(?:{'|'.join(targets)})\."
+
+
+def _outside(targets: tuple[str, ...]) -> str:
+    return rf"^(?!(?:{'|'.join(targets)})\.)"
+
+
+# A stage is defined by what it leaves out. A second --filter would add to the user's filter instead of narrowing it.
+STAGES: tuple[Stage, ...] = (
+    SwiftStage("units", excluded=_inside(TIMED + SPAWNING + FEDERATIONS), is_parallel=True),
+    SwiftStage("timed", excluded=_outside(TIMED), is_parallel=False),
+    SwiftStage("spawning", excluded=_outside(SPAWNING), is_parallel=True),
+    SwiftStage("integration", excluded=_outside(FEDERATIONS), is_parallel=False, limit_seconds=3600),
+    PytestStage("pytest", folders=("Tests/EndToEnd", "Tests/Tools")),
+)
