@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """image.py OUT VERSION ARCHITECTURE COPYRIGHT PROGRAM...: an OCI image of the programs and the libraries they load."""
+
 import gzip
 import hashlib
 import io
@@ -10,6 +11,7 @@ import subprocess
 import sys
 import tarfile
 import time
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 
 USER = 65532
@@ -17,13 +19,14 @@ DATA = Path("var/lib/claviger")
 EPOCH = int(os.environ["SOURCE_DATE_EPOCH"])
 
 
-def run(*command):
+def run(*command: str) -> str:
     return subprocess.check_output(command, text=True)
 
 
-def archive(files, folders=()):
+def archive(files: Mapping[str, bytes], folders: Iterable[Path] = ()) -> bytes:
     """A tar file that depends on nothing but names and contents."""
-    entries = {Path(name): data for name, data in files.items()} | dict.fromkeys(folders)
+    entries: dict[Path, bytes | None] = {Path(name): data for name, data in files.items()}
+    entries |= dict.fromkeys(folders)
     entries |= {parent: None for name in entries for parent in name.parents[:-1]}
     buffer = io.BytesIO()
     with tarfile.open(fileobj=buffer, mode="w") as tar:
@@ -38,7 +41,7 @@ def archive(files, folders=()):
     return buffer.getvalue()
 
 
-def base(programs):
+def base(programs: Iterable[str]) -> dict[str, bytes]:
     """The libraries, with their licences and with the package records that vulnerability scanners read."""
     libraries = set(re.findall(r"(/\S+) \(0x", run("ldd", *programs)))
     files = {path[1:]: Path(path).read_bytes() for path in [*libraries, "/etc/os-release", "/etc/debian_version"]}
@@ -54,14 +57,14 @@ def base(programs):
     return files
 
 
-def digest(data):
+def digest(data: bytes) -> str:
     return "sha256:" + hashlib.sha256(data).hexdigest()
 
 
-def main(out, version, architecture, notice, *programs):
+def main(out: str, version: str, architecture: str, notice: str, *programs: str) -> None:
     layout = {"oci-layout": b'{"imageLayoutVersion": "1.0.0"}'}
 
-    def blob(kind, data):
+    def blob(kind: str, data: bytes) -> dict[str, object]:
         layout["blobs/" + digest(data).replace(":", "/")] = data
         return {"mediaType": f"application/vnd.oci.image.{kind}", "digest": digest(data), "size": len(data)}
 

@@ -1,18 +1,25 @@
 #!/usr/bin/env python3
 """PROGRAM --experimental-dump-help | manpage.py SECTION VERSION: a manual page of what --help says."""
+
 import json
 import os
 import sys
 import time
+from collections.abc import Iterator
+from typing import Any
+
+# A command and an argument, as --experimental-dump-help describes them.
+Command = dict[str, Any]
+Argument = dict[str, Any]
 
 
-def roff(text):
+def roff(text: str) -> str:
     text = text.replace("\\", r"\e").replace("-", r"\-").replace("'", r"\(aq")
     text = "".join(c if c.isascii() else f"\\[u{ord(c):04X}]" for c in text)
     return "\n".join(r"\&" + line if line.startswith(".") else line or ".sp" for line in text.splitlines())
 
 
-def spelling(argument):
+def spelling(argument: Argument) -> str:
     value = rf"\fI{roff(argument.get('valueName', ''))}\fR"
     if argument["kind"] != "positional":
         name = argument["preferredName"]
@@ -21,32 +28,32 @@ def spelling(argument):
     return value + ("..." if argument["isRepeating"] else "")
 
 
-def shown(command):
+def shown(command: Command) -> list[Argument]:
     return [a for a in command.get("arguments", []) if a["shouldDisplay"]]
 
 
-def leaves(command):
+def leaves(command: Command) -> Iterator[Command]:
     for child in command.get("subcommands", []):
         if child["shouldDisplay"] and child["commandName"] != "help":
             yield from list(leaves(child)) or [child]
 
 
-def synopsis(name, arguments):
+def synopsis(name: str, arguments: list[Argument]) -> str:
     words = [f"[{spelling(a)}]" if a["isOptional"] else spelling(a) for a in arguments]
     return " ".join([rf"\fB{roff(name)}\fR", *words])
 
 
-def description(command):
+def description(command: Command | Argument) -> str:
     return roff("\n\n".join(command[key] for key in ("abstract", "discussion") if command.get(key)))
 
 
-def options(arguments):
+def options(arguments: list[Argument]) -> Iterator[str]:
     for argument in arguments:
         default = argument.get("defaultValue") if argument["kind"] != "flag" else None
         yield from (".TP", spelling(argument), description(argument) + (roff(f" ({default})") if default else ""))
 
 
-def page(root, section, version):
+def page(root: Command, section: str, version: str) -> Iterator[str]:
     name, commands = root["commandName"], list(leaves(root))
     date = time.strftime("%Y-%m-%d", time.gmtime(int(os.environ["SOURCE_DATE_EPOCH"])))
     yield from (f'.TH {name.upper()} {section} {date} "Claviger {version}"', ".nh", ".ad l")

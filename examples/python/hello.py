@@ -1,11 +1,13 @@
 """Encrypts and decrypts at the federation of `make up`; docs/clients.md says what it needs."""
+
 import sys
+from pathlib import Path
 
 import grpc
 
 sys.path.append("Sources/Protocols/ClientAPI/Protos")
 messages, services = grpc.protos_and_services("key_service.proto")
-ca, key, cert = (open(f".local/identities/shop/{name}.pem", "rb").read() for name in ("ca", "key", "cert"))
+ca, key, cert = (Path(f".local/identities/shop/{name}.pem").read_bytes() for name in ("ca", "key", "cert"))
 credentials = grpc.ssl_channel_credentials(ca, key, cert)
 # The node's name is in its certificate, its address is not.
 channel = grpc.secure_channel("127.0.0.1:7201", credentials, [("grpc.ssl_target_name_override", "eu-west")])

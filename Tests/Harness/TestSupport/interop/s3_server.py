@@ -3,6 +3,7 @@
 Writes the port and the credentials to FOLDER/ready. Has the buckets `plain` and `versioned`, and pages of three.
 Of the requests for a name with `flaky` in it, one in three is answered with 503 and one loses its connection.
 """
+
 import itertools
 import json
 import os

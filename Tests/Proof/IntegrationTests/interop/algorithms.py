@@ -3,6 +3,7 @@
 Arguments: the program; the directory of a local federation whose operator may do everything in tenant acme of the
 placements eu and wide; endpoints of nodes that hold only one of the two.
 """
+
 import hashlib
 import hmac
 import json
@@ -298,7 +299,7 @@ def exports():
 SIGNING = ["rsa-4096", "rsa-3072", "rsa-2048", "ed25519", "ml-dsa-65", "ml-dsa-87"] + [f"ecdsa-{c}" for c in CURVES]
 CASES = (
     [(signatures, algorithm) for algorithm in SIGNING]
-    + [(encryption, *pair) for pair in zip([2048, 3072, 4096], HASHES)]
+    + [(encryption, *pair) for pair in zip([2048, 3072, 4096], HASHES, strict=True)]
     + [(agreement, algorithm) for algorithm in ["ecdh-p256", "ecdh-p384", "ecdh-p521", "x25519"]]
     + [(encapsulation, *pair) for pair in [("ml-kem-768", 1088), ("ml-kem-1024", 1568), ("x-wing", 1120)]]
     + [(imports, "rsa-2048"), (imports, "ml-kem-768"), (data_keys,), (reencryption,), (rotation,)]

@@ -1,7 +1,10 @@
-"""Calls nodes and a Kubernetes plugin through grpcio until SIGTERM, and writes a line for each call to a file: its id, its method and
-`ok`, or the code and the message of its failure.
+"""Calls nodes and a Kubernetes plugin through grpcio until SIGTERM, and writes a line for each call to a file: its id,
+its method and `ok`, or the code and the message of its failure.
 
-Usage: load.py NAME NODES IDENTITY KEY SOCKET OUTPUT, with NAME as the beginning of all ids, NODES as HOST:PORT=NAME,… and IDENTITY a directory with ca.pem, cert.pem and key.pem."""
+Usage: load.py NAME NODES IDENTITY KEY SOCKET OUTPUT, with NAME as the beginning of all ids, NODES as HOST:PORT=NAME,…
+and IDENTITY a directory with ca.pem, cert.pem and key.pem.
+"""
+
 import itertools
 import os
 import signal
@@ -11,8 +14,8 @@ import time
 
 import grpc
 
-
 # Messages are made of length-delimited fields alone, each with its number.
+
 
 def number(value):
     digits = bytearray()
@@ -46,7 +49,7 @@ def fields(message):
         tag = take()
         if tag & 7 == 2:
             length = take()
-            found.setdefault(tag >> 3, []).append(message[place:place + length])
+            found.setdefault(tag >> 3, []).append(message[place : place + length])
             place += length
         else:
             take()
@@ -54,7 +57,6 @@ def fields(message):
 
 
 prefix = sys.argv[1]
-output = open(sys.argv[6], "w")
 serial = itertools.count(1)
 ending = threading.Event()
 lock = threading.Lock()
@@ -67,7 +69,8 @@ def call(channel, service, method, timeout, make):
     outcome, answer = "ok", None
     try:
         answer = channel.unary_unary(f"/{service}/{method}")(
-            make(name), timeout=timeout, metadata=metadata, wait_for_ready=True)
+            make(name), timeout=timeout, metadata=metadata, wait_for_ready=True
+        )
     except grpc.RpcError as error:
         outcome = f"{error.code().name} {error.details()}".replace("\n", " ")
     write(name, f"{service}/{method}", outcome)
@@ -141,7 +144,7 @@ def main():
         pass
     for thread in threads:
         thread.join()
-    output.close()
 
 
-main()
+with open(sys.argv[6], "w") as output:
+    main()

@@ -1,4 +1,5 @@
 """Calls a plugin with grpcio: usage client.py SOCKET PROTO. Exit code 0: every answer was right."""
+
 import os
 import sys
 import tempfile
@@ -37,7 +38,7 @@ assert wrapped.key_id == status.key_id
 assert 0 < len(wrapped.ciphertext) <= 1024 and not wrapped.annotations
 
 
-def request(ciphertext=wrapped.ciphertext, key_id=wrapped.key_id, annotations={}):
+def request(ciphertext=wrapped.ciphertext, key_id=wrapped.key_id, annotations=None):
     return kms.DecryptRequest(ciphertext=ciphertext, uid=str(uuid.uuid4()), key_id=key_id, annotations=annotations)
 
 
@@ -50,10 +51,10 @@ assert code_of(lambda: stub.Encrypt(kms.EncryptRequest(), timeout=3)) == INVALID
 for bit in range(0, len(wrapped.ciphertext) * 8, 7):
     flipped = bytearray(wrapped.ciphertext)
     flipped[bit // 8] ^= 1 << (bit % 8)
-    assert code_of(lambda: stub.Decrypt(request(ciphertext=bytes(flipped)), timeout=3)) == INVALID, bit
+    assert code_of(lambda flipped=flipped: stub.Decrypt(request(ciphertext=bytes(flipped)), timeout=3)) == INVALID, bit
 
 for path in ("/v2.KeyManagementService/Nope", "/v1beta1.KeyManagementService/Version"):
-    assert code_of(lambda: channel.unary_unary(path)(b"", timeout=3)) == grpc.StatusCode.UNIMPLEMENTED
+    assert code_of(lambda path=path: channel.unary_unary(path)(b"", timeout=3)) == grpc.StatusCode.UNIMPLEMENTED
 
 futures = [stub.Decrypt.future(request(), timeout=20) for _ in range(500)]
 futures += [stub.Status.future(kms.StatusRequest(), timeout=20) for _ in range(500)]

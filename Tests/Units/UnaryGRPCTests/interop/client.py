@@ -1,5 +1,8 @@
-"""Calls the echo service with grpcio: usage client.py HOST:PORT SOCKET IDENTITY_DIRECTORY. Exit code 0: every answer was right."""
-import concurrent.futures
+"""Calls the echo service with grpcio: usage client.py HOST:PORT SOCKET IDENTITY_DIRECTORY.
+
+Exit code 0: every answer was right.
+"""
+
 import sys
 
 import grpc
@@ -26,7 +29,8 @@ def code_of(call):
 
 
 for channel in (tls, unix):
-    def method(name):
+
+    def method(name, channel=channel):
         return channel.unary_unary(f"/test.Echo/{name}")
 
     for size in (0, 1, 32, 20_000, 300_000, 1 << 20):
@@ -36,7 +40,9 @@ for channel in (tls, unix):
 
     assert code_of(lambda: method("Nope")(b"", timeout=20)).code() == grpc.StatusCode.UNIMPLEMENTED
     assert code_of(lambda: method("Hold")(b"", timeout=0.3)).code() == grpc.StatusCode.DEADLINE_EXCEEDED
-    assert code_of(lambda: method("Echo")(bytes((1 << 20) + 1), timeout=20)).code() == grpc.StatusCode.RESOURCE_EXHAUSTED
+    assert (
+        code_of(lambda: method("Echo")(bytes((1 << 20) + 1), timeout=20)).code() == grpc.StatusCode.RESOURCE_EXHAUSTED
+    )
 
     failed = code_of(lambda: method("Fail")(b"", timeout=20))
     assert failed.code() == grpc.StatusCode.FAILED_PRECONDITION

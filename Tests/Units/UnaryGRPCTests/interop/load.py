@@ -1,4 +1,8 @@
-"""Calls the echo service with grpcio as fast as answers come: usage load.py SOCKET SECONDS. Exit code 0: no call failed."""
+"""Calls the echo service with grpcio as fast as answers come: usage load.py SOCKET SECONDS.
+
+Exit code 0: no call failed.
+"""
+
 import collections
 import sys
 import threading
