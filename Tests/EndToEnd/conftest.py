@@ -1,0 +1,70 @@
+"""Fixtures that run real federations. CLAVIGER_BIN names the folder with the programs (default: .build/debug)."""
+
+import secrets
+from collections.abc import Callable
+from contextlib import ExitStack
+from pathlib import Path
+
+import pytest
+
+from local_federation import ROOT, Federation, Programs, RunError
+from local_federation.signals import interrupt_on_signals
+
+# The federations that exist at the moment. Their logs are added to the report of a failure.
+FEDERATIONS: list[Federation] = []
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport():
+    report = yield
+    if report.failed:
+        report.sections.extend((f"Logs in {federation.folder}", federation.logs()) for federation in FEDERATIONS)
+    return report
+
+
+def start(programs: Programs, topology: Path, request: pytest.FixtureRequest) -> Federation:
+    """Starts a federation that ends with the requesting fixture, even if the start fails."""
+    cleanup = ExitStack()
+    request.addfinalizer(cleanup.close)
+    federation = cleanup.enter_context(Federation(programs))
+    FEDERATIONS.append(federation)
+    cleanup.callback(FEDERATIONS.remove, federation)
+    federation.up(topology)
+    return federation
+
+
+@pytest.fixture(scope="session")
+def programs() -> Programs:
+    # Without this, SIGTERM would end pytest before its fixtures have ended their processes.
+    interrupt_on_signals()
+    try:
+        return Programs.from_environment()
+    except RunError as error:
+        problem = str(error)
+    pytest.fail(problem, pytrace=False)
+
+
+@pytest.fixture(scope="session")
+def shared_federation(programs, request) -> Federation:
+    """The nodes of topology/three.yaml, for all tests that leave nodes alone and keep to their own `tenant`."""
+    return start(programs, ROOT / "topology/three.yaml", request)
+
+
+@pytest.fixture
+def tenant(shared_federation) -> str:
+    """A new `placement/tenant` of the shared federation, with whose keys the operator may do everything."""
+    name = f"tenant-{secrets.token_hex(4)}"
+    shared_federation.allow(placement="eu", tenant=name, actions=["use", "manage", "destroy", "read"])
+    return f"eu/{name}"
+
+
+@pytest.fixture
+def start_federation(programs, request) -> Callable[[Path], Federation]:
+    """Starts a federation from a topology file, for this test alone."""
+    return lambda topology: start(programs, topology, request)
+
+
+@pytest.fixture
+def federation(start_federation) -> Federation:
+    """The nodes of topology/three.yaml, for this test alone."""
+    return start_federation(ROOT / "topology/three.yaml")

@@ -1,0 +1,50 @@
+"""Runs a program in the background."""
+
+import subprocess
+from collections.abc import Callable, Mapping, Sequence
+from pathlib import Path
+
+from local_federation.errors import RunError
+from local_federation.waiting import wait_for
+
+
+class Server:
+    """A child process that can be killed and started again. All its runs append to one log."""
+
+    def __init__(self, command: Sequence[str], *, log: Path, environment: Mapping[str, str]) -> None:
+        self.log = log
+        self._command = command
+        self._environment = environment
+        self._process: subprocess.Popen[bytes] | None = None
+
+    def start(self, *, is_ready: Callable[[], bool]) -> None:
+        """Starts the program and waits until it is ready."""
+        name = Path(self._command[0]).name
+        if self._process is not None:
+            raise RunError(f"{name} was started already. Kill it before you start it again.")
+        with self.log.open("ab") as log:
+            # In a session of its own the program misses the terminal's Ctrl-C, so its owner decides when it ends.
+            process = subprocess.Popen(
+                self._command,
+                cwd=self.log.parent,
+                env=self._environment,
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+                start_new_session=True,
+            )
+            self._process = process
+
+        def probe() -> bool:
+            if process.poll() is not None:
+                raise RunError(f"{name} exited with {process.returncode} before it was ready. See {self.log.name}.")
+            return is_ready()
+
+        wait_for(f"{name} is ready", probe)
+
+    def kill(self) -> None:
+        """Ends the program as a crash would. Nothing happens if it does not run."""
+        if self._process is not None:
+            self._process.kill()
+            self._process.wait()
+            self._process = None
