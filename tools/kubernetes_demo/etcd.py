@@ -1,0 +1,56 @@
+"""Runs etcd, and reads it behind the API server's back."""
+
+import base64
+from http.client import HTTPConnection
+
+from kubernetes_demo.exchange import TIMEOUT_SECONDS, RequestError, exchange
+from kubernetes_demo.installed import find_program
+from local_federation import Federation, Server
+from local_federation.ports import HOST
+
+
+class Etcd:
+    """One member, whose files are in the federation's folder."""
+
+    def __init__(self, federation: Federation) -> None:
+        self._port = federation.ports.reserve()
+        self.url = f"http://{HOST}:{self._port}"
+        peer_url = f"http://{HOST}:{federation.ports.reserve()}"
+        command = [
+            find_program("etcd"),
+            "--name=demo",
+            f"--data-dir={federation.folder / 'etcd'}",
+            f"--listen-client-urls={self.url}",
+            f"--advertise-client-urls={self.url}",
+            f"--listen-peer-urls={peer_url}",
+            f"--initial-advertise-peer-urls={peer_url}",
+            f"--initial-cluster=demo={peer_url}",
+        ]
+        log = federation.folder / "etcd.log"
+        self._server = Server(command, log=log, environment=federation.programs.environment())
+
+    def start(self) -> None:
+        self._server.start(is_ready=self._is_ready)
+
+    def kill(self) -> None:
+        self._server.kill()
+
+    def values(self, folder: str) -> dict[str, bytes]:
+        """Returns the stored bytes of every key below `folder`, by the rest of the key."""
+        prefix = f"{folder}/".encode()
+        # The character "0" follows "/", so the range ends behind the last key with the prefix.
+        end = f"{folder}0".encode()
+        body = {"key": base64.b64encode(prefix).decode(), "range_end": base64.b64encode(end).decode()}
+        connection = HTTPConnection(HOST, self._port, timeout=TIMEOUT_SECONDS)
+        pairs = exchange(connection, "/v3/kv/range", body=body, headers={}).get("kvs", [])
+        return {
+            base64.b64decode(pair["key"]).removeprefix(prefix).decode(): base64.b64decode(pair["value"])
+            for pair in pairs
+        }
+
+    def _is_ready(self) -> bool:
+        try:
+            self.values("/registry")
+        except RequestError:
+            return False
+        return True
