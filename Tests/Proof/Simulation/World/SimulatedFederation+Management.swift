@@ -108,6 +108,9 @@ extension SimulatedFederation {
         guard !members.isJoint else { return }
         let wanted = work.desired.map { node($0) }.filter { !$0.isTurnedAway }.map(\.replica)
         host(members.replicas.filter(wanted.contains), place)
+        if let assignment = missingAssignment(of: wanted, in: leader.view(of: work.group)) {
+            return propose(SimulatedManager.payload(.assignReplicas(assignment, regions: [])), to: place)
+        }
         let obsolete = members.replicas.filter { !wanted.contains($0) }
         let voters = wanted.filter { shouldVote($0, work.group) && !members.voters.contains($0) }
         let epochs = leader.view(of: work.group)?.openEpochs ?? []
@@ -130,6 +133,18 @@ extension SimulatedFederation {
             return change([MembershipChange.Change(.removeReplica, learner)], at: leader, place)
         }
         tidy(place, members, at: leader)
+    }
+
+    /// As in `LeaderStep`, the group's rows name the replicas that stay before any member changes. Without that the
+    /// state machine counts a second former holder as staying, and waits for ever for its receipt of a later epoch.
+    private func missingAssignment(of wanted: [ReplicaID], in view: KeyView?) -> ReplicaAssignment? {
+        guard let view, let record = view.placement, view.featureLevel >= FeatureLevel.reconfiguration else {
+            return nil
+        }
+        let replicas = wanted.map(\.rawValue).sorted()
+        let present = record.assignment?.replicas ?? view.holders.map(\.replica)
+        guard !replicas.isEmpty, replicas != present.sorted() else { return nil }
+        return ReplicaAssignment(version: (record.assignment?.version ?? 1) + 1, replicas: replicas)
     }
 
     /// Who moves two replicas waits a while for the second one, and changes both at once.

@@ -40,6 +40,22 @@ struct SimulatedFederationTests {
         #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation))")
     }
 
+    /// A replica moves on before its former holder is removed, and an epoch begins that neither former holder gets.
+    static let repeatedMoves: [(seed: UInt64, changes: PlanChanges)] = [
+        (50529, PlanChanges(faults: [.moves, .turnover, .clockJumps], clients: 0, nodes: 3, trouble: 1900, luck: 7)),
+        (
+            50185,
+            PlanChanges(
+                faults: [.moves, .mixedPrograms], clients: 0, placements: ["p2", "p3"], nodes: 5, trouble: 4200)
+        ),
+    ]
+
+    @Test("Two former holders that lack the newest epoch key are both removed", arguments: repeatedMoves)
+    func formerHolders(seed: UInt64, changes: PlanChanges) throws {
+        let result = SeedRun.result(of: try SimulationPlan(seed: seed).changed(by: changes))
+        #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation))")
+    }
+
     /// What each kind of reconfiguration must bring about.
     static let changes: [(fault: Faults, events: [RareEvent])] = [
         (
