@@ -25,6 +25,7 @@ struct KMSPluginProgram: AsyncParsableCommand {
         let configuration = try PluginConfiguration.load(from: config)
         LogBootstrap.start(level: configuration.logLevel)
         let logger = Logger(label: "kms-plugin")
+        logger.notice("plugin started", metadata: [LogKey.programVersion: "\(ProgramVersion.reported)"])
         ProcessLimits.apply()
         if claviger_forbid_dumps() != 0 { logger.warning("memory dumps could not be forbidden") }
         let group = ServiceGroup(

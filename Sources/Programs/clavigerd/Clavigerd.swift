@@ -28,8 +28,8 @@ struct Clavigerd: AsyncParsableCommand {
     @Option(help: "Directory with ca.pem, cert.pem and key.pem of this node.") var identity: String
     @Option(help: "File with the passphrase that seals this node's secrets.") var sealPassphraseFile: String?
     @Option(help: "File that names further seals: HSMs, passphrases, escrows.") var seals: String?
-    @Option(help: "development or production; production refuses the dev-file seal.") var profile: Profile =
-        .development
+    @Option(help: "development or production; production refuses the dev-file seal and an unoptimized build.")
+    var profile: Profile = .development
     @Option(help: "trace, debug, info, notice, warning, error or critical.") var logLevel = "notice"
     @OptionGroup var renewal: SignerOptions
     @OptionGroup var audit: AuditOptions

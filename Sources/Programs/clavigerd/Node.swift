@@ -17,7 +17,7 @@ import UnaryGRPC
 
 /// All parts of a node, put together from its settings. Starting and stopping them in order is `NodeService`'s part.
 final class Node: Sendable {
-    static let version = ProgramVersion.number
+    static let version = ProgramVersion.reported
 
     let settings: NodeSettings
     let logger: Logger

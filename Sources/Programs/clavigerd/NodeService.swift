@@ -38,7 +38,7 @@ struct NodeService {
             metadata: [
                 LogKey.nodeID: "\(node.settings.node.name)", LogKey.region: "\(node.settings.node.region)",
                 "cores": "\(threads.cores)", "shard.threads": "\(threads.shardThreads)",
-                "event.loops": "\(threads.eventLoops)",
+                "event.loops": "\(threads.eventLoops)", LogKey.programVersion: "\(Node.version)",
             ])
         // Open ports count, not a quorum: the first node of a federation has to start without the others.
         ServiceManager.notify(.ready)

@@ -36,9 +36,11 @@ struct NodeStart: Service {
 
     /// Returns false if the node is stopped first.
     private func unseal(_ seals: NodeSeals) async throws -> Bool {
-        guard var reason = try await attempt(seals) else { return true }
+        let obstacle = try await attempt(seals)
         // Without a seals file there is nothing that could come back.
-        guard settings.seals.sealsPath != nil else { throw NodeFailure(reason) }
+        if let obstacle, settings.seals.sealsPath == nil { throw NodeFailure(obstacle) }
+        try refuseUnoptimizedBuildInProduction()
+        guard var reason = obstacle else { return true }
         let probes = try await openProbes(seals)
         // A manager that waits for the start would end the node, and with it the way in for an escrow.
         ServiceManager.notify(.ready)
@@ -60,6 +62,14 @@ struct NodeStart: Service {
         }
         await probes.close()
         return !isStopping
+    }
+
+    /// This is the last check of the production profile, so that the quick build can show what the others say.
+    private func refuseUnoptimizedBuildInProduction() throws {
+        guard settings.isProduction, !ProgramVersion.isOptimized else { return }
+        throw NodeFailure(
+            "this is an unoptimized build, which the production profile refuses; install the packages, "
+                + "or run `make build` and start .build/release/clavigerd")
     }
 
     private var isStopping: Bool { Task.isCancelled || Task.isShuttingDownGracefully }

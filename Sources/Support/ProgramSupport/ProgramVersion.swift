@@ -1,6 +1,6 @@
 /// Which release a program belongs to, and how it was compiled.
 package enum ProgramVersion {
-    /// As nodes report it; the changelog says what is in it.
+    /// The changelog says what is in it.
     package static let number = "0.3.0"
 
     /// False in the quick build, whose programs are many times slower than those that are shipped.
@@ -12,8 +12,13 @@ package enum ProgramVersion {
         #endif
     }
 
-    /// The build as logs and reports name it.
-    package static var build: String { isOptimized ? "optimized" : "unoptimized" }
+    /// The version in logs, metrics and a node's status. The quick build is marked as semantic versioning allows.
+    package static var reported: String { isOptimized ? number : number + unoptimizedSuffix }
+
+    /// Whether a node that reports this version runs the quick build.
+    package static func isUnoptimized(reported version: String) -> Bool { version.hasSuffix(unoptimizedSuffix) }
+
+    private static let unoptimizedSuffix = "+unoptimized"
 
     /// What `--version` prints.
     package static func line(of program: String) -> String {

@@ -2,6 +2,7 @@ import Files
 import Foundation
 import Glibc
 import LocalDeployment
+import TestSupport
 import Testing
 
 /// What a host does to a node: limits, files of others, and a death at a bad moment.
@@ -26,6 +27,20 @@ struct HostTests {
             }
             #expect(development.code == nil, "\(development.text)")
             #expect(development.text.contains(exposed))
+        }
+    }
+
+    @Test("The production profile refuses an unoptimized build, after its other checks, and the log names the build")
+    func unoptimizedBuild() async throws {
+        try await SoleNode.run { node in
+            let development = try await node.launch(profile: "development") { $0.contains("node started") }
+            #expect(development.text.contains("+unoptimized") == !BuildFolder.isOptimized, "\(development.text)")
+            let production = try await node.launch(profile: "production") { $0.contains("node started") }
+            // With a small memlock limit an earlier check speaks first.
+            let isExposed = development.text.contains("keys are not protected from swap or dumps")
+            let isRefused = production.text.contains("unoptimized build, which the production profile refuses")
+            #expect(isRefused == (!BuildFolder.isOptimized && !isExposed), "\(production.text)")
+            #expect(production.code == (isRefused || isExposed ? 1 : nil), "\(production.text)")
         }
     }
 

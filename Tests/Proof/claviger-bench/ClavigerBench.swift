@@ -22,4 +22,11 @@ struct ClavigerBench: AsyncParsableCommand {
 struct BenchFailure: Error, CustomStringConvertible {
     let description: String
     init(_ description: String) { self.description = description }
+
+    /// - Parameter subject: the sentence's subject and verb, such as "node eu-west runs".
+    init(unoptimized subject: String) {
+        description =
+            "\(subject) an unoptimized build, whose figures would mislead; "
+            + "run `make build` and use the programs in .build/release"
+    }
 }

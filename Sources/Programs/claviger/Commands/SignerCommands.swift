@@ -44,6 +44,7 @@ extension AuthorityCommand {
             do {
                 try await Interruption.guarding { [listen] in
                     _ = try await server.listen(on: listen)
+                    logger.notice("signer started", metadata: [LogKey.programVersion: "\(ProgramVersion.reported)"])
                     try Console.say("signer of \(server.trustDomain) listens on \(listen)")
                     ServiceManager.notify(.ready)
                     await server.run()

@@ -15,6 +15,8 @@ package enum LogKey {
     package static let keyID = "key.id"
     /// The number of a key version.
     package static let keyVersion = "key.version"
+    /// The version of this program, which names an unoptimized build.
+    package static let programVersion = "program.version"
     /// A Raft group's number.
     package static let raftGroup = "raft.group"
     /// A Raft term.

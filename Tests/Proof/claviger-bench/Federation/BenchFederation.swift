@@ -6,6 +6,7 @@ import Glibc
 import Identity
 import LocalDeployment
 import NIOCore
+import ProgramSupport
 import TestSupport
 import Topology
 import UnaryGRPC
@@ -31,6 +32,7 @@ struct BenchFederation: Sendable {
     static func open(
         _ options: FederationOptions, topology: String? = nil, without absent: String? = nil
     ) async throws -> BenchFederation {
+        guard ProgramVersion.isOptimized else { throw BenchFailure(unoptimized: "claviger-bench is") }
         Cleanup.arm(limit: options.limit)
         let federation: BenchFederation
         if options.isOwn {
@@ -48,8 +50,20 @@ struct BenchFederation: Sendable {
         } else {
             federation = try await connected(to: options.endpoint.map(endpoint), options)
         }
+        try await federation.refuseUnoptimizedNodes()
         try await federation.waitUntilServing()
         return federation
+    }
+
+    /// Asks the nodes themselves, since those at endpoints were not started here. A node that is down is not measured.
+    private func refuseUnoptimizedNodes() async throws {
+        let described = try await retrying("the federation does not answer") { try await client.describeFederation() }
+        for node in described.nodes {
+            guard let status = try? await client.nodeStatus(node: node.name) else { continue }
+            if ProgramVersion.isUnoptimized(reported: status.version) {
+                throw BenchFailure(unoptimized: "node \(node.name) runs")
+            }
+        }
     }
 
     private static func started(
