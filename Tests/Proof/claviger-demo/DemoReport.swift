@@ -29,6 +29,9 @@ final class DemoReport: Sendable {
         if format == .table { say("\n\(title)") }
     }
 
+    /// A fact that is no claim. JSON has claims only.
+    func note(_ text: String) { if format == .table { say("        \(text)") } }
+
     /// What is under way, for a person at a terminal.
     func progress(_ text: String) { Console.progress("        \(text)") }
 

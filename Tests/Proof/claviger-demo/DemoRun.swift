@@ -43,9 +43,10 @@ struct DemoRun: Sendable {
         try await KeysChapter(demo: demo, report: report, admin: admin).run()
         try await KubernetesChapter(demo: demo, report: report, plugins: plugins).run()
         try await SovereigntyChapter(demo: demo, report: report).run()
-        let session = try FailureChapter.session(demo, plugins)
+        let load = try await DemoLoad.measure(through: plugins.sockets)
+        let session = try FailureChapter.session(demo, plugins, load: load)
         let keys = try await FailureChapter(
-            demo: demo, report: report, admin: admin, session: session, measure: measure
+            demo: demo, report: report, admin: admin, load: load, session: session, measure: measure
         ).run()
         let plaintexts = session.loads.plaintexts.filter { $0.placement == "eu" }.map(\.bytes)
         return try await VerificationChapter(demo: demo, report: report, admin: admin)

@@ -8,6 +8,7 @@ struct FailureChapter: Sendable {
     let demo: DemoFederation
     let report: DemoReport
     let admin: FailoverClient
+    let load: DemoLoad
     let session: ScenarioSession
     let measure: Duration
 
@@ -15,15 +16,10 @@ struct FailureChapter: Sendable {
     private static let longestCall = Duration.seconds(1)
     private static let writeOutage = Duration.seconds(3)
 
-    /// Steady calls as from two busy API servers, and ten new keys and a few changes a second in `eu`.
-    static func session(_ demo: DemoFederation, _ plugins: DemoPlugins) throws -> ScenarioSession {
+    static func session(_ demo: DemoFederation, _ plugins: DemoPlugins, load: DemoLoad) throws -> ScenarioSession {
         let scenario = Scenario(
             name: "demo", title: "A region dies under load", topology: demo.running.local.topologyPath,
-            loads: [
-                Load(.writes, placement: "eu", rate: 10), Load(.lifecycle, placement: "eu", rate: 5, keys: 3),
-                Load(.kubernetes, placement: "eu", rate: 160, regions: ["eu-west"]),
-                Load(.kubernetes, placement: "us", rate: 160, regions: ["us-east"]),
-            ], length: .zero)
+            loads: load.parts, length: .zero)
         let system = try LocalSystem(
             demo.running, names: LoadNames(tenants: ["eu": demo.euTenant, "us": demo.usTenant]),
             sockets: plugins.socketPaths)
@@ -33,6 +29,7 @@ struct FailureChapter: Sendable {
     /// Returns the names of the keys that were made.
     func run() async throws -> [String] {
         report.chapter("A region dies under load")
+        report.note(load.description)
         let record = try await session.play { try await fail() }
         judge(record)
         return record.finalReads.map(\.key)

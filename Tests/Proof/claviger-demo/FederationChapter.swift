@@ -1,6 +1,7 @@
 import ClientAPI
 import FederationHarness
 import LocalDeployment
+import ProgramSupport
 import Topology
 
 /// Six nodes come up and agree on a topology.
@@ -29,11 +30,18 @@ struct FederationChapter: Sendable {
 
     private func judge(_ client: FailoverClient, _ count: Int) async throws {
         let described = try await client.describeFederation()
-        var answered = 0
-        for node in described.nodes where (try? await client.nodeStatus(node: node.name)) != nil { answered += 1 }
+        var versions: [String] = []
+        for node in described.nodes {
+            if let status = try? await client.nodeStatus(node: node.name) { versions.append(status.version) }
+        }
+        let isUnoptimized = versions.contains(where: ProgramVersion.isUnoptimized(reported:))
         report.check(
-            described.nodes.count == count && answered == count,
-            "the directory knows all nodes, and each answers for itself")
+            described.nodes.count == count && versions.count == count,
+            "the directory knows all nodes, and each answers for itself",
+            "they run the \(isUnoptimized ? "unoptimized" : "optimized") build")
+        if isUnoptimized {
+            report.note("That build is quick to compile and slow to run; `make build` makes the fast one.")
+        }
         for name in ["eu", "us"] {
             let holders = described.placements.first { $0.name == name }?.holders ?? []
             let leader = try await client.leader(of: name)
