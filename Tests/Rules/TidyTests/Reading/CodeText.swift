@@ -31,7 +31,8 @@ struct CodeText {
     }
 
     private mutating func blank(_ count: Int = 1) {
-        for _ in 0..<count where position < scalars.count {
+        let end = min(position + count, scalars.count)
+        while position < end {
             output.append(scalars[position] == "\n" ? "\n" : " ")
             position += 1
         }
@@ -41,11 +42,11 @@ struct CodeText {
     private mutating func readCode(untilParenthesis: Bool) {
         var depth = 0
         while let scalar = peek() {
-            if begins(with: "//") {
+            if scalar == "/", begins(with: "//") {
                 while let next = peek(), next != "\n" { blank() }
-            } else if begins(with: "/*") {
+            } else if scalar == "/", begins(with: "/*") {
                 readBlockComment()
-            } else if let hashes = stringStart() {
+            } else if scalar == "\"" || scalar == "#", let hashes = stringStart() {
                 readString(hashes: hashes)
             } else if untilParenthesis {
                 if scalar == "(" { depth += 1 }
@@ -89,12 +90,12 @@ struct CodeText {
         blank((isMultiline ? 3 : 1) - 1)
         keep()
         while let scalar = peek() {
-            if begins(with: end) {
+            if scalar == "\"", begins(with: end) {
                 keep()
                 return blank(end.unicodeScalars.count - 1)
             }
             if scalar == "\n" && !isMultiline { return }
-            if begins(with: "\\" + pounds) {
+            if scalar == "\\", begins(with: "\\" + pounds) {
                 blank(1 + hashes)
                 if peek() == "(" { readCode(untilParenthesis: true) } else { blank() }
             } else {

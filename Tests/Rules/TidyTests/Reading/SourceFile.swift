@@ -2,22 +2,27 @@
 struct SourceFile: Sendable {
     /// Relative to the repository, such as `Sources/Consensus/Raft/Message.swift`.
     var path: String
+    /// The target the file belongs to: a folder in a room, such as `Sources/Consensus`.
+    let module: String
     var lines: [String]
     var code: [String]
 
     init(path: String, text: String) {
         self.path = path
-        self.lines = text.split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
-        self.code = CodeText.blanked(text).split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
+        let parts = path.split(separator: "/")
+        self.module = parts.count > 3 ? String(parts[2]) : ""
+        self.lines = Self.lines(of: text)
+        self.code = Self.lines(of: CodeText.blanked(text))
         // A file ends with a line feed, which is not a line.
         if lines.last?.isEmpty == true { lines.removeLast() }
         if code.count > lines.count { code.removeLast(code.count - lines.count) }
     }
 
-    /// The target the file belongs to: a folder in a room, such as `Sources/Consensus`.
-    var module: String {
-        let parts = path.split(separator: "/")
-        return parts.count > 3 ? String(parts[2]) : ""
+    /// Splits bytes, since finding the boundaries of characters takes many times as long.
+    private static func lines(of text: String) -> [String] {
+        text.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false).map {
+            String(Substring($0))
+        }
     }
 
     /// Whether it is of the product or of the programs that prove it; the rest are tests.

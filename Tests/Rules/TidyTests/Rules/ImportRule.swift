@@ -14,7 +14,7 @@ enum ImportRule {
 
     static func check(_ file: SourceFile) -> [Finding] {
         // The portable way to say "the small one where there is one".
-        let isConditional = file.code.contains { $0.contains("canImport(FoundationEssentials)") }
+        let isConditional = file.code.contains { $0.has("canImport(FoundationEssentials)") }
         return imports(of: file).compactMap { index, name in
             if Repository.dependencies[file.module]?.contains(name) == true { return nil }
             // What proves the product may be as large as it likes.

@@ -24,8 +24,9 @@ enum OutputRule {
         if line.has("FileHandle."), finds(/\bFileHandle\.standard(?:Output|Error)\.write\s*\(/, in: line) {
             return "FileHandle.write traps when it fails; Console does not"
         }
-        let names = /\b(?:write|pwrite|fwrite|fsync|fdatasync|syncfs|ftruncate|rename|createFile)\s*\(/
-        if line.has("_ = "), line.contains(/(?:^|\s)_\s=\s/), finds(names, in: line) {
+        if line.has("_ = "), line.contains(/(?:^|\s)_\s=\s/),
+            finds(/\b(?:write|pwrite|fwrite|fsync|fdatasync|syncfs|ftruncate|rename|createFile)\s*\(/, in: line)
+        {
             return "the result of a write is thrown away"
         }
         if line.has("try?"), finds(/\btry\?\s+(?:Console\.|[\w.]*\b(?:write|save)\s*\()/, in: line) {

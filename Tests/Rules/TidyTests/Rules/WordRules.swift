@@ -35,11 +35,13 @@ enum WordRules {
                 return "\(file.module) does not suspend"
             }
             guard isPure else { return nil }
-            let words = line.split { !$0.isLetter && $0 != "_" }
+            let words = impure.contains(where: line.has) ? line.split { !$0.isLetter && $0 != "_" } : []
             if let word = words.first(where: { impure.contains(String($0)) }) {
                 return "\(word) has no place in \(file.module)"
             }
-            if line.contains(/\.(?:random|randomElement|shuffled|shuffle)\s*\((?!.*using:)/) {
+            if line.has("random") || line.has("shuffle"),
+                line.contains(/\.(?:random|randomElement|shuffled|shuffle)\s*\((?!.*using:)/)
+            {
                 return "unseeded randomness has no place in \(file.module)"
             }
             return nil
@@ -92,7 +94,8 @@ enum OrderRule {
         let names = unordered(in: file)
         guard !names.isEmpty else { return [] }
         return file.code.enumerated().compactMap { index, line in
-            guard !line.contains(".sorted"), !line.contains(".min("), !line.contains(".max(") else { return nil }
+            guard names.contains(where: line.has) else { return nil }
+            guard !line.has(".sorted"), !line.has(".min("), !line.has(".max(") else { return nil }
             guard let name = walked(line), names.contains(name) else { return nil }
             return file.finding(.order, at: index, "\(name) is a dictionary or set: sort before walking it")
         }
@@ -104,7 +107,8 @@ enum OrderRule {
             /\b(?:var|let)\s+(\w+)\s*:\s*(?:\[[^\[\](:]+:[^\]]+\]|Set<|Dictionary<)/,
             /\b(?:var|let)\s+(\w+)\s*=\s*(?:\[[^\[\]:]*:[^\]]*\]\s*\(?|Set<[^>]*>\s*\(|Set\s*\(|Dictionary\s*[<(])/,
         ]
-        for line in file.code {
+        for line in file.code where line.has("[") || line.has("Set") || line.has("Dictionary") {
+            guard line.has("var") || line.has("let") else { continue }
             for pattern in patterns { for match in line.matches(of: pattern) { names.insert(String(match.1)) } }
         }
         return names
