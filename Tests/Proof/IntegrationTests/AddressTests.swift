@@ -14,7 +14,9 @@ import UnaryGRPC
 /// Where nodes are, and where they listen.
 @Suite(.serialized, .enabled(if: Programs.areBuilt, Programs.absence), .timeLimit(.minutes(3)))
 struct AddressTests {
-    @Test("A client that knows one node learns the others at their IPv6 addresses, and refusals name them")
+    @Test(
+        "A client that knows one node learns the others at their IPv6 addresses, and refusals name them",
+        .enabled(if: IPv6.isAvailable, "\(IPv6.absence)"))
     func sixth() async throws {
         try await TestFederation.run(hosts: ["::1", "::ffff:127.0.0.1", "127.0.0.1", "::1"]) { federation, _ in
             let first = try federation.node("eu-west")

@@ -1,6 +1,7 @@
 import Foundation
 import Glibc
 import LocalDeployment
+import TestSupport
 import Testing
 
 /// Listens on a port that the system chooses, and gives one reply to each caller in a thread of its own.
@@ -98,7 +99,8 @@ struct LoopbackProbeTests {
                 == status)
     }
 
-    @Test func `a port at an IPv6 address is asked, and seen to be in use`() throws {
+    @Test(.enabled(if: IPv6.isAvailable, "\(IPv6.absence)"))
+    func `a port at an IPv6 address is asked, and seen to be in use`() throws {
         let listener = try LoopbackListener(replyingAtIPv6: "HTTP/1.1 200 OK\r\n\r\n")
         #expect(
             LoopbackProbe.status(host: "::1", port: listener.port, path: "/readyz", timeoutMilliseconds: 20_000) == 200)

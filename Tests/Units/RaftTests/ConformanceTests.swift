@@ -17,7 +17,9 @@ struct ConformanceTests {
 
     @Test(
         "Every directive of every scenario file agrees",
-        .enabled(if: isPresent, "SKIPPED: no scenario files at \(directory)"))
+        .enabled(
+            if: isPresent, "SKIPPED: no scenario files; put etcd/raft's test data into ../shared/conformance/etcd-raft")
+    )
     func everyDirectiveAgrees() throws {
         let report = try ConformanceRunner(directory: Self.directory).run()
         #expect(report.directives >= 415)

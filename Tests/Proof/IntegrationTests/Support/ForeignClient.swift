@@ -23,15 +23,12 @@ enum ForeignClient: String, Sendable {
     // MARK: What it needs
 
     static let goAbsence: Comment = "\(GoClient.absence)"
-    static let pythonAbsence: Comment = "SKIPPED: no python3 with grpcio 1.86 or later; set GRPC_PYTHON to one"
+    static let pythonAbsence: Comment = "SKIPPED: no python3 with grpcio 1.86 or later; run 'make deps-interop'"
 
     /// Debian's grpcio, 1.51, takes no server certificate without a DNS name.
     private static let pythonCheck = "import grpc; assert [*map(int, grpc.__version__.split('.')[:2])] >= [1, 86]"
 
-    private static let pythonTool: String? = {
-        let candidates = [ProcessInfo.processInfo.environment["GRPC_PYTHON"], "/usr/bin/python3"].compactMap { $0 }
-        return candidates.first { (try? runProgram($0, ["-c", pythonCheck]))?.code == 0 }
-    }()
+    private static let pythonTool = GRPCPython.find(passing: pythonCheck)
 
     var isPresent: Bool { self == .go ? GoClient.isInstalled : Self.pythonTool != nil }
 

@@ -3,13 +3,11 @@ import KubernetesKMS
 import TestSupport
 import Testing
 
-/// The C core of gRPC, through Python's grpcio, judges the plugin. Set `GRPC_PYTHON` to a python with grpcio and
-/// grpcio-tools; without one the test is skipped.
+/// The C core of gRPC, through Python's grpcio, judges the plugin.
 @Suite(.timeLimit(.minutes(2))) struct InteropTests {
-    static let python: String? = [ProcessInfo.processInfo.environment["GRPC_PYTHON"], "/usr/bin/python3"]
-        .compactMap { $0 }.first { (try? runProgram($0, ["-c", "import grpc, grpc_tools"]))?.code == 0 }
+    static let python = GRPCPython.find(passing: "import grpc, grpc_tools")
 
-    @Test(.enabled(if: python != nil, "SKIPPED: no python3 with grpcio and grpcio-tools; set GRPC_PYTHON"))
+    @Test(.enabled(if: python != nil, "SKIPPED: no python3 with grpcio and grpcio-tools; run 'make deps-interop'"))
     func `grpcio with messages from the published interface gets every answer it expects`() async throws {
         let test = try await TestPlugin()
         let client = "\(SourceTree.root)/Tests/Units/KubernetesKMSTests/interop/client.py"

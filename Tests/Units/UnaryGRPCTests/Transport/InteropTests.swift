@@ -4,15 +4,13 @@ import TestSupport
 import Testing
 import UnaryGRPC
 
-/// The C core of gRPC, through Python's grpcio, judges the server. Set `GRPC_PYTHON` to a python with grpcio; without
-/// one the test is skipped.
+/// The C core of gRPC, through Python's grpcio, judges the server.
 @Suite(.timeLimit(.minutes(2))) struct InteropTests {
-    static let python: String? = [ProcessInfo.processInfo.environment["GRPC_PYTHON"], "/usr/bin/python3"]
-        .compactMap { $0 }.first { (try? runProgram($0, ["-c", "import grpc"]))?.code == 0 }
+    static let python = GRPCPython.find(passing: "import grpc")
 
     private static let clients = "\(SourceTree.root)/Tests/Units/UnaryGRPCTests/interop"
 
-    @Test(.enabled(if: python != nil, "SKIPPED: no python3 with grpcio; set GRPC_PYTHON"))
+    @Test(.enabled(if: python != nil, "SKIPPED: no python3 with grpcio; run 'make deps-interop'"))
     func `grpcio gets every answer it expects`() async throws {
         let test = try await TestServer()
         let folder = try TemporaryFolder()
@@ -27,7 +25,7 @@ import UnaryGRPC
         #expect(result.code == 0, "\(result.text)")
     }
 
-    @Test(.enabled(if: python != nil, "SKIPPED: no python3 with grpcio; set GRPC_PYTHON"))
+    @Test(.enabled(if: python != nil, "SKIPPED: no python3 with grpcio; run 'make deps-interop'"))
     func `restarts fail no call of grpcio`() async throws {
         let server = try await SocketServer()
         async let load = blocking { try runProgram(Self.python ?? "", ["\(Self.clients)/load.py", server.path, "5"]) }
