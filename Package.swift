@@ -426,7 +426,14 @@ for target in package.targets where target.type == .executable && target.name !=
     target.linkerSettings = [.unsafeFlags(flags, .when(platforms: [.linux]))]
 }
 
-// MARK: - Selection
+// MARK: - The quick build
+
+// The quick build indexes no sources, but SwiftPM does not link tests without an index of theirs.
+if let indexStore = Context.environment["CLAVIGER_TEST_INDEX"] {
+    for target in package.targets where target.isTest {
+        target.swiftSettings?.append(.unsafeFlags(["-index-store-path", indexStore, "-index-ignore-system-modules"]))
+    }
+}
 
 // `swift build` builds one product or all of them. So that one invocation can build several, CLAVIGER_TARGETS names the
 // targets that the package shall have, with commas between them. What they depend on is added.
