@@ -1,0 +1,52 @@
+"""Plays a set of chaos scenarios one by one, so that an interrupted set goes on where it was."""
+
+from test_runner.processes import duration
+from verify.state import FOLDER, Record
+from verify.step import BUILD, Context, StepFailed
+
+_PROGRAM = BUILD / "claviger-chaos"
+
+
+def play(context: Context, set_name: str) -> str:
+    listing = context.succeed([_PROGRAM, "list", "--set", set_name])
+    names = [line.split()[0] for line in listing.text.splitlines() if line.strip()]
+    if not names:
+        raise StepFailed(f"`{listing.command}` named no scenario")
+    troubles: dict[str, list[str]] = {}
+    for number, name in enumerate(names, start=1):
+        record = context.state.find(context.step.parts + name, context.fingerprint)
+        if record and record.has_passed:
+            context.earlier_seconds += record.seconds
+            context.note(f"{name} passed before on these sources")
+            continue
+        record = _play_one(context, name)
+        print(f"   [{number}/{len(names)}] {name}: {record.figure}, {duration(record.seconds)}", flush=True)
+        if not record.has_passed:
+            troubles.setdefault(record.figure, []).append(name)
+    passed = len(names) - sum(len(troubled) for troubled in troubles.values())
+    figure = f"{passed} of {len(names)} scenarios"
+    if troubles:
+        raise StepFailed("; ".join([figure, *(f"{how}: {', '.join(which)}" for how, which in troubles.items())]))
+    return figure
+
+
+def _play_one(context: Context, name: str) -> Record:
+    report = FOLDER / "chaos" / name
+    output = context.run([_PROGRAM, "run", name, "--report", report, "--commit", context.sources.commit])
+    has_passed = output.ending.is_success and output.last("PASS: 1 of 1 scenarios, ") is not None
+    if has_passed:
+        figure = "passed"
+    elif skip := output.last(r"\S+: skipped: (.*)"):
+        figure = f"skipped ({skip[1]})"
+    else:
+        figure = "failed"
+    context.require_same_sources()
+    record = Record(
+        name=context.step.parts + name,
+        fingerprint=context.fingerprint,
+        has_passed=has_passed,
+        figure=figure,
+        seconds=output.ending.seconds,
+    )
+    context.state.add(record)
+    return record

@@ -1,0 +1,105 @@
+"""Makes the packages, and checks them as far as that goes without root."""
+
+import gzip
+import hashlib
+import io
+import json
+import tarfile
+import tempfile
+import zlib
+from pathlib import Path
+
+from verify.checks import DIST
+from verify.step import Context, StepFailed
+
+_PROGRAMS = {
+    "claviger-node": ("clavigerd",),
+    "claviger-kms-plugin": ("claviger-kms-plugin",),
+    "claviger-tools": ("claviger", "claviger-demo"),
+}
+_IMAGE_PROGRAMS = ("claviger", "clavigerd", "claviger-kms-plugin")
+
+
+def packages(context: Context) -> str:
+    # Without its sums, nothing that an earlier run left can be taken for this run's.
+    (DIST / "SHA256SUMS").unlink(missing_ok=True)
+    context.succeed(["make", "package", f"DIST={DIST}"])
+    files = summed_files(DIST)
+    digests: dict[str, str] = {}
+    for package, programs in _PROGRAMS.items():
+        digests |= _check_package(context, _only(files, f"{package}_*.deb"), programs)
+    check_image(_only(files, "claviger_*.oci.tar"), digests)
+    megabytes = round(sum(file.stat().st_size for file in files) / 1e6)
+    return f"{len(_PROGRAMS)} packages and an image, {megabytes} MB; sums agree, {len(digests)} programs start"
+
+
+def summed_files(folder: Path) -> list[Path]:
+    files = []
+    for line in (folder / "SHA256SUMS").read_text().splitlines():
+        digest, _, name = line.partition("  ")
+        if _sha256((folder / name).read_bytes()) != digest:
+            raise StepFailed(f"{name} does not have the sum in SHA256SUMS")
+        files.append(folder / name)
+    return files
+
+
+def _only(files: list[Path], pattern: str) -> Path:
+    matches = [file for file in files if file.match(pattern)]
+    if len(matches) != 1:
+        raise StepFailed(f"SHA256SUMS names {len(matches)} files like {pattern}, not one")
+    return matches[0]
+
+
+def _check_package(context: Context, package: Path, programs: tuple[str, ...]) -> dict[str, str]:
+    """Unpacks a package and starts its programs. Returns their digests by name."""
+    with tempfile.TemporaryDirectory(dir=context.log.parent) as folder:
+        root = Path(folder, "root")
+        context.succeed(["dpkg-deb", "--raw-extract", package, root])
+        context.succeed(["env", f"--chdir={root}", "md5sum", "--quiet", "--check", "DEBIAN/md5sums"])
+        for script in ("postinst", "prerm", "postrm"):
+            context.succeed(["sh", "-n", root / "DEBIAN" / script])
+        release = context.succeed(["dpkg-deb", "--field", package, "Version"]).text.rpartition("-")[0]
+        for program in programs:
+            line = context.succeed([root / "usr/bin" / program, "--version"]).text.strip()
+            if line.split()[:2] != [program, release] or "unoptimized" in line:
+                raise StepFailed(f"{package.name} has '{line}', not the optimized {program} {release}")
+            if not list(root.glob(f"usr/share/man/man?/{program}.?.gz")):
+                raise StepFailed(f"{package.name} has no manual page for {program}")
+        return {program: _sha256((root / "usr/bin" / program).read_bytes()) for program in programs}
+
+
+def check_image(image: Path, digests: dict[str, str]) -> None:
+    """Follows the image's index to its layers, which must hold the same programs as the packages."""
+    found: dict[str, str] = {}
+    try:
+        with tarfile.open(image) as layout:
+            index = json.loads(_member(layout, "index.json"))
+            manifest = json.loads(_blob(layout, index["manifests"][0]["digest"]))
+            _blob(layout, manifest["config"]["digest"])
+            for layer in manifest["layers"]:
+                with tarfile.open(fileobj=io.BytesIO(gzip.decompress(_blob(layout, layer["digest"])))) as files:
+                    present = [name for name in _IMAGE_PROGRAMS if f"usr/bin/{name}" in files.getnames()]
+                    found |= {name: _sha256(_member(files, f"usr/bin/{name}")) for name in present}
+    except (tarfile.TarError, zlib.error, EOFError, LookupError, ValueError) as error:
+        raise StepFailed(f"{image.name} cannot be read: {error}") from error
+    for program in _IMAGE_PROGRAMS:
+        if found.get(program) != digests[program]:
+            raise StepFailed(f"{image.name} lacks the {program} of the packages")
+
+
+def _blob(layout: tarfile.TarFile, digest: str) -> bytes:
+    data = _member(layout, f"blobs/{digest.replace(':', '/')}")
+    if f"sha256:{_sha256(data)}" != digest:
+        raise ValueError(f"the blob {digest} has other bytes")
+    return data
+
+
+def _member(archive: tarfile.TarFile, name: str) -> bytes:
+    file = archive.extractfile(name)
+    if file is None:
+        raise ValueError(f"{name} is no file")
+    return file.read()
+
+
+def _sha256(data: bytes) -> str:
+    return hashlib.sha256(data).hexdigest()

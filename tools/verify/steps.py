@@ -1,0 +1,41 @@
+"""The steps of a proof, in their order. Another judge is one more entry, with a check like those in `checks`."""
+
+from functools import partial
+
+from verify import chaos, checks
+from verify.packages import packages
+from verify.sources import Scope
+from verify.step import Step
+
+CODE = Scope.CODE
+# These steps read Markdown pages, so an edit of a page repeats them.
+PAGES_TOO = Scope.EVERYTHING
+
+_CLIENTS = ("deps-interop",)
+_RELEASES = ("deps-interop", "released")
+_CHAOS = ("deps-chaos", "released")
+
+BUILD_STEP = Step("build", checks.build, CODE, limit_minutes=240)
+
+STEPS: tuple[Step, ...] = (
+    BUILD_STEP,
+    Step("units", partial(checks.tests, stage="units"), PAGES_TOO, needs=_CLIENTS),
+    Step("timed", partial(checks.tests, stage="timed"), PAGES_TOO, needs=_CLIENTS),
+    Step("spawning", partial(checks.tests, stage="spawning"), CODE, needs=_RELEASES),
+    Step("integration", partial(checks.tests, stage="integration"), PAGES_TOO, needs=_RELEASES),
+    Step("pytest", partial(checks.tests, stage="pytest"), PAGES_TOO, needs=_RELEASES),
+    Step("seeds", partial(checks.new_seeds, count=500), CODE),
+    Step("chaos-short", partial(chaos.play, set_name="short"), CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
+    Step("packages", packages, PAGES_TOO),
+)
+
+# `make verify-all` adds these.
+LONG_STEPS: tuple[Step, ...] = (
+    Step("seeds-2000", partial(checks.fixed_seeds, count=2000), CODE, limit_minutes=180),
+    Step("chaos-full", partial(chaos.play, set_name="full"), CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
+    Step("mutants", checks.seeded_bugs, CODE, limit_minutes=360),
+    Step("fuzz", partial(checks.fuzzing, seconds=10), CODE, limit_minutes=240),
+    Step("install", checks.installation, PAGES_TOO),
+)
+
+ALL_STEPS = STEPS + LONG_STEPS
