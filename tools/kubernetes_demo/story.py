@@ -81,6 +81,9 @@ class Story:
         federation = self._federation
         served = audited_decrypts(federation, nodes=[VICTIM], key=KEY)
         self._narrator.claim(f"The plugin has been using {VICTIM}, says its audit log.", holds=bool(served))
+        if federation.leader(PLACEMENT) != VICTIM:
+            # This only saves time: after 30 s leadership moves to the preferred region by itself.
+            federation.claviger("leadership", "transfer", PLACEMENT, "--to", VICTIM, check=False)
         with traffic(self._client):
             self._wait_for_requests()
             wait_for(f"{VICTIM} leads", lambda: federation.leader(PLACEMENT) == VICTIM)
