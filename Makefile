@@ -100,10 +100,10 @@ test: deps-test quick-tests ## build quickly and run the tests (FILTER=regular-e
 	@tools/install-python $(PYTHON) --requirement tools/requirements.txt || true
 	@$(TOOL) test_runner --build $(QUICK) $(if $(value FILTER),--filter '$(subst ','\'',$(value FILTER))')
 
-verify: deps-test ## prove this commit on the optimized build; resumes, and writes .build/verify/summary.txt
+verify: deps-interop deps-chaos ## prove this commit on the optimized build; resumes, and writes .build/verify/summary.txt
 	@$(TOOL) verify $(if $(STEPS),--only '$(STEPS)')
 
-verify-all: deps-test ## the same with every proof that there is; takes hours, and root
+verify-all: deps-interop deps-chaos ## the same with every proof that there is; takes hours, and root
 	@$(TOOL) verify --all $(if $(STEPS),--only '$(STEPS)')
 
 demo: quick-programs ## a six-region federation that loses a region and nothing else

@@ -1,13 +1,16 @@
 import Foundation
 import KeyCrypto
+import TestSupport
 import Testing
 
 @Suite struct KeyTypeTests {
     static let classic: [KeyType] = [.ed25519, .rsa(bits: 2048)] + NamedCurve.allCases.map(KeyType.ellipticCurve)
 
-    /// The bytes with one wrong bit in each of them in turn, one byte short, one long, and none.
+    /// The bytes with one wrong bit in each of them in turn, one byte short, one long, and none. Of the long
+    /// post-quantum values the quick build damages every 17th byte.
     private func damaged(_ bytes: [UInt8]) -> [[UInt8]] {
-        bytes.indices.map { index in
+        let step = bytes.count > 1024 ? cases(1, quick: 17) : 1
+        return stride(from: 0, to: bytes.count, by: step).map { index in
             var copy = bytes
             copy[index] ^= 1 << (index % 8)
             return copy

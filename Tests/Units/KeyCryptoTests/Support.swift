@@ -1,6 +1,7 @@
 import FoundationEssentials
 import KeyCrypto
 import Synchronization
+import TestSupport
 
 // swift-crypto has types of the same names; here ours are meant.
 typealias CryptoError = KeyCrypto.CryptoError
@@ -64,9 +65,11 @@ func withBuffers<R>(
 }
 
 extension [UInt8] {
-    /// The bits that may be flipped without `isAccepted` turning false.
+    /// The bits that may be flipped without `isAccepted` turning false. Of a long message the quick build tries every
+    /// ninth bit, which still reaches each place in a byte.
     func acceptedFlips(_ isAccepted: ([UInt8]) throws -> Bool) rethrows -> [Int] {
-        try (0..<count * 8).filter { bit in
+        let step = count > 512 ? cases(1, quick: 9) : 1
+        return try stride(from: 0, to: count * 8, by: step).filter { bit in
             var flipped = self
             flipped[bit / 8] ^= 1 << (bit % 8)
             return try isAccepted(flipped)

@@ -1,4 +1,5 @@
 import Raft
+import TestSupport
 import Testing
 
 @Suite("Safety under random faults")
@@ -10,7 +11,7 @@ struct SafetyTests {
 
     @Test(
         "Whether members change or stay, no promise is broken, and the end of all faults brings progress",
-        arguments: 0..<30 as Range<UInt64>)
+        arguments: cases([UInt64](0..<30), quick: [0, 20]))
     func promises(batch: UInt64) {
         for seed in seeds(batch) {
             var group = FaultyGroup(seed: seed, changesMembers: batch < 20)
@@ -23,7 +24,7 @@ struct SafetyTests {
 
     @Test(
         "A replica that never comes back does not matter where the others are a quorum",
-        arguments: 0..<30 as Range<UInt64>)
+        arguments: cases([UInt64](0..<30), quick: [1]))
     func oneIsMissing(batch: UInt64) {
         var tried = 0
         for seed in seeds(batch) {

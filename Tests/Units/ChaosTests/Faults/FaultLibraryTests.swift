@@ -6,7 +6,8 @@ import TestSupport
 import Testing
 
 /// Programs of the system run with the library, as nodes do.
-@Suite(.enabled(if: FaultFixture.isPossible)) struct FaultLibraryTests {
+@Suite(.enabled(if: FaultFixture.isPossible, "SKIPPED: no fault library; run 'make build'"))
+struct FaultLibraryTests {
     @Test func withoutAPageEverythingIsAsItIs() throws {
         let fixture = try FaultFixture()
         var variables = FaultPage.environment(page: "", data: fixture.data)

@@ -6,7 +6,11 @@ import LocalDeployment
 import Testing
 
 /// Programs of the system sync files under the library, and lose power.
-@Suite(.enabled(if: FaultFixture.isPossible && PowerLoss.obstacle(in: "/tmp") == nil)) struct PowerLossTests {
+@Suite(
+    .enabled(if: FaultFixture.isPossible, "SKIPPED: no fault library; run 'make build'"),
+    .enabled(
+        if: PowerLoss.obstacle(in: "/tmp") == nil, "SKIPPED: /tmp keeps no extended attributes; put it on ext4 or XFS"))
+struct PowerLossTests {
     @Test func whoDoesNotAskForNotesHasNone() throws {
         let fixture = try FaultFixture()
         #expect(try fixture.fill("store/file", blocks: 2, synced: true) == 0)

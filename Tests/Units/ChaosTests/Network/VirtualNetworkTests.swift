@@ -3,7 +3,9 @@ import Glibc
 import TestSupport
 import Testing
 
-@Suite("A virtual network", .enabled(if: VirtualNetwork.obstacle() == nil))
+@Suite(
+    "A virtual network",
+    .enabled(if: VirtualNetwork.obstacle() == nil, "SKIPPED: no virtual network; run as root, with /dev/net/tun"))
 struct VirtualNetworkTests {
     /// Two hosts with a socket each.
     private struct Pair {

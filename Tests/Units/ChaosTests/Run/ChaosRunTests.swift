@@ -88,7 +88,8 @@ struct ChaosRunTests {
     }
 
     @Test(
-        "A run that is interrupted leaves nothing", .enabled(if: Sandbox.obstacle() == nil),
+        "A run that is interrupted leaves nothing",
+        .enabled(if: Sandbox.obstacle() == nil, "SKIPPED: no sandbox; run as root, where namespaces are allowed"),
         arguments: [SIGTERM, SIGKILL])
     func interrupted(signal: Int32) throws {
         try withFolder { folder in

@@ -4,7 +4,9 @@ import Glibc
 import TestSupport
 import Testing
 
-@Suite("A sandbox", .enabled(if: Sandbox.obstacle() == nil))
+@Suite(
+    "A sandbox",
+    .enabled(if: Sandbox.obstacle() == nil, "SKIPPED: no sandbox; run as root, where namespaces are allowed"))
 struct SandboxTests {
     private func shell(_ script: String, environment: [String]? = nil) throws -> Int32 {
         try Sandbox.run(executable: "/bin/sh", arguments: ["-c", script], environment: environment)

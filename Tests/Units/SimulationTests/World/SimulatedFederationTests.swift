@@ -1,10 +1,13 @@
 import Simulation
+import TestSupport
 import Testing
 
 /// Whole federations in virtual time. `make sim` runs many more.
 @Suite("Simulated federations")
 struct SimulatedFederationTests {
-    @Test("Every invariant holds, and all heals when the trouble ends", arguments: 1...20) func seeds(block: UInt64) {
+    @Test(
+        "Every invariant holds, and all heals when the trouble ends", arguments: cases([UInt64](1...20), quick: [1, 2]))
+    func seeds(block: UInt64) {
         for seed in (block * 10 - 9)...(block * 10) {
             let result = SeedRun.result(of: seed)
             #expect(
