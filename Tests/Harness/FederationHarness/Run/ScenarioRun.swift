@@ -30,12 +30,14 @@ package struct ScenarioRun: Sendable {
             for case .storm(let placement, _, let seeds) in scenario.schedule.map(\.fault) {
                 try await session.loads.prepareStorm(placement: placement, seeds: seeds)
             }
+            progress("load begins")
             try await session.run(starting: system.nodes) { try await performSchedule(session) }
             await inspect(session)
         } catch {
             session.recorder.mishap("\(error)")
         }
         let end = system.now
+        progress("close connections")
         await session.end()
         var record = session.record(until: end)
         record.mishaps += record.unexpectedEnds
@@ -118,6 +120,7 @@ package struct ScenarioRun: Sendable {
             }
         }
         let reads = await session.loads.finalReads()
+        progress("open the ciphertexts again")
         let (reopened, unopened) = await session.loads.reopen()
         recorder.change { record in
             record.finalReads = reads
@@ -125,9 +128,12 @@ package struct ScenarioRun: Sendable {
             record.unopened = unopened
         }
         do {
+            progress("search for leaks")
             let found = try await system.leakScan(patterns: session.loads.plaintexts)
             recorder.change { $0.leaks += found }
+            progress("stop the nodes")
             try await system.stop(system.nodes)
+            progress("read the audit logs")
             let (rows, unreadable) = try await system.auditRows()
             recorder.change { record in
                 record.auditRows = rows

@@ -95,9 +95,16 @@ package struct ChaosCampaign: Sendable {
             folder.remove()
         }
         if settings.keeps { progress("  kept: \(folder.path)") }
-        let play = ScenarioRun(scenario, seed: seed, folder: folder.path) { progress("  \($0)") }
+        let began = ContinuousClock.now
+        let tell: @Sendable (String) -> Void = { step in
+            let seconds = Int((ContinuousClock.now - began) / .seconds(1))
+            progress("  at \(seconds) s: \(step)")
+        }
+        let play = ScenarioRun(scenario, seed: seed, folder: folder.path, progress: tell)
         let founders = stage.nodes.map { ($0, stage.region(of: $0)) }
         let record = await play.play(on: stage)
+        tell("judge the history")
+        defer { tell("done") }
         let staleness = Self.staleness(in: scenario)
         let places = Dictionary(
             founders + stage.nodes.map { ($0, stage.region(of: $0)) }, uniquingKeysWith: { one, _ in one })
