@@ -17,8 +17,6 @@ let protobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swif
 let crypto: Target.Dependency = .product(name: "Crypto", package: "swift-crypto")
 let x509: Target.Dependency = .product(name: "X509", package: "swift-certificates")
 let asn1: Target.Dependency = .product(name: "SwiftASN1", package: "swift-asn1")
-let grdb: Target.Dependency = .product(name: "GRDB", package: "GRDB.swift")
-let sqlite: Target.Dependency = .product(name: "GRDBSQLite", package: "GRDB.swift")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let lifecycle: Target.Dependency = .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")
 let signals: Target.Dependency = .product(name: "UnixSignals", package: "swift-service-lifecycle")
@@ -44,7 +42,6 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-log.git", from: "1.16.2"),
         .package(url: "https://github.com/apple/swift-argument-parser.git", from: "1.8.2"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle.git", from: "2.13.0"),
-        .package(url: "https://github.com/groue/GRDB.swift.git", from: "7.10.0"),
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift.git", from: "0.2.0"),
     ],
     targets: [
@@ -54,6 +51,7 @@ let package = Package(
         .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),
         .systemLibrary(name: "CPKCS11", providers: [.apt(["libp11-kit-dev"])]),
         .systemLibrary(name: "CGFShare", providers: [.apt(["libgfshare-dev"])]),
+        .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
         .target(name: "CPlatform"),
         .target(name: "CCrashDisk", dependencies: ["CRocksDB"]),
         .target(name: "CFuzzer"),
@@ -67,6 +65,7 @@ let package = Package(
         .target(name: "Sovereignty"),
         .target(name: "Addressing"),
         .target(name: "Files"),
+        .target(name: "SQLite", dependencies: ["CSQLite"]),
         .target(
             name: "UnaryGRPC",
             dependencies: ["Bytes", "Addressing", "Files", nio, nioPosix, nioHTTP2, nioHPACK, nioSSL, nioTLS]),
@@ -95,7 +94,7 @@ let package = Package(
             linkerSettings: [.linkedLibrary(":libgfshare.a")]),
         .target(name: "Compliance", dependencies: ["Bytes", "KeyCrypto", "KeyModel", "Sovereignty", "YAMLGuard"]),
         .target(
-            name: "Audit", dependencies: ["CPlatform", "Bytes", "Telemetry", "AuditFormats", crypto, grdb, sqlite]),
+            name: "Audit", dependencies: ["CPlatform", "Bytes", "Telemetry", "AuditFormats", "SQLite", crypto]),
         .target(name: "Topology", dependencies: ["Bytes", "Sovereignty", "Addressing", "Files", "YAMLGuard", crypto]),
         .target(name: "Identity", dependencies: ["Bytes", "Sovereignty", "Files", "Topology", crypto, x509, asn1]),
         .target(name: "Authority", dependencies: ["Bytes", "Files", "Topology", "Identity", crypto, x509, asn1]),
@@ -254,6 +253,7 @@ let package = Package(
             ]),
         .testTarget(name: "BytesTests", dependencies: ["Bytes"]),
         .testTarget(name: "FilesTests", dependencies: ["Files", "TestSupport"]),
+        .testTarget(name: "SQLiteTests", dependencies: ["SQLite", "TestSupport"]),
         .testTarget(
             name: "IdentityTests",
             dependencies: ["Files", "Topology", "Identity", "Authority", "TestSupport", x509, asn1]),
@@ -272,7 +272,7 @@ let package = Package(
         .testTarget(name: "KeyCryptoTests", dependencies: ["Bytes", "KeyCrypto", "TestSupport", crypto]),
         .testTarget(name: "SealingTests", dependencies: ["Files", "YAMLGuard", "KeyCrypto", "Sealing", "TestSupport"]),
         .testTarget(
-            name: "AuditTests", dependencies: ["KeyModel", "Telemetry", "Audit", "TestSupport", "KeyCrypto", grdb]),
+            name: "AuditTests", dependencies: ["KeyModel", "Telemetry", "Audit", "TestSupport", "KeyCrypto", "SQLite"]),
         .testTarget(name: "BackupTests", dependencies: ["Backup", "KeyCrypto", "TestSupport"]),
         .testTarget(
             name: "ComplianceTests", dependencies: ["Compliance", "KeyCrypto", "KeyModel", "TestSupport", "YAMLGuard"]),
@@ -302,7 +302,8 @@ let package = Package(
             name: "KeyOperationsTests",
             dependencies: [
                 "Addressing", "Raft", "KeyModel", "Wire", "KeyCrypto", "Audit", "Topology", "Storage", "Peering",
-                "Cluster", "KeyReplication", "KeyOperations", "TestSupport", "Identity", "Compliance", logging, grdb,
+                "Cluster", "KeyReplication", "KeyOperations", "TestSupport", "Identity", "Compliance", "SQLite",
+                logging,
             ]),
         .testTarget(
             name: "NodeEndpointsTests",
@@ -357,8 +358,8 @@ let package = Package(
 // The folder of each target. An arrow between rooms points to one that stands above it here.
 let rooms: KeyValuePairs = [
     "Sources/Support": [
-        "Addressing", "Bytes", "CPlatform", "CYAML", "Files", "ObjectStorage", "ProgramSupport", "Telemetry",
-        "UnaryGRPC", "YAMLGuard",
+        "Addressing", "Bytes", "CPlatform", "CSQLite", "CYAML", "Files", "ObjectStorage", "ProgramSupport", "SQLite",
+        "Telemetry", "UnaryGRPC", "YAMLGuard",
     ],
     "Sources/Federation": ["Authority", "Identity", "LocalDeployment", "Sovereignty", "Topology", "Verification"],
     "Sources/Consensus": ["CRocksDB", "Cluster", "Peering", "Raft", "Storage", "Wire"],

@@ -27,8 +27,8 @@ struct RuleTests {
             ("import Foundation", "Raft", 1), ("import Cluster", "NodeEndpoints", 1),
             ("package import Storage", "NodeEndpoints", 1),
             ("import struct KeyCrypto.Envelope", "NodeEndpoints", 1), ("@preconcurrency import Foundation", "Audit", 1),
-            ("import GRDB", "Audit", 0), ("import NIOCore", "NodeEndpoints", 0), ("import NIOCore", "Audit", 1),
-            ("import GRDB", "Cluster", 1), ("// import Foundation", "Raft", 0), ("import Raft", "Simulation", 0),
+            ("import SQLite", "Audit", 0), ("import NIOCore", "NodeEndpoints", 0), ("import NIOCore", "Audit", 1),
+            ("import SQLite", "Cluster", 1), ("// import Foundation", "Raft", 0), ("import Raft", "Simulation", 0),
             (
                 "#if canImport(FoundationEssentials)\nimport FoundationEssentials\n#else\nimport Foundation\n#endif",
                 "Audit", 0

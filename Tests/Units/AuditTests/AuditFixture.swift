@@ -1,6 +1,6 @@
 import Audit
 import Foundation
-import GRDB
+import SQLite
 import Synchronization
 import TestSupport
 
@@ -50,9 +50,9 @@ final class AuditFixture {
     }
 
     /// Lets commits fail with this code while the first value is set; the second has why the process was to end.
-    func failCommits(with code: ResultCode) -> (isFailing: Shared<Bool>, reasons: Shared<[String]>) {
+    func failCommits(with code: SQLiteError.Code) -> (isFailing: Shared<Bool>, reasons: Shared<[String]>) {
         let (isFailing, reasons) = (Shared(false), Shared<[String]>([]))
-        configuration.commitHook = { if isFailing.current { throw DatabaseError(resultCode: code) } }
+        configuration.commitHook = { if isFailing.current { throw SQLiteError(code: code) } }
         configuration.terminate = { reasons.set(reasons.current + [$0]) }
         return (isFailing, reasons)
     }
@@ -80,7 +80,7 @@ final class AuditFixture {
 
     /// Changes a closed file without the log.
     func tamper(_ file: String, _ sql: String) throws {
-        try DatabaseQueue(path: file).writeWithoutTransaction { try $0.execute(sql: sql) }
+        try SQLiteConnection(path: file, access: .readWrite).execute(sql)
     }
 }
 

@@ -1,6 +1,6 @@
 import Audit
-import GRDB
 import Glibc
+import SQLite
 import Telemetry
 import TestSupport
 import Testing
@@ -111,7 +111,7 @@ struct AuditLogTests {
     @Test("A commit that SQLite refuses for space leaves nothing and recovers")
     func fullCommit() async throws {
         let fixture = try AuditFixture()
-        let full = fixture.failCommits(with: .SQLITE_FULL).isFailing
+        let full = fixture.failCommits(with: .full).isFailing
         let log = try fixture.open()
         full.set(true)
         await #expect(throws: AuditError.noSpace) { try await log.append(0..<3) }
@@ -125,7 +125,7 @@ struct AuditLogTests {
     @Test("A failed sync asks for the end of the process and never lets anything pass again")
     func fatal() async throws {
         let fixture = try AuditFixture()
-        let (broken, reasons) = fixture.failCommits(with: .SQLITE_IOERR_FSYNC)
+        let (broken, reasons) = fixture.failCommits(with: .ioErrorInSync)
         let log = try fixture.open()
         broken.set(true)
         await #expect(throws: AuditError.self) { try await log.append(0..<1) }
@@ -183,7 +183,7 @@ struct AuditLogTests {
     func brokenWhileSlow() async throws {
         let fixture = try AuditFixture()
         fixture.configuration.slowCommit = .zero
-        let (broken, reasons) = fixture.failCommits(with: .SQLITE_IOERR_FSYNC)
+        let (broken, reasons) = fixture.failCommits(with: .ioErrorInSync)
         let log = try fixture.open()
         try await log.append(0..<1)
         broken.set(true)

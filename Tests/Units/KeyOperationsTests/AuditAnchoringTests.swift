@@ -1,12 +1,12 @@
 import Audit
 import Cluster
 import Compliance
-import GRDB
 import KeyCrypto
 import KeyModel
 import KeyOperations
 import KeyReplication
 import Raft
+import SQLite
 import TestSupport
 import Testing
 
@@ -100,12 +100,8 @@ extension Operations {
                     try await holder.head()
                     try await holder.write("encrypt")
                     let sequence = node.audit.statistics.sequence
-                    var configuration = Configuration()
-                    configuration.busyMode = .timeout(5)
                     let path = node.auditDirectory + "/audit-00000000000000000001.sqlite"
-                    try await DatabaseQueue(path: path, configuration: configuration).writeWithoutTransaction {
-                        try $0.execute(sql: "\(sql) WHERE seq = \(sequence)")
-                    }
+                    try SQLiteConnection(path: path, access: .readWrite).execute("\(sql) WHERE seq = \(sequence)")
                     let error = await #expect(throws: KMSError.self) { try await holder.head() }
                     #expect(error?.message.hasSuffix("record \(sequence) \(words)") == true, "\(error as Any)")
                 }

@@ -1,6 +1,4 @@
-import FoundationEssentials
-import GRDB
-import GRDBSQLite
+import SQLite
 
 /// The files of a log beside its writer: their rows as they are stored, and the removal of closed ones. Every call
 /// blocks on the disk.
@@ -36,16 +34,17 @@ package struct AuditArchive: Sendable {
     package func rows(
         after: Int64, through: Int64, limit: Int, newestFirst: Bool = false
     ) throws(AuditError) -> [StoredRecord] {
-        let wanted = try paths(after: after, through: through)
+        let files = try paths(after: after, through: through)
         let order = newestFirst ? "DESC" : "ASC"
         let sql = "SELECT seq, record, hash FROM record WHERE seq > ? AND seq <= ? ORDER BY seq \(order) LIMIT ?"
         var rows: [StoredRecord] = []
-        for path in newestFirst ? wanted.reversed() : wanted where rows.count < limit {
-            try AuditReader.read(path) { db in
-                guard try AuditFile.readHeader(db) != nil else { return }
-                let cursor = try Row.fetchCursor(db, sql: sql, arguments: [after, through, limit - rows.count])
-                while let found = try cursor.next() {
-                    guard let row = AuditRow(found) else {
+        for path in newestFirst ? files.reversed() : files where rows.count < limit {
+            try AuditReader.read(path) { connection in
+                guard try AuditFile.readHeader(connection) != nil else { return }
+                let wanted = Int64(limit - rows.count)
+                let query = try connection.prepare(sql, with: [.integer(after), .integer(through), .integer(wanted)])
+                while try query.step() {
+                    guard let row = AuditRow(query) else {
                         throw AuditError.damaged(path: path, reason: "a row is not a record; verify the log")
                     }
                     rows.append(StoredRecord(sequence: row.sequence, bytes: row.record, hash: row.hash))
@@ -58,31 +57,18 @@ package struct AuditArchive: Sendable {
     /// Shows the rows with numbers above `after` up to `through` in their order, without a copy of any.
     package func visitRows(after: Int64, through: Int64, _ body: (BorrowedRow) -> Void) throws(AuditError) {
         for path in try paths(after: after, through: through) {
-            try AuditReader.read(path) { db in
-                guard try AuditFile.readHeader(db) != nil else { return }
-                let query = try db.makeStatement(
-                    sql: "SELECT seq, record, hash FROM record WHERE seq > ? AND seq <= ? ORDER BY seq")
-                try query.setArguments([after, through])
-                let statement = query.sqliteStatement
-                defer { withExtendedLifetime(query) { _ = sqlite3_reset(statement) } }
-                while true {
-                    let code = sqlite3_step(statement)
-                    if code == SQLITE_DONE { return }
-                    guard code == SQLITE_ROW else { throw DatabaseError(lastOf: db.sqliteConnection) }
-                    guard let record = Self.blob(1, of: statement), let hash = Self.blob(2, of: statement) else {
-                        throw AuditError.damaged(path: path, reason: "a row is not a record; verify the log")
-                    }
-                    body(BorrowedRow(sequence: sqlite3_column_int64(statement, 0), record: record, hash: hash))
+            try AuditReader.read(path) { connection in
+                guard try AuditFile.readHeader(connection) != nil else { return }
+                let sql = "SELECT seq, record, hash FROM record WHERE seq > ? AND seq <= ? ORDER BY seq"
+                let query = try connection.prepare(sql, with: [.integer(after), .integer(through)])
+                while try query.step() {
+                    guard let sequence = query.integer(at: 0), let record = query.borrowedBlob(at: 1),
+                        let hash = query.borrowedBlob(at: 2)
+                    else { throw AuditError.damaged(path: path, reason: "a row is not a record; verify the log") }
+                    body(BorrowedRow(sequence: sequence, record: record, hash: hash))
                 }
             }
         }
-    }
-
-    private static func blob(_ column: Int32, of statement: OpaquePointer) -> UnsafeRawBufferPointer? {
-        guard sqlite3_column_type(statement, column) == SQLITE_BLOB else { return nil }
-        let start = sqlite3_column_blob(statement, column)
-        return UnsafeRawBufferPointer(
-            start: start, count: start == nil ? 0 : Int(sqlite3_column_bytes(statement, column)))
     }
 
     /// The files that may have such rows.

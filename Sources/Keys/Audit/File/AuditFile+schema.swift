@@ -1,36 +1,38 @@
-import FoundationEssentials
-import GRDB
+import SQLite
 
 extension AuditFile {
     /// The header of a file; nil for one that was made and never got its tables.
-    static func readHeader(_ db: Database) throws -> AuditFileHeader? {
-        guard try db.tableExists("chain") else { return nil }
-        let sql = "SELECT format, log, node, first, previous FROM chain WHERE id = 1"
-        guard let row = try Row.fetchOne(db, sql: sql) else { return nil }
-        guard Int64.fromDatabaseValue(row[0]) == AuditFileHeader.format,
-            let log = Data.fromDatabaseValue(row[1]), let node = String.fromDatabaseValue(row[2]),
-            let first = Int64.fromDatabaseValue(row[3]), let previous = Data.fromDatabaseValue(row[4])
-        else { throw DatabaseError(resultCode: .SQLITE_CORRUPT, message: "the header is not of format 1") }
-        return AuditFileHeader(log: Array(log), node: node, first: first, previous: Array(previous))
+    static func readHeader(_ connection: SQLiteConnection) throws -> AuditFileHeader? {
+        // A writer removes a file without tables. So this finds every name that SQLite itself accepts, also one that a
+        // flipped bit has put into another case or made a blob.
+        let findTable = "SELECT 1 FROM sqlite_master WHERE lower(type) = 'table' AND lower(name) = 'chain'"
+        guard try connection.firstRow(findTable) != nil else { return nil }
+        let sql = "SELECT format, log, CAST(node AS TEXT), first, previous FROM chain WHERE id = 1"
+        guard let row = try connection.firstRow(sql) else { return nil }
+        guard row.integer(at: 0) == AuditFileHeader.format, let log = row.blob(at: 1), let node = row.text(at: 2),
+            let first = row.integer(at: 3), let previous = row.blob(at: 4)
+        else { throw SQLiteError(code: .corrupt, message: "the header is not of format 1") }
+        return AuditFileHeader(log: log, node: node, first: first, previous: previous)
     }
 
     /// Makes the tables and the header in one synced transaction.
-    static func create(_ header: AuditFileHeader, in db: Database) throws {
-        try db.inTransaction(.immediate) {
-            try db.execute(
-                sql: """
-                    CREATE TABLE chain (
-                        id INTEGER PRIMARY KEY CHECK (id = 1), format INTEGER NOT NULL, log BLOB NOT NULL,
-                        node TEXT NOT NULL, first INTEGER NOT NULL, previous BLOB NOT NULL
-                    ) STRICT;
-                    CREATE TABLE record (seq INTEGER PRIMARY KEY, record BLOB NOT NULL, hash BLOB NOT NULL) STRICT;
-                    """)
-            try db.execute(
-                sql: "INSERT INTO chain (id, format, log, node, first, previous) VALUES (1, ?, ?, ?, ?, ?)",
-                arguments: [
-                    AuditFileHeader.format, Data(header.log), header.node, header.first, Data(header.previous),
+    static func create(_ header: AuditFileHeader, in connection: SQLiteConnection) throws {
+        try connection.transaction(.immediate) {
+            try connection.execute(
+                """
+                CREATE TABLE chain (
+                    id INTEGER PRIMARY KEY CHECK (id = 1), format INTEGER NOT NULL, log BLOB NOT NULL,
+                    node TEXT NOT NULL, first INTEGER NOT NULL, previous BLOB NOT NULL
+                ) STRICT;
+                CREATE TABLE record (seq INTEGER PRIMARY KEY, record BLOB NOT NULL, hash BLOB NOT NULL) STRICT;
+                """)
+            let insert = try connection.prepare(
+                "INSERT INTO chain (id, format, log, node, first, previous) VALUES (1, ?, ?, ?, ?, ?)",
+                with: [
+                    .integer(AuditFileHeader.format), .blob(header.log), .text(header.node), .integer(header.first),
+                    .blob(header.previous),
                 ])
-            return .commit
+            try insert.run()
         }
     }
 }

@@ -1,5 +1,4 @@
-import FoundationEssentials
-import GRDB
+import SQLite
 
 /// One row of a file: the sequence, the record's canonical bytes, and the chain's value after it.
 struct AuditRow {
@@ -9,17 +8,18 @@ struct AuditRow {
 }
 
 extension AuditRow {
-    /// Nil where the columns hold something else: anybody may have written to the file.
-    init?(_ row: Row) {
-        guard let sequence = Int64.fromDatabaseValue(row[0]), let record = Data.fromDatabaseValue(row[1]),
-            let hash = Data.fromDatabaseValue(row[2])
-        else { return nil }
-        self.init(sequence: sequence, record: Array(record), hash: Array(hash))
+    /// The current row of a query. Nil where its columns hold something else: anybody may have written to the file.
+    init?(_ query: SQLiteStatement) {
+        guard let sequence = query.integer(at: 0), let record = query.blob(at: 1), let hash = query.blob(at: 2) else {
+            return nil
+        }
+        self.init(sequence: sequence, record: record, hash: hash)
     }
 
-    static func cursor(_ db: Database, from sequence: Int64) throws -> RowCursor {
-        try Row.fetchCursor(
-            db, sql: "SELECT seq, record, hash FROM record WHERE seq >= ? ORDER BY seq", arguments: [sequence])
+    /// A query for the rows from a sequence on, in their order.
+    static func query(_ connection: SQLiteConnection, from sequence: Int64) throws -> SQLiteStatement {
+        let sql = "SELECT seq, record, hash FROM record WHERE seq >= ? ORDER BY seq"
+        return try connection.prepare(sql, with: [.integer(sequence)])
     }
 
     /// What is wrong with the row at its place in the chain; nil where nothing is.

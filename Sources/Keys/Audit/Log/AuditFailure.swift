@@ -1,4 +1,4 @@
-import GRDB
+import SQLite
 
 /// What a failed write means for the log.
 enum AuditFailure: Hashable, Sendable {
@@ -12,7 +12,7 @@ enum AuditFailure: Hashable, Sendable {
 
     init(_ error: any Error) {
         switch error {
-        case let error as DatabaseError: self.init(database: error)
+        case let error as SQLiteError: self.init(database: error)
         case let error as AuditError:
             switch error {
             case .noSpace: self = .noSpace
@@ -23,15 +23,15 @@ enum AuditFailure: Hashable, Sendable {
         }
     }
 
-    private init(database error: DatabaseError) {
+    private init(database error: SQLiteError) {
         // The message may quote SQL and paths but no values: arguments are not in it.
-        let text = "\(error.extendedResultCode): \(error.message ?? "no message")"
-        switch error.resultCode {
-        case .SQLITE_FULL: self = .noSpace
-        case .SQLITE_IOERR:
+        let text = "\(error.code): \(error.message)"
+        switch error.code.primary {
+        case .full: self = .noSpace
+        case .ioError:
             // The shared memory file cannot grow: the disk is full.
-            self = error.extendedResultCode == .SQLITE_IOERR_SHMSIZE ? .noSpace : .fatal(text)
-        case .SQLITE_CORRUPT, .SQLITE_NOTADB: self = .fatal(text)
+            self = error.code == .ioErrorInSharedMemorySize ? .noSpace : .fatal(text)
+        case .corrupt, .notADatabase: self = .fatal(text)
         default: self = .transient(text)
         }
     }

@@ -1,5 +1,4 @@
-import FoundationEssentials
-import GRDB
+import SQLite
 
 /// A record at its place.
 package struct AuditEntry: Hashable, Sendable {
@@ -15,9 +14,9 @@ package enum AuditReader {
     package static func tail(directory: String, limit: Int) throws(AuditError) -> [AuditEntry] {
         var entries: [AuditEntry] = []
         for file in try AuditDirectory(path: directory).files().reversed() where entries.count < limit {
-            let wanted = limit - entries.count
+            let wanted = Int64(limit - entries.count)
             let found = try rows(
-                in: file.path, "SELECT seq, record, hash FROM record ORDER BY seq DESC LIMIT ?", [wanted])
+                in: file.path, "SELECT seq, record, hash FROM record ORDER BY seq DESC LIMIT ?", [.integer(wanted)])
             entries.insert(contentsOf: found.reversed(), at: 0)
         }
         return entries
@@ -30,56 +29,56 @@ package enum AuditReader {
         let files = try AuditDirectory(path: directory).files()
         for (index, file) in files.enumerated() where entries.count < limit {
             if index + 1 < files.count, files[index + 1].first <= sequence &+ 1 { continue }
-            let wanted = limit - entries.count
+            let wanted = Int64(limit - entries.count)
             entries += try rows(
                 in: file.path, "SELECT seq, record, hash FROM record WHERE seq > ? ORDER BY seq LIMIT ?",
-                [sequence, wanted])
+                [.integer(sequence), .integer(wanted)])
         }
         return entries
     }
 
     /// What a query finds in one file. A file that was just made has no tables yet.
-    private static func rows(
-        in path: String, _ sql: String, _ arguments: StatementArguments
-    ) throws(AuditError) -> [AuditEntry] {
-        try read(path) { db in
-            guard try AuditFile.readHeader(db) != nil else { return [] }
-            return try Row.fetchAll(db, sql: sql, arguments: arguments).map { try entry($0, in: path) }
+    private static func rows(in path: String, _ sql: String, _ values: [SQLiteValue]) throws(AuditError) -> [AuditEntry]
+    {
+        try read(path) { connection in
+            guard try AuditFile.readHeader(connection) != nil else { return [] }
+            let query = try connection.prepare(sql, with: values)
+            var entries: [AuditEntry] = []
+            while try query.step() { entries.append(try entry(query, in: path)) }
+            return entries
         }
     }
 
     /// Runs a reading block on one snapshot of a file.
-    static func read<T>(_ path: String, _ body: (Database) throws -> T) throws(AuditError) -> T {
-        var configuration = Configuration()
-        configuration.readonly = true
-        configuration.busyMode = .timeout(5)
+    static func read<T>(_ path: String, _ body: (SQLiteConnection) throws -> T) throws(AuditError) -> T {
         do {
             do {
-                return try DatabaseQueue(path: path, configuration: configuration).read(body)
-            } catch let error as DatabaseError where error.extendedResultCode == .SQLITE_READONLY_ROLLBACK {
+                return try readSnapshot(path, body)
+            } catch let error as SQLiteError where error.code == .readOnlyRollback {
                 try putBack(path)
-                return try DatabaseQueue(path: path, configuration: configuration).read(body)
+                return try readSnapshot(path, body)
             }
         } catch let error as AuditError {
             throw error
-        } catch let error as DatabaseError where error.resultCode == .SQLITE_FULL {
+        } catch let error as SQLiteError where error.code.primary == .full {
             throw .noSpace
         } catch {
             throw .cannotOpen(path: path, reason: "\(error)")
         }
     }
 
-    /// Undoes what a process had under way in the file when it died. SQLite does that by itself for whoever may write.
-    private static func putBack(_ path: String) throws {
-        var configuration = Configuration()
-        configuration.busyMode = .timeout(5)
-        _ = try DatabaseQueue(path: path, configuration: configuration).writeWithoutTransaction { db in
-            try Int.fetchOne(db, sql: "PRAGMA schema_version")
-        }
+    private static func readSnapshot<T>(_ path: String, _ body: (SQLiteConnection) throws -> T) throws -> T {
+        let connection = try SQLiteConnection(path: path, access: .readOnly)
+        return try connection.transaction(.deferred) { try body(connection) }
     }
 
-    private static func entry(_ row: Row, in path: String) throws(AuditError) -> AuditEntry {
-        guard let row = AuditRow(row), let decoded = AuditRecordCodec.decode(row.record) else {
+    /// Undoes what a process had under way in the file when it died. SQLite does that by itself for whoever may write.
+    private static func putBack(_ path: String) throws {
+        try SQLiteConnection(path: path, access: .readWrite).execute("PRAGMA schema_version")
+    }
+
+    private static func entry(_ query: SQLiteStatement, in path: String) throws(AuditError) -> AuditEntry {
+        guard let row = AuditRow(query), let decoded = AuditRecordCodec.decode(row.record) else {
             throw .damaged(path: path, reason: "a row is not a record; verify the log")
         }
         return AuditEntry(sequence: row.sequence, record: decoded.record, hash: row.hash)

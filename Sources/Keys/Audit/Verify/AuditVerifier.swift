@@ -1,5 +1,4 @@
-import FoundationEssentials
-import GRDB
+import SQLite
 
 /// Proves a log from its files alone.
 ///
@@ -19,7 +18,7 @@ package enum AuditVerifier {
         for file in files {
             walk.result.files += 1
             do throws(AuditError) {
-                try AuditReader.read(file.path) { db in try walk.visit(file, db, isNewest: file == files.last) }
+                try AuditReader.read(file.path) { try walk.visit(file, $0, isNewest: file == files.last) }
             } catch {
                 walk.fail(.unreadable(error.description), in: file.path)
             }
@@ -46,8 +45,8 @@ package enum AuditVerifier {
             result.fault = AuditFault(sequence: sequence ?? expected, file: file, reason: reason)
         }
 
-        mutating func visit(_ file: AuditDirectory.File, _ db: Database, isNewest: Bool) throws {
-            guard let header = try AuditFile.readHeader(db) else {
+        mutating func visit(_ file: AuditDirectory.File, _ connection: SQLiteConnection, isNewest: Bool) throws {
+            guard let header = try AuditFile.readHeader(connection) else {
                 // Its writer has just made it, or died then. Records that were there are missed by the anchor.
                 if isNewest, result.head == nil || file.first == expected { return }
                 return fail(.brokenLink, at: file.first, in: file.path)
@@ -57,9 +56,9 @@ package enum AuditVerifier {
             }
             log = header.log
             if result.head == nil { pass(AuditHead(sequence: header.first - 1, hash: header.previous)) }
-            let cursor = try AuditRow.cursor(db, from: .min)
-            while let found = try cursor.next() {
-                guard let row = AuditRow(found), let previous = result.head?.hash else {
+            let query = try AuditRow.query(connection, from: .min)
+            while try query.step() {
+                guard let row = AuditRow(query), let previous = result.head?.hash else {
                     return fail(.undecodable, in: file.path)
                 }
                 if let reason = row.fault(expecting: expected, after: previous) {

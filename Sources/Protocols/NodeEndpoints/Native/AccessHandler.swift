@@ -1,4 +1,5 @@
 import ClientAPI
+import FoundationEssentials
 import KeyModel
 package import KeyOperations
 package import NIOCore

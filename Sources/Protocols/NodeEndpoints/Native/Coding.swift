@@ -1,5 +1,6 @@
 import ClientAPI
 import Files
+import FoundationEssentials
 import KeyModel
 import KeyOperations
 import NIOCore

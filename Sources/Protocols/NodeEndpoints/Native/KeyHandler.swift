@@ -1,4 +1,5 @@
 import ClientAPI
+import FoundationEssentials
 import KeyModel
 import KeyOperations
 import NIOCore

@@ -1,5 +1,6 @@
 import ClientAPI
 import Compliance
+import FoundationEssentials
 import KeyModel
 package import KeyOperations
 package import NIOCore

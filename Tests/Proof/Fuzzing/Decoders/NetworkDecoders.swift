@@ -1,5 +1,6 @@
 import Adversary
 import ClientAPI
+import FoundationEssentials
 import KeyCrypto
 import KeyModel
 import KeyOperations
