@@ -422,7 +422,7 @@ let staticRuntime = [
 // All of Foundation is 10 to 45 MB more. Programs without its parts here do not link once a module needs it.
 let wholeFoundation = ["-lCoreFoundation", "-l_FoundationICU"]
 for target in package.targets where target.type == .executable && target.name != "claviger-fuzz" {
-    let isSmall = ["claviger", "claviger-kms-plugin"].contains(target.name)
+    let isSmall = ["claviger", "claviger-demo", "claviger-kms-plugin", "clavigerd"].contains(target.name)
     let flags = (isSmall ? [] : wholeFoundation) + staticRuntime
     target.linkerSettings = [.unsafeFlags(flags, .when(platforms: [.linux]))]
 }

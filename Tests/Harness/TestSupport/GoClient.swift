@@ -1,4 +1,5 @@
-import Foundation
+import FoundationEssentials
+import Glibc
 
 /// `interop/client.go`, a client of grpc-go, built from Debian's packages at its first use.
 package enum GoClient {

@@ -1,4 +1,4 @@
-import Foundation
+import FoundationEssentials
 
 /// Certificates as others make them: by `openssl`, with a root, an issuing authority below it, and ids of keys that are
 /// no hashes.

@@ -1,5 +1,5 @@
 import Crypto
-package import Foundation
+package import FoundationEssentials
 import SwiftASN1
 package import UnaryGRPC
 import X509
