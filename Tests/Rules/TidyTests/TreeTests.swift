@@ -21,7 +21,7 @@ struct TreeTests {
         for folder in ["Sources", "Tests"] {
             let path = Repository.root.appendingPathComponent(folder).path
             for name in try FileManager.default.contentsOfDirectory(atPath: path) where !name.hasPrefix(".") {
-                let isKnown = Repository.rooms.contains("\(folder)/\(name)") || ["Rules", "Units"].contains(name)
+                let isKnown = (Repository.rooms + Repository.testFolders).contains("\(folder)/\(name)")
                 #expect(isKnown, "\(folder)/\(name) is no room")
             }
         }

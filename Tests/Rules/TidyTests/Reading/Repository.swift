@@ -29,6 +29,9 @@ enum Repository {
         "Sources/Programs", "Tests/Harness", "Tests/Proof",
     ]
 
+    /// The folders that hold only tests or their data, so that no module imports from them.
+    static let testFolders = ["Tests/Rules", "Tests/Units", "Tests/EndToEnd", "Tests/Fixtures"]
+
     /// The modules without tests, each with its room.
     static let modules: [String: String] = {
         var modules: [String: String] = [:]
