@@ -5,6 +5,7 @@ import FederationHarness
 import Files
 import Foundation
 import Identity
+import KeyModel
 import LocalDeployment
 import NIOCore
 import TestSupport
@@ -85,18 +86,26 @@ struct CertificateTests {
     }
 
     @Test(
-        "Beside released nodes a signer renews, and nothing is revoked",
-        .enabled(if: Release.arePresent, Release.absence))
-    func released() async throws {
-        try await TestFederation.run(programs: Release.all[0].programs()) { federation, client in
+        "Beside released nodes a signer renews, and a certificate is revoked only if their release knows how",
+        .enabled(if: Release.arePresent, Release.absence), arguments: Release.all)
+    func released(release: Release) async throws {
+        try await TestFederation.run(release) { federation, client in
             let site = try SignerSite(root: federation.federation.layout.root)
             defer { site.stop() }
             try await site.serve("ca", for: federation)
             try await site.run("ca renew --identity @/nodes/eu-west/identity --signer \(site.address())")
             try await site.restart("eu-west", of: federation, signer: 0)
-            for endpoint in federation.federation.topology.clientEndpoints.prefix(2) {
+            let canRevoke = release.highestFeatureLevel >= FeatureLevel.reconfiguration
+            // The first node is of today, and the second is released.
+            for (number, endpoint) in federation.federation.topology.clientEndpoints.prefix(2).enumerated() {
+                let subject = "\(admin)\(number)"
                 try await site.run(
-                    "ca revoke --uri \(admin)2 --dir @ --only --endpoint \(endpoint)", refused: "cluster upgrade")
+                    "ca revoke --uri \(subject) --dir @ --only --endpoint \(endpoint)",
+                    refused: canRevoke ? nil : "cluster upgrade")
+                guard canRevoke else { continue }
+                try await eventually("\(subject) is on the list") {
+                    try await site.run("ca revoked --dir @").contains(subject)
+                }
             }
             _ = try await client.createKey("eu/acme/afterwards")
         }

@@ -36,11 +36,15 @@ struct OperatingTests {
         }
     }
 
-    @Test("The doctor judges released nodes by what they tell", .enabled(if: Release.arePresent, Release.absence))
-    func released() async throws {
-        let programs = try await #require(Release.all.first).programs()
-        try await TestFederation.run(of: TestFederation.holders, programs: programs) { federation, _ in
-            try await expect(["ok quorum eu", "ok quorum directory", "note version eu-west"], of: federation)
+    @Test(
+        "The doctor judges released nodes by what they tell", .enabled(if: Release.arePresent, Release.absence),
+        arguments: Release.all)
+    func released(release: Release) async throws {
+        // Nodes of 0.1 tell nothing of their hosts.
+        let hosts: Set = release == .first ? ["note version eu-west"] : ["ok clock eu-north", "note disk eu-central"]
+        try await TestFederation.run(release, of: TestFederation.holders) { federation, _ in
+            try await expect(
+                hosts.union(["ok quorum eu", "ok quorum directory", "ok version federation"]), of: federation)
         }
     }
 

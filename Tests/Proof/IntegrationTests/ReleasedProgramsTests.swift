@@ -15,24 +15,28 @@ import Topology
 struct ReleasedProgramsTests {
     @Test("Released commands and plugins work with today's nodes", arguments: Release.all)
     func releasedCallers(release: Release) async throws {
-        try await work(callers: try await release.programs(), nodes: Programs.built)
+        let callers = try await release.programs()
+        try await TestFederation.run(of: TestFederation.holders) { federation, client in
+            try await work(federation, client, callers: callers)
+        }
     }
 
     @Test("Today's commands and plugins work with released nodes", arguments: Release.all)
     func releasedNodes(release: Release) async throws {
-        try await work(callers: Programs.built, nodes: try await release.programs())
+        try await TestFederation.run(release, of: TestFederation.holders) { federation, client in
+            try await work(federation, client, callers: Programs.built)
+        }
     }
 
-    private func work(callers: FederationPrograms, nodes: FederationPrograms) async throws {
-        try await TestFederation.run(of: TestFederation.holders, programs: nodes) { federation, client in
-            let tour = CommandTour(federation: federation, programs: callers)
-            try await tour.useKeys()
-            try await tour.usePolicies()
-            try await tour.lookAtTheFederation()
-            try await tour.moveLeadership()
-            try await usePlugin(federation, client, callers)
-            try await federation.expectGood()
-        }
+    private func work(_ federation: TestFederation, _ client: FailoverClient, callers: FederationPrograms) async throws
+    {
+        let tour = CommandTour(federation: federation, programs: callers)
+        try await tour.useKeys()
+        try await tour.usePolicies()
+        try await tour.lookAtTheFederation()
+        try await tour.moveLeadership()
+        try await usePlugin(federation, client, callers)
+        try await federation.expectGood()
     }
 
     /// A plugin serves, and follows the key to its next version.

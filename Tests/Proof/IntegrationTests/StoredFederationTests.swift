@@ -2,6 +2,7 @@ import ClientAPI
 import FederationHarness
 import Files
 import Foundation
+import KeyModel
 import KubernetesKMS
 import LocalDeployment
 import TestSupport
@@ -11,13 +12,35 @@ import Topology
 /// A federation that released programs made and stopped is opened by today's, on a copy of its files.
 @Suite(
     .serialized, .enabled(if: Programs.areBuilt, Programs.absence),
-    .enabled(if: Release.arePresent, Release.absence), .timeLimit(.minutes(4)))
+    .enabled(if: TextFile.exists("/usr/bin/xz"), "SKIPPED: there is no xz; run 'make deps'"), .timeLimit(.minutes(20)))
 struct StoredFederationTests {
+    /// What the check of the second federation calls, beside our programs and those of every Debian.
+    private static let missingTools = ["curl", "jq", "openssl", "python3"].filter { !TextFile.exists("/usr/bin/\($0)") }
+
+    @Test("What 0.1 stored is all there, takes writes, upgrade and turnover, and is there again")
+    func firstRelease() async throws {
+        try await StoredPorts.run { try await checkFirstRelease() }
+    }
+
     @Test(
-        "What a released federation stored is all there, takes writes, upgrade and turnover, and is there again",
-        arguments: Release.all)
-    func opens(release: Release) async throws {
-        try await open(release) { stored, federation in
+        "What 0.2 stored is all there, takes changes, and is restored from its backup",
+        .enabled(
+            if: missingTools.isEmpty, "SKIPPED: there is no \(missingTools.joined(separator: ", ")); run 'make deps'"))
+    func secondRelease() async throws {
+        try await StoredPorts.run {
+            let folder = try TemporaryFolder()
+            let fixture = try await Release.second.unpackFederation(into: folder.path)
+            // The suite's time limit cannot end a program. On SIGTERM the check stops its nodes.
+            let end = try await Shell.run(
+                #"timeout 18m bash "$FIXTURE/check.sh""#, ["FIXTURE": fixture, "TMPDIR": folder.path, "KEEP": "1"])
+            let hasPassed = end.code == 0 && end.text.split(separator: "\n").last == "277 of 277"
+            if !hasPassed { folder.keep() }
+            #expect(hasPassed, "\(end)")
+        }
+    }
+
+    private func checkFirstRelease() async throws {
+        try await open(.first) { stored, federation in
             try await serve(federation) { client in
                 let topology = try TextFile.read(federation.federation.topologyPath, limit: 1 << 20)
                 let difference = try await client.applyTopology(topology, dryRun: true).diff
@@ -38,6 +61,7 @@ struct StoredFederationTests {
             try await serve(federation) { client in
                 written = try await write(client)
                 try await federation.completeUpgrade(client)
+                try await federation.expectLevel(FeatureLevel.highest, client)
                 for placement in ["eu", "us"] {
                     try await eventually("the turnover of \(placement) is asked for") {
                         try await !client.requestTurnover(of: placement, tenantKeys: true).complete
@@ -159,14 +183,6 @@ struct StoredFederationTests {
         let federation = TestFederation(
             federation: try LocalFederation(
                 topologyPath: "\(stored.path)/topology.yaml", layout: try LocalLayout("\(stored.path)/fed")))
-        // Its directory names these ports to clients, so no others will do.
-        try await eventually("ports 7101 to 7306 of 127.0.0.1 are free; a local federation may use them") {
-            federation.federation.topology.nodes.allSatisfy { node in
-                [node.peerPort, node.apiPort, node.metricsPort].allSatisfy {
-                    LoopbackProbe.isFree(host: node.host, port: $0)
-                }
-            }
-        }
         try await body(stored, federation)
         try FileManager.default.removeItem(atPath: folder.path)
     }

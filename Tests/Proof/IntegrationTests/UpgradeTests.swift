@@ -2,6 +2,7 @@ import ClientAPI
 import FederationHarness
 import Files
 import Foundation
+import KeyModel
 import LocalDeployment
 import TestSupport
 import Testing
@@ -21,15 +22,14 @@ struct UpgradeTests {
     func sideBySide(release: Release, order: Order) async throws {
         let released = try await release.programs()
         // Without a preference leadership stays where it is put.
-        try await TestFederation.run(of: TestFederation.holders, leaders: [], programs: released) {
-            federation, client in
+        try await TestFederation.run(release, of: TestFederation.holders, leaders: []) { federation, client in
             let diary = Diary(federation: federation, client: client)
             try await diary.write("released")
             let leader = try await federation.leader(client)
             let followers = TestFederation.holders.filter { $0 != leader }
             var waiting = order == .leaderFirst ? [leader] + followers : followers + [leader]
             while let next = waiting.first {
-                try await replace(next, federation, by: Programs.built)
+                try await federation.replace(next, by: Programs.built)
                 waiting.removeFirst()
                 if !waiting.isEmpty {
                     // Too early. Whatever it answers, nothing may come of it.
@@ -37,46 +37,26 @@ struct UpgradeTests {
                 }
                 for (version, node) in [("today", next), ("released", waiting.first)] {
                     guard let node else { continue }
-                    try await lead(node, federation, client)
+                    try await federation.moveLeadership(to: node, client)
                     try await diary.write("\(version)-\(waiting.count)")
                     try await federation.expectGood()
                     try await diary.check()
                 }
+                try await federation.expectLevel(release.highestFeatureLevel, client)
                 if waiting.count == 1 {
                     // Until the upgrade is completed a node can go back.
-                    try await replace(next, federation, by: released)
+                    try await federation.replace(next, by: released)
                     try await diary.write("back")
                     try await federation.expectGood()
                     try await diary.check()
-                    try await replace(next, federation, by: Programs.built)
+                    try await federation.replace(next, by: Programs.built)
                 }
             }
             try await federation.completeUpgrade(client)
+            try await federation.expectLevel(FeatureLevel.highest, client)
             try await diary.write("upgraded")
             try await federation.expectGood()
             try await diary.check()
-        }
-    }
-
-    /// Ends a node in order, and starts another program on its files.
-    private func replace(_ name: String, _ federation: TestFederation, by programs: FederationPrograms) async throws {
-        let process = try federation.process(name)
-        try #require(process.send(SIGTERM))
-        try await eventually("node \(name) ends") { process.pid() == nil }
-        try await federation.start(name, daemon: programs.daemon)
-    }
-
-    /// Makes a node lead the directory and the placement.
-    private func lead(_ name: String, _ federation: TestFederation, _ client: FailoverClient) async throws {
-        for group in ["directory", "eu"] {
-            try await eventually("node \(name) leads '\(group)'") {
-                let groups = try await client.nodeStatus(node: name).groups
-                let placement = group == "directory" ? "" : group
-                if groups.contains(where: { $0.placement == placement && $0.leader == name }) { return true }
-                let ending = try await OperatorCommand.run(
-                    ["leadership", "transfer", group, "--to", name], in: federation)
-                throw TestFailure("\(ending)")
-            }
         }
     }
 }

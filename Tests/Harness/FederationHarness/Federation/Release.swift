@@ -3,73 +3,92 @@ import FoundationEssentials
 import Synchronization
 package import TestSupport
 
-/// A released commit: its programs, and the files of a federation that they left behind. Both are kept beside the
-/// package, in a folder for each.
-package struct Release: Sendable, CustomStringConvertible {
+/// A released commit: its programs, and the files of a federation that they left behind.
+package struct Release: Sendable, Equatable, CustomStringConvertible {
     package let commit: String
+    package let version: String
+    /// The highest feature level that its programs know.
+    package let highestFeatureLevel: UInt32
+    /// The file name of its stored federation.
+    private let federationArchive: String
 
-    package var description: String { commit }
+    package var description: String { version }
 
-    package static let folder = {
+    package static let first = Release(
+        commit: "c0fddbf", version: "0.1", highestFeatureLevel: 1, federationArchive: "federation.tar.xz")
+    package static let second = Release(
+        commit: "b57767f", version: "0.2", highestFeatureLevel: 4, federationArchive: "stored.tar.xz")
+
+    /// Oldest first. `tools/released` names the same commits.
+    package static let all = [first, second]
+    package static var latest: Release { all[all.count - 1] }
+
+    /// Where the archives of releases are, if the checkout has them beside it.
+    package static let sharedFolder = {
         let parent = SourceTree.root.split(separator: "/", omittingEmptySubsequences: false).dropLast()
         return parent.joined(separator: "/") + "/shared/released"
     }()
 
-    /// Every release that has both archives.
-    package static let all: [Release] = {
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
-        return names.sorted().map(Release.init).filter {
-            TextFile.exists($0.path("programs")) && TextFile.exists($0.path("federation"))
-        }
-    }()
-    package static var arePresent: Bool { !all.isEmpty }
-
-    /// The one whose programs were packed last.
-    package static func latest() throws(TestFailure) -> Release {
-        let packed = { (release: Release) in
-            let attributes = try? FileManager.default.attributesOfItem(atPath: release.path("programs"))
-            return attributes?[.modificationDate] as? Date ?? .distantPast
-        }
-        guard let latest = all.max(by: { packed($0) < packed($1) }) else {
-            throw TestFailure("there are no released programs in \(folder)")
-        }
-        return latest
-    }
-
-    private func path(_ archive: String) -> String { "\(Self.folder)/\(commit)/\(archive).tar.xz" }
-
-    // MARK: Unpacking
+    // MARK: Programs
 
     private static let unpacking = Mutex<Void>(())
 
-    /// The released programs. They are unpacked once, beside those of the build.
+    private var programsArchive: String { "\(Self.sharedFolder)/\(commit)/programs.tar.xz" }
+    private var buildFolder: String { "\(SourceTree.root)/.build/released/\(commit)" }
+    private var unpacked: FederationPrograms { FederationPrograms(folder: "\(buildFolder)/bin") }
+
+    /// Whether its programs are in an archive, or were built by `make released`.
+    package var hasPrograms: Bool { TextFile.exists(programsArchive) || unpacked.areComplete }
+
+    /// Throws unless its programs are there.
+    package func checkPrograms() throws(TestFailure) {
+        guard hasPrograms else { throw TestFailure("the programs of \(version) are missing; run 'make released'") }
+    }
+
+    /// The released programs. An archive is unpacked once, to where `make released` puts them.
     package func programs() async throws -> FederationPrograms {
-        let home = "\(SourceTree.root)/.build/released"
-        let found = FederationPrograms(folder: "\(home)/\(commit)/bin")
+        try checkPrograms()
         return try await blocking {
             // Suites run side by side.
             try Self.unpacking.withLock { _ in
-                if found.areComplete { return found }
-                let draft = "\(home)/\(commit).\(UInt32.random(in: .min ... .max))"
-                try unpack("programs", into: draft)
-                try FileManager.default.moveItem(atPath: draft, toPath: "\(home)/\(commit)")
-                guard found.areComplete else { throw TestFailure("\(path("programs")) lacks a program") }
-                return found
+                if !unpacked.areComplete { try unpackPrograms() }
+                return unpacked
             }
         }
     }
 
+    /// Blocks. The programs appear by one renaming, so that an interrupted run leaves no half of one.
+    private func unpackPrograms() throws {
+        let draft = "\(buildFolder).\(UInt32.random(in: .min ... .max))"
+        defer { try? FileManager.default.removeItem(atPath: draft) }
+        try Self.unpack(programsArchive, into: draft)
+        guard FederationPrograms(folder: "\(draft)/bin").areComplete else {
+            throw TestFailure("\(programsArchive) lacks a program")
+        }
+        // Another process may have been quicker, and may run its programs already.
+        if unpacked.areComplete { return }
+        try? FileManager.default.removeItem(atPath: buildFolder)
+        try FileManager.default.moveItem(atPath: draft, toPath: buildFolder)
+    }
+
+    // MARK: The stored federation
+
+    /// The archive that the project keeps as test data.
+    package var federationPath: String { "\(SourceTree.root)/Tests/Fixtures/released/\(commit)/\(federationArchive)" }
+    /// The archive as it was published. Not every checkout has it.
+    package var sharedFederationPath: String { "\(Self.sharedFolder)/\(commit)/\(federationArchive)" }
+
     /// Unpacks the files of the stopped federation, and returns their folder below the directory.
     package func unpackFederation(into directory: String) async throws -> String {
-        try await blocking { try unpack("federation", into: directory) }
+        try await blocking { try Self.unpack(federationPath, into: directory) }
         return "\(directory)/fixture"
     }
 
     /// Blocks.
-    private func unpack(_ archive: String, into directory: String) throws {
+    private static func unpack(_ archive: String, into directory: String) throws {
         try PrivateFile.makeDirectory(directory)
         let end = try runProgram(
-            "/bin/tar", ["--extract", "--no-same-owner", "--file", path(archive), "--directory", directory])
-        guard end.code == 0 else { throw TestFailure("\(path(archive)) is not unpacked: \(end)") }
+            "/bin/tar", ["--extract", "--no-same-owner", "--file", archive, "--directory", directory])
+        guard end.code == 0 else { throw TestFailure("\(archive) is not unpacked: \(end)") }
     }
 }

@@ -21,11 +21,13 @@ package struct Scenario: Sendable, Equatable {
     /// In the order of their times.
     package var schedule: [ScheduledFault]
     package var expectations: [Expectation]
+    /// Whose programs the federation begins with, if the schedule installs any.
+    package var release: Release
 
     package init(
         name: String, title: String, promises: [String] = [], isShort: Bool = false, subject: Subject = .claviger,
         topology: String, distances: Distances = Distances(), loads: [Load], length: Duration,
-        schedule: [ScheduledFault] = [], expectations: [Expectation] = []
+        schedule: [ScheduledFault] = [], expectations: [Expectation] = [], release: Release = .latest
     ) {
         self.name = name
         self.title = title
@@ -38,6 +40,7 @@ package struct Scenario: Sendable, Equatable {
         self.length = length
         self.schedule = schedule
         self.expectations = expectations
+        self.release = release
     }
 
     /// Whether nodes are sealed by HSMs instead of passphrases.

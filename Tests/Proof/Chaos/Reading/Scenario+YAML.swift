@@ -26,7 +26,8 @@ extension Scenario {
         let name = try name(of: source)
         let root = try YAMLValue(parsing: text, source: source)
         let fields = try root.fields(
-            "title", "promises", "short", "subject", "topology", "distances", "load", "length", "schedule", "expect")
+            "title", "promises", "short", "subject", "topology", "distances", "load", "length", "schedule", "expect",
+            "release")
         let subject = try fields.optional("subject")?.word(Subject.self) ?? .claviger
         let (path, topology) = try topology(fields.required("topology"), from: source)
         let distances = try fields.optional("distances").map(distances) ?? Distances()
@@ -42,7 +43,8 @@ extension Scenario {
             promises: try fields.optional("promises").map(promises) ?? [],
             isShort: try fields.optional("short")?.isYes() ?? false, subject: subject, topology: path,
             distances: distances, loads: loads, length: length, schedule: schedule.map(\.step),
-            expectations: try fields.optional("expect").map(expectations.expectations) ?? [])
+            expectations: try fields.optional("expect").map(expectations.expectations) ?? [],
+            release: try fields.optional("release").map(release) ?? Release.latest)
     }
 
     private static func name(of source: String) throws(DocumentError) -> String {
@@ -81,6 +83,15 @@ extension Scenario {
             throw item.error("'\(try item.text())' is no promise; known are R1 to R\(known.count)")
         }
         return try value.texts()
+    }
+
+    private static func release(_ value: YAMLValue) throws(DocumentError) -> Release {
+        let version = try value.text()
+        guard let found = Release.all.first(where: { $0.version == version }) else {
+            let known = Release.all.map(\.version).joined(separator: ", ")
+            throw value.error("'\(version)' is no release; known are \(known)")
+        }
+        return found
     }
 
     private static func distances(_ value: YAMLValue) throws(DocumentError) -> Distances {

@@ -34,7 +34,7 @@ package struct ChaosPrograms: Sendable {
             || scenario.schedule.contains { if case .storm = $0.fault { true } else { false } }
         if usesPlugin { try Self.check(plugin, "build it") }
         if !scenario.changes.isEmpty { try Self.check(command, "build it") }
-        if scenario.needsRelease { _ = try Release.latest() }
+        if scenario.needsRelease { try scenario.release.checkPrograms() }
     }
 
     private static func check(_ path: String, _ remedy: String) throws(TestFailure) {

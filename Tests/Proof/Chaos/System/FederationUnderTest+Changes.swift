@@ -170,7 +170,7 @@ extension FederationUnderTest {
     // MARK: - Programs
 
     private func install(_ version: FederationChange.Version) async throws {
-        let daemon = version == .built ? programs.daemon : try await Release.latest().programs().daemon
+        let daemon = version == .built ? programs.daemon : try await scenario.release.programs().daemon
         deployment.daemon.withLock { $0 = daemon }
         for node in nodes {
             try await stop([node])

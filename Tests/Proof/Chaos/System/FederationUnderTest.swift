@@ -90,7 +90,7 @@ package final class FederationUnderTest: FederationSystem {
         self.scenario = scenario
         self.programs = programs
         self.folder = folder
-        let released = scenario.needsRelease ? try await Release.latest().programs() : nil
+        let released = scenario.needsRelease ? try await scenario.release.programs() : nil
         deployment = Deployment(federation, daemon: released?.daemon ?? programs.daemon)
         self.network = joined
         callers = RegionClients(regions: regions, on: joined)

@@ -19,5 +19,10 @@ enum Programs {
 }
 
 extension Release {
-    static let absence: Comment = "SKIPPED: there are no released programs and files in \(folder)"
+    static var arePresent: Bool { all.allSatisfy(\.hasPrograms) }
+
+    static var absence: Comment {
+        let missing = all.filter { !$0.hasPrograms }.map(\.version).joined(separator: " and ")
+        return "SKIPPED: the programs of \(missing) are missing; run 'make released'"
+    }
 }

@@ -6,7 +6,7 @@ import KubernetesKMS
 import TestSupport
 import Topology
 
-/// The files that a released federation left behind, and what must come out of them.
+/// The files that the federation of 0.1 left behind, and what must come out of them.
 struct StoredFederation {
     /// A file that the released command encrypted.
     struct Sealed {

@@ -10,6 +10,7 @@ struct ScenarioMistakeTests {
         "short: yes => short: true": "short: 'true' is neither 'yes' nor 'no'",
         "[R1, R16] => [R1, R25]": "promises[1]: 'R25' is no promise; known are R1 to R24",
         "short: yes => subject: consul": "subject: 'consul' is not known; known here: claviger, etcd",
+        "short: yes => release: 0.0": "release: '0.0' is no release; known are 0.1, 0.2",
         "local.yaml => lokal.yaml": "topology: ../topology/lokal.yaml: cannot be opened: No such file or directory",
         "500us => 500 us": "distances.within: '500 us' is not a duration; write it as 500us, 250ms, 10s, 5m or 24h",
         "20ms => 20s": "distances.between: more than 10s from one host to another",
@@ -46,7 +47,7 @@ struct ScenarioMistakeTests {
     ]
 
     static let keys =
-        "known here: title, promises, short, subject, topology, distances, load, length, schedule, expect"
+        "known here: title, promises, short, subject, topology, distances, load, length, schedule, expect, release"
     static let regions = "known here: eu-west, eu-central, eu-north, us-east, us-central, us-west"
     static let noLoad =
         "there is no such load of claviger; known here: writes, lifecycle, crypto, kubernetes, probe, policies, "
