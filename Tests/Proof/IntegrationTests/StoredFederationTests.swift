@@ -12,7 +12,8 @@ import Topology
 /// A federation that released programs made and stopped is opened by today's, on a copy of its files.
 @Suite(
     .serialized, .enabled(if: Programs.areBuilt, Programs.absence),
-    .enabled(if: TextFile.exists("/usr/bin/xz"), "SKIPPED: there is no xz; run 'make deps'"), .timeLimit(.minutes(20)))
+    .enabled(if: TextFile.exists("/usr/bin/xz"), "SKIPPED: there is no xz; run 'make deps-test'"),
+    .timeLimit(.minutes(20)))
 struct StoredFederationTests {
     /// What the check of the second federation calls, beside our programs and those of every Debian.
     private static let missingTools = ["curl", "jq", "openssl", "python3"].filter { !TextFile.exists("/usr/bin/\($0)") }
@@ -25,7 +26,8 @@ struct StoredFederationTests {
     @Test(
         "What 0.2 stored is all there, takes changes, and is restored from its backup",
         .enabled(
-            if: missingTools.isEmpty, "SKIPPED: there is no \(missingTools.joined(separator: ", ")); run 'make deps'"))
+            if: missingTools.isEmpty,
+            "SKIPPED: there is no \(missingTools.joined(separator: ", ")); run 'make deps-test'"))
     func secondRelease() async throws {
         try await StoredPorts.run {
             let folder = try TemporaryFolder()

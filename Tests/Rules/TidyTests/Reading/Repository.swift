@@ -30,7 +30,7 @@ enum Repository {
     ]
 
     /// The folders that hold only tests or their data, so that no module imports from them.
-    static let testFolders = ["Tests/Rules", "Tests/Units", "Tests/EndToEnd", "Tests/Fixtures"]
+    static let testFolders = ["Tests/Rules", "Tests/Units", "Tests/EndToEnd", "Tests/Tools", "Tests/Fixtures"]
 
     /// The modules without tests, each with its room.
     static let modules: [String: String] = {
