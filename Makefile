@@ -6,7 +6,7 @@ SHELL := /bin/bash
 
 # The C libraries, what finds them, and what tests and their runner call.
 PACKAGES := librocksdb-dev libssl-dev libsqlite3-dev libyaml-dev libgfshare-dev libp11-kit-dev pkg-config openssl
-TEST_PACKAGES := python3 python3-venv curl jq xz-utils
+TEST_PACKAGES := python3 python3-venv curl jq xz-utils iproute2
 
 # The two configurations; CONTRIBUTING.md says which target uses which.
 QUICK := .build/debug
