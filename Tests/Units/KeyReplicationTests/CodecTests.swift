@@ -124,7 +124,7 @@ import Testing
     @Test("Outcomes come back from the bytes of their records")
     func outcomes() throws {
         let all: [CommandOutcome] = [
-            .accepted, .rejected(.invalidKeyState, "no"),
+            .accepted, .rejected(.worded(.invalidKeyState, "no")),
             .epoch(Epoch(number: .first, keyCheckValue: [1], createdAt: 4)),
         ]
         for outcome in all {

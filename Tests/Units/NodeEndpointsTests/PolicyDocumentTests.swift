@@ -91,7 +91,7 @@ struct PolicyDocumentTests {
         #expect(kept.document.isEmpty && kept.statements == policy.statements)
         #expect(PolicyDocument.shown(kept) == PolicyDocument.text(of: policy))
         policy.document = long
-        #expect(policy.problem?.contains("more than 24576 bytes") == true)
+        #expect(policy.problem?.message.contains("more than 24576 bytes") == true)
     }
 
     @Test func `the manual's policy for a Kubernetes plugin allows what the plugin does, and nothing else`() throws {

@@ -37,19 +37,18 @@ package struct ApproverSet: Hashable, Sendable {
     /// How many approvers may approve a request of this principal.
     func eligibleCount(for requester: String) -> Int { members.count { $0.principal != requester } }
 
-    func check(with verifier: any ApprovalVerifier) throws(KMSError) {
+    func check(with verifier: any ApprovalVerifier) throws(Refusal) {
         guard members.count <= Self.most, required <= members.count, isEmpty || required > 0 else {
-            throw KMSError(
-                .invalidRequest, "a placement has at most \(Self.most) approvers, and requires from one to all of them")
+            throw Refusal(.approverCount, .count(Self.most))
         }
         for (position, member) in members.enumerated() {
             try PrincipalPattern.checkExact(member.principal)
             guard verifier.isPublicKey(member.publicKey) else {
-                throw KMSError(.invalidRequest, "the key of \(member.principal) is no uncompressed point of P-256")
+                throw Refusal(.malformedApproverKey, .name(member.principal))
             }
             for other in members[..<position]
             where other.principal == member.principal || other.publicKey == member.publicKey {
-                throw KMSError(.invalidRequest, "\(member.principal) has the name or the key of another approver")
+                throw Refusal(.duplicateApprover, .name(member.principal))
             }
         }
     }

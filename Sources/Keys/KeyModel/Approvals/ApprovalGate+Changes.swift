@@ -5,7 +5,7 @@ import Bytes
 extension ApprovalGate {
     /// What the command would change, with a summary as the first line; nil if it needs no approval. An approval holds
     /// only as long as these lines stay the same.
-    func describeChange<Table: KeyTable>(in table: inout Table) throws(KMSError) -> [String]? {
+    func describeChange<Table: KeyTable>(in table: inout Table) throws(Refusal) -> [String]? {
         switch command.body {
         case .putPolicy(let policy):
             let stored = try KeyStateMachine.nextPolicy(policy, now: now, in: &table)
@@ -19,7 +19,7 @@ extension ApprovalGate {
                 ["delete policy \(policy.name)"] + policy.statements.map { "- \(Self.describe($0))" }
             }
         case .setTags(let name, let tags):
-            return Self.describe(try KeyTag.checked(tags), on: try KeyStateMachine.key(name, in: &table), in: &table)
+            return Self.describe(try KeyTag.validated(tags), on: try KeyStateMachine.key(name, in: &table), in: &table)
         case .lifecycle(let change):
             guard change.lowersProtection(in: &table) else { return nil }
             let date = KeyStateMachine.date(of: command.header, clock: now, in: &table)
@@ -38,7 +38,7 @@ extension ApprovalGate {
 
     private func describe<Table: KeyTable>(
         _ change: AccessCommand, in table: inout Table
-    ) throws(KMSError) -> [String]? {
+    ) throws(Refusal) -> [String]? {
         switch change {
         case .setApprovers(let next):
             if next.isEmpty { return ["remove all approvers"] }
@@ -76,7 +76,7 @@ extension ApprovalGate {
 
     private static func describe<Table: KeyTable>(
         _ change: LifecycleCommand, in table: inout Table
-    ) throws(KMSError) -> [String] {
+    ) throws(Refusal) -> [String] {
         switch change {
         case .changeState(let name, let number, let change):
             let key = try KeyStateMachine.key(name, in: &table)
@@ -110,7 +110,7 @@ extension ApprovalGate {
         case .requestTurnover(let tenantKeys): return ["turn the epoch over\(tenantKeys ? ", with tenant keys" : "")"]
         case .attestWipe(let replica, let principal):
             let node = table.lifecycle().formerHolders.first { $0.wipe.replica == replica }?.wipe.node
-            guard let node else { throw KMSError(.keyNotFound, "no such former holder has yet to confirm its wipe") }
+            guard let node else { throw Refusal(.noSuchFormerHolder) }
             return ["attest the wipe of node \(node), replica \(replica)", "in the name of \(quoted(principal))"]
         }
     }
@@ -118,7 +118,7 @@ extension ApprovalGate {
     /// Custodians can open every key, and a destination takes them to another place.
     private func describe<Table: KeyTable>(
         _ change: BackupCommand, in table: inout Table
-    ) throws(KMSError) -> [String]? {
+    ) throws(Refusal) -> [String]? {
         try KeyStateMachine.check(change, in: &table)
         switch change {
         case .setCustodians(let next, let required):

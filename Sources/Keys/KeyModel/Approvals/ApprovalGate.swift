@@ -9,15 +9,15 @@ struct ApprovalGate {
     let injectedVerifier: (any ApprovalVerifier)?
 
     var verifier: any ApprovalVerifier {
-        get throws(KMSError) {
-            guard let injectedVerifier else { throw KMSError(.unsupported, "approvals cannot be verified here") }
+        get throws(Refusal) {
+            guard let injectedVerifier else { throw Refusal(.approvalsUnverifiable) }
             return injectedVerifier
         }
     }
 
     /// The approval that the command uses up; nil if it needs none. Throws `approvalRequired` while it lacks one, and
     /// opens a request if there is none.
-    func admit<Table: KeyTable>(in table: inout Table) throws(KMSError) -> ApprovalRequest? {
+    func admit<Table: KeyTable>(in table: inout Table) throws(Refusal) -> ApprovalRequest? {
         let approvers = table.approvers()
         guard !approvers.isEmpty, let change = try describeChange(in: &table) else { return nil }
         let placement = try KeyStateMachine.placement(of: &table).placement.name
@@ -33,40 +33,38 @@ struct ApprovalGate {
             try makeRoom(in: &table, approvers)
             table.put(request)
         }
-        let id = Hexadecimal.encode(request.id)
         switch request.state(under: approvers) {
         case .approved: return request
         case .pending:
-            throw KMSError(
-                .approvalRequired,
-                "request \(id) has \(request.votes.count(where: \.approves)) of \(approvers.required) approvals: "
-                    + "approvers run `claviger approval approve \(placement) \(id) --key FILE`, then repeat this call")
+            throw Refusal(
+                .approvalPending, .id(request.id), .count(request.votes.count(where: \.approves)),
+                .number(UInt64(approvers.required)), .placement(placement))
         case .rejected:
             table.remove(request)
-            let names = request.voters(approving: false, among: approvers).joined(separator: ", ")
-            throw KMSError(.permissionDenied, "request \(id) was rejected by \(names)")
+            let names = request.voters(approving: false, among: approvers)
+            throw Refusal(.approvalRejected, .id(request.id), .names(names))
         }
     }
 
-    func count<Table: KeyTable>(_ vote: ApprovalVote, on id: [UInt8], in table: inout Table) throws(KMSError) {
+    func count<Table: KeyTable>(_ vote: ApprovalVote, on id: [UInt8], in table: inout Table) throws(Refusal) {
         let approvers = table.approvers()
         guard var request = table.approvalRequests().first(where: { $0.id == id && isOpen($0) }) else {
-            throw ApprovalRequest.absence
+            throw Refusal(.noSuchApprovalRequest)
         }
         guard let approver = approvers.members.first(where: { $0.publicKey == vote.publicKey }) else {
-            throw KMSError(.permissionDenied, "no approver of this placement has this key")
+            throw Refusal(.unknownApprover)
         }
         guard try verifier.isValid(vote.signature, of: vote.message(about: id), by: approver.publicKey) else {
-            throw KMSError(.permissionDenied, "the signature is not the approver's for this request")
+            throw Refusal(.invalidApprovalSignature)
         }
         if approver.principal == request.requester {
-            guard !vote.approves else { throw KMSError(.permissionDenied, "nobody approves their own request") }
+            guard !vote.approves else { throw Refusal(.selfApproval) }
             request.rejectionsNeeded = 1
         }
         // A rejection is final, or a replay of the same approver's earlier approval would undo it.
         let hasRejected = request.votes.contains { $0.publicKey == vote.publicKey && !$0.approves }
         if vote.approves, hasRejected || request.state(under: approvers) == .rejected {
-            throw KMSError(.invalidKeyState, "the request was rejected, and a rejection is final")
+            throw Refusal(.rejectionIsFinal)
         }
         request.votes.removeAll { $0.publicKey == vote.publicKey }
         request.votes.append(vote)
@@ -81,16 +79,13 @@ struct ApprovalGate {
 
     private func makeRequest(
         for change: [String], digest: [UInt8], in placement: PlacementName, _ approvers: ApproverSet
-    ) throws(KMSError) -> ApprovalRequest {
+    ) throws(Refusal) -> ApprovalRequest {
         var request = ApprovalRequest()
         (request.requester, request.commandDigest, request.nonce) = (command.header.principal, digest, index)
         (request.openedAt, request.logClock, request.summary) = (command.header.proposedAt, now, change.first ?? "")
         let spare = approvers.eligibleCount(for: request.requester) - Int(approvers.required)
         guard spare >= 0 else {
-            throw KMSError(
-                .invalidKeyState,
-                "this needs the approval of every approver, and nobody approves their own request: somebody who is no "
-                    + "approver has to ask")
+            throw Refusal(.tooFewEligibleApprovers)
         }
         // No approver can veto their own removal.
         if case .access(.setApprovers) = command.body { request.rejectionsNeeded = UInt32(clamping: spare + 1) }
@@ -107,35 +102,25 @@ struct ApprovalGate {
 
             """
         guard request.text.utf8.count <= ApprovalRequest.longestText else {
-            throw KMSError(.invalidRequest, "the change is too large for one approval")
+            throw Refusal(.changeTooLargeToApprove)
         }
         request.id = try verifier.digest(Array(request.text.utf8))
         return request
     }
 
     /// Drops expired requests, and rejected ones if the table is full.
-    private func makeRoom<Table: KeyTable>(in table: inout Table, _ approvers: ApproverSet) throws(KMSError) {
+    private func makeRoom<Table: KeyTable>(in table: inout Table, _ approvers: ApproverSet) throws(Refusal) {
         let all = table.approvalRequests()
         let waiting = all.filter { isOpen($0) && $0.state(under: approvers) != .rejected }
         guard waiting.count < ApprovalRequest.most,
             waiting.count(where: { $0.requester == command.header.principal }) < ApprovalRequest.mostOfOneRequester
         else {
-            throw KMSError(
-                .quotaExceeded,
-                "at most \(ApprovalRequest.most) requests wait for approval, \(ApprovalRequest.mostOfOneRequester) of "
-                    + "one requester: carry some out, or have them rejected")
+            throw Refusal(
+                .tooManyApprovalRequests, .count(ApprovalRequest.most), .count(ApprovalRequest.mostOfOneRequester))
         }
         let isFull = all.count >= ApprovalRequest.most
         for request in all where !isOpen(request) || isFull && request.state(under: approvers) == .rejected {
             table.remove(request)
         }
-    }
-}
-
-extension ApprovalRequest {
-    /// The refusal of an id that no open request has.
-    package static var absence: KMSError {
-        KMSError(
-            .keyNotFound, "no such request is open: it may be carried out or expired, or the approvers have changed")
     }
 }

@@ -51,28 +51,19 @@ package struct Grant: Hashable, Sendable {
     }
 
     /// Throws `invalidRequest` unless the grant is well-formed and has not ended.
-    package func check(at now: Int64) throws(KMSError) {
-        guard NameRules.isName(id) else { throw KMSError(.invalidRequest, "a grant's id is 1-63 of a-z, 0-9 and -") }
+    func validate(at now: Int64) throws(Refusal) {
+        guard NameRules.isName(id) else { throw Refusal(.malformedGrantID) }
         try PrincipalPattern.checkExact(principal)
         guard !actions.isEmpty, Set(actions).count == actions.count, actions.allSatisfy(Action.grantable.contains)
-        else { throw Self.wrongActions }
+        else { throw Refusal(.ungrantableActions) }
         guard context.count <= PolicyStatement.mostConditions, context.allSatisfy({ !$0.key.isEmpty }),
             context.reduce(0, { $0 + $1.key.utf8.count + $1.value.utf8.count }) <= 2048,
             zip(context, context.dropFirst()).allSatisfy({ NameRules.precedes($0.key, $1.key) })
         else {
-            throw KMSError(
-                .invalidRequest,
-                "a grant's context has at most \(PolicyStatement.mostConditions) entries and 2048 bytes, and each "
-                    + "entry a name of its own")
+            throw Refusal(.malformedGrantContext, .count(PolicyStatement.mostConditions))
         }
         guard now < expiresAt, expiresAt <= Milliseconds.latest else {
-            throw KMSError(.invalidRequest, "a grant needs an end date in the future")
+            throw Refusal(.grantExpired)
         }
-    }
-
-    /// The refusal of actions that cannot be granted.
-    package static var wrongActions: KMSError {
-        let words = Action.grantable.map(\.rawValue).joined(separator: ", ")
-        return KMSError(.invalidRequest, "a grant names one or more of \(words), each once")
     }
 }

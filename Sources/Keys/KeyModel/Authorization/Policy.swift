@@ -27,18 +27,20 @@ package struct Policy: Hashable, Sendable {
         self.changedAt = changedAt
     }
 
-    package var problem: String? {
-        guard NameRules.isName(name) else { return "a policy's name must be 1-63 of a-z, 0-9 and -" }
+    package var problem: Refusal? {
+        guard NameRules.isName(name) else { return Refusal(.malformedPolicyName) }
         guard (1...Self.mostStatements).contains(statements.count) else {
-            return "policy \(name) must have 1 to \(Self.mostStatements) statements"
+            return Refusal(.statementCount, .name(name), .count(Self.mostStatements))
         }
         guard document.utf8.count <= Self.mostDocumentBytes else {
-            return "the text kept with policy \(name) has more than \(Self.mostDocumentBytes) bytes"
+            return Refusal(.policyDocumentTooLong, .name(name), .count(Self.mostDocumentBytes))
         }
         for (position, statement) in statements.enumerated() {
-            if let problem = statement.problem { return "policy \(name), statement \(position + 1): \(problem)" }
+            if let problem = statement.problem {
+                return Refusal(.invalidStatement, .name(name), .count(position + 1), .detail(problem))
+            }
             if statements[..<position].contains(where: { NameRules.same($0.id, statement.id) }) {
-                return "policy \(name) has two statements \(statement.id)"
+                return Refusal(.duplicateStatement, .name(name), .name(statement.id))
             }
         }
         return nil
@@ -46,12 +48,12 @@ package struct Policy: Hashable, Sendable {
 
     /// Throws unless every program of this level reads and judges the policy alike. Older ones halt on a word that they
     /// do not know, and refuse a list that is longer than their vocabulary.
-    package func requireKnown(at level: UInt32) throws(KMSError) {
+    func validateActions(at level: UInt32) throws(Refusal) {
         let known = ActionSelector.original
         if statements.allSatisfy({ $0.actions.count <= known.count && $0.actions.allSatisfy(known.contains) }) {
             return
         }
-        try FeatureLevel.require(FeatureLevel.keyLifecycle, inForce: level)
+        try FeatureLevel.validate(FeatureLevel.keyLifecycle, inForce: level)
     }
 }
 
@@ -96,16 +98,16 @@ package struct PolicyStatement: Hashable, Sendable {
         return named + named.flatMap(\.equivalents)
     }
 
-    package var problem: String? {
-        guard NameRules.isName(id) else { return "the id must be 1-63 of a-z, 0-9 and -" }
+    package var problem: Refusal? {
+        guard NameRules.isName(id) else { return Refusal(.malformedStatementID) }
         guard (1...Self.mostPrincipals).contains(principals.count) else {
-            return "1 to \(Self.mostPrincipals) principals are needed"
+            return Refusal(.principalCount, .count(Self.mostPrincipals))
         }
         guard (1...Action.allCases.count + ActionGroup.allCases.count).contains(actions.count) else {
-            return "at least one action is needed, and none twice"
+            return Refusal(.actionCount)
         }
         guard keys.tags.count <= KeySelector.mostTags, conditions.count <= Self.mostConditions else {
-            return "at most \(KeySelector.mostTags) tags and \(Self.mostConditions) conditions are taken"
+            return Refusal(.tooManyTagsOrConditions, .count(KeySelector.mostTags), .count(Self.mostConditions))
         }
         let tagsAreText = keys.tags.allSatisfy {
             NameRules.isPrintable($0.key, 1...128) && NameRules.isPrintable($0.value, 0...256)
@@ -117,6 +119,6 @@ package struct PolicyStatement: Hashable, Sendable {
             case .equals(let text), .prefix(let text): return text.utf8.count <= 1024
             }
         }
-        return tagsAreText && conditionsAreText ? nil : "a tag or a condition is too long or not printable"
+        return tagsAreText && conditionsAreText ? nil : Refusal(.malformedTagOrCondition)
     }
 }

@@ -8,25 +8,23 @@ package struct PrincipalPattern: Hashable, Sendable, CustomStringConvertible {
 
     /// Throws `invalidRequest` unless the text is `spiffe://DOMAIN/SEGMENT…` with segments of letters, digits, `.`,
     /// `-`, `_` or a lone `*`.
-    package init(parsing text: String) throws(KMSError) {
+    init(validating text: String) throws(Refusal) {
         guard let pieces = Self.pieces(text), pieces.count >= 2 else {
-            throw KMSError(.invalidRequest, "a principal is spiffe://DOMAIN/PATH, as spiffe://acme.example/workload/*")
+            throw Refusal(.malformedPrincipal)
         }
         for (position, piece) in pieces.enumerated() {
             let isAny = position > 0 && piece == [UInt8(ascii: "*")]
             guard isAny || !piece.isEmpty && piece.allSatisfy(Self.isLegal) else {
-                throw KMSError(
-                    .invalidRequest, "a principal's segments are letters, digits, '.', '-', '_', or a lone '*'")
+                throw Refusal(.malformedPrincipalSegment)
             }
         }
         self.text = text
     }
 
     /// Throws `invalidRequest` unless the text is one SPIFFE id.
-    static func checkExact(_ text: String) throws(KMSError) {
-        guard (try? Self(parsing: text)) != nil, !text.utf8.contains(UInt8(ascii: "*")) else {
-            throw KMSError(
-                .invalidRequest, "one SPIFFE id without '*' is needed, as spiffe://acme.example/workload/till")
+    static func checkExact(_ text: String) throws(Refusal) {
+        guard (try? Self(validating: text)) != nil, !text.utf8.contains(UInt8(ascii: "*")) else {
+            throw Refusal(.principalNotExact)
         }
     }
 

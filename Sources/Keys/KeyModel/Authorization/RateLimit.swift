@@ -26,22 +26,22 @@ package struct RateLimit: Hashable, Sendable {
         self.burst = burst
     }
 
-    func check(in placement: PlacementName) throws(KMSError) {
+    func validate(in placement: PlacementName) throws(Refusal) {
         guard [rate, burst].allSatisfy((1...Self.highestRate).contains) else {
-            throw KMSError(.invalidRequest, "rate and burst are from 1 to \(Self.highestRate)")
+            throw Refusal(.rateOutOfRange, .number(UInt64(Self.highestRate)))
         }
-        try Self.check(subject, of: scope, in: placement)
+        try Self.validate(subject, of: scope, in: placement)
     }
 
     /// Throws unless the subject is of this scope and placement.
-    package static func check(_ subject: String, of scope: Scope, in placement: PlacementName) throws(KMSError) {
+    static func validate(_ subject: String, of scope: Scope, in placement: PlacementName) throws(Refusal) {
         guard !subject.isEmpty else { return }
         switch scope {
         case .principal, .flagged: try PrincipalPattern.checkExact(subject)
-        case .tenant: _ = try TenantName(subject)
+        case .tenant: _ = try TenantName(validating: subject)
         case .key:
-            guard try KeyName(parsing: subject).placement == placement else {
-                throw KMSError(.invalidRequest, "the key is not of placement \(placement)")
+            guard try KeyName(validating: subject).placement == placement else {
+                throw Refusal(.limitOutsidePlacement, .placement(placement))
             }
         }
     }

@@ -23,17 +23,17 @@ package struct CommandHeader: Hashable, Sendable {
         self.expectedGeneration = expectedGeneration
     }
 
-    var problem: String? {
-        guard proposedAt >= 0 else { return "the time of a command is before 1970" }
+    var problem: Refusal? {
+        guard proposedAt >= 0 else { return Refusal(.timeBefore1970) }
         guard NameRules.isPrintable(principal, 1...PrincipalPattern.longest) else {
-            return "the principal must be 1-\(PrincipalPattern.longest) bytes of printable ASCII"
+            return Refusal(.malformedCaller, .count(PrincipalPattern.longest))
         }
         guard let idempotency else { return nil }
         guard (1...Idempotency.longest).contains(idempotency.key.count) else {
-            return "an idempotency key has 1 to \(Idempotency.longest) bytes"
+            return Refusal(.idempotencyKeyLength, .count(Idempotency.longest))
         }
         return (1...Idempotency.longest).contains(idempotency.requestDigest.count)
-            ? nil : "a request digest has 1 to \(Idempotency.longest) bytes"
+            ? nil : Refusal(.requestDigestLength, .count(Idempotency.longest))
     }
 }
 

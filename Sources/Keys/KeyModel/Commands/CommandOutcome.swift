@@ -6,11 +6,11 @@ package indirect enum CommandOutcome: Hashable, Sendable {
     case updated(Key)
     case accepted
     case epoch(Epoch)
-    /// The message is safe to show to the caller.
-    case rejected(KMSError.Code, String)
+    case rejected(Rejection)
 
+    /// The error for the caller, or nil.
     package var refusal: KMSError? {
-        if case .rejected(let code, let message) = self { KMSError(code, message) } else { nil }
+        if case .rejected(let rejection) = self { KMSError(rejection) } else { nil }
     }
 
     /// The key that was made or changed, or nil.

@@ -60,10 +60,10 @@ package enum DirectoryOutcome: Hashable, Sendable {
     case placement(Placement)
     case group(DirectoryGroup)
     case policy(Policy)
-    /// The message is safe to show to the caller.
-    case rejected(KMSError.Code, String)
+    case rejected(Refusal)
 
+    /// The error for the caller, or nil.
     package var refusal: KMSError? {
-        if case .rejected(let code, let message) = self { KMSError(code, message) } else { nil }
+        if case .rejected(let refusal) = self { KMSError(refusal) } else { nil }
     }
 }

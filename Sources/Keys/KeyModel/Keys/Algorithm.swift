@@ -65,16 +65,16 @@ package struct KeySpecification: Hashable, Sendable {
     }
 
     /// Throws unless a group at this feature level can have such a key.
-    package func check(featureLevel: UInt32) throws(KMSError) {
+    func validate(featureLevel: UInt32) throws(Refusal) {
         if self == KeySpecification(.aes256) { return }
-        try FeatureLevel.require(FeatureLevel.keyLifecycle, inForce: featureLevel)
+        try FeatureLevel.validate(FeatureLevel.keyLifecycle, inForce: featureLevel)
         guard algorithm.purposes.contains(purpose) else {
-            let known = algorithm.purposes.map(\.rawValue).joined(separator: " or ")
-            throw KMSError(.invalidRequest, "the purpose of \(algorithm.rawValue) is \(known)")
+            let known = algorithm.purposes.map(\.rawValue)
+            throw Refusal(.wrongPurpose, .name(algorithm.rawValue), .alternatives(known))
         }
         // Whoever has its private half opens all that is imported with it.
         guard purpose != .keyImport || !isExportable && !isImported else {
-            throw KMSError(.invalidRequest, "a key for importing is neither imported nor exportable")
+            throw Refusal(.importKeyNotConfined)
         }
     }
 }

@@ -55,11 +55,11 @@ package struct Epoch: Hashable, Sendable {
     /// Why the epoch may not become active yet, or nil. Receipts count for holders of now only: a majority of them (and
     /// of the number of replicas that the placement asks for), in at least two failure domains. Losing the only holders
     /// of an epoch key loses every key under it, so this is the one rule that availability never bends.
-    package func obstacle(holders: [Holder], placement: Placement) -> String? {
+    package func obstacle(holders: [Holder], placement: Placement) -> Refusal? {
         let present = holders.filter { holder in receipts.contains { $0.replica == holder.replica } }
         let needed = max(holders.count, placement.replicas) / 2 + 1
         guard present.count >= needed else {
-            return "epoch \(number) has receipts from \(present.count) holders and needs \(needed)"
+            return Refusal(.tooFewReceipts, .epoch(number), .count(present.count), .count(needed))
         }
         guard placement.replicas > 1 else { return nil }
         var domains: [String] = []
@@ -67,8 +67,9 @@ package struct Epoch: Hashable, Sendable {
             let domain = placement.survive == .region ? holder.region : holder.node
             if !domains.contains(domain) { domains.append(domain) }
         }
-        let kind = placement.survive == .region ? "regions" : "nodes"
-        return domains.count >= 2 ? nil : "epoch \(number) has receipts from fewer than two \(kind)"
+        guard domains.count < 2 else { return nil }
+        return placement.survive == .region
+            ? Refusal(.receiptsFromOneRegion, .epoch(number)) : Refusal(.receiptsFromOneNode, .epoch(number))
     }
 }
 

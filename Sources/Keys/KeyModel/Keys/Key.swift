@@ -65,16 +65,16 @@ package struct Key: Hashable, Sendable {
     /// Why the version may not be used so at this time (milliseconds since 1970), or nil.
     package func obstacle(
         to use: KeyUse, version number: KeyVersionNumber, at now: Int64, allowingCompromised: Bool = false
-    ) -> String? {
-        guard let position = position(of: number) else { return "there is no such version" }
+    ) -> Refusal? {
+        guard let position = position(of: number) else { return Refusal(.versionMissing) }
         let state = versions[position].state
         guard state.permits(use) || allowingCompromised && use == .process && state == .compromised else {
-            return "it is \(state.text)"
+            return Refusal(.versionInState, .detail(state.detail))
         }
-        guard isEnabled else { return "the key is disabled" }
-        guard number >= floor else { return "it is below the key's floor, version \(floor)" }
-        if let expiry = versions[position].expiry, now >= expiry.date { return "it has expired" }
-        return use == .process || number == primary ? nil : "version \(primary) is the primary one"
+        guard isEnabled else { return Refusal(.versionOfDisabledKey) }
+        guard number >= floor else { return Refusal(.versionBelowFloor, .version(floor)) }
+        if let expiry = versions[position].expiry, now >= expiry.date { return Refusal(.versionExpired) }
+        return use == .process || number == primary ? nil : Refusal(.versionNotPrimary, .version(primary))
     }
 
     /// Where the version stands in `versions`.

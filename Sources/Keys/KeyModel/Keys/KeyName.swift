@@ -8,11 +8,9 @@ package struct KeyName: Hashable, Comparable, Sendable, CustomStringConvertible 
     package let key: String
 
     /// Throws `invalidRequest` unless `key` may be the third part of a name.
-    package init(placement: PlacementName, tenant: TenantName, key: String) throws(KMSError) {
+    init(placement: PlacementName, tenant: TenantName, validating key: String) throws(Refusal) {
         guard NameRules.isKeyPart(key) else {
-            throw KMSError(
-                .invalidRequest,
-                "the key part must be 1-128 of a-z, 0-9, -, . and _, with a letter or digit at both ends")
+            throw Refusal(.malformedKeyPart)
         }
         self.placement = placement
         self.tenant = tenant
@@ -20,20 +18,20 @@ package struct KeyName: Hashable, Comparable, Sendable, CustomStringConvertible 
     }
 
     /// Reads `placement/tenant/key`. Throws `invalidRequest` that says which part is wrong.
-    package init(parsing text: String) throws(KMSError) {
+    init(validating text: String) throws(Refusal) {
         // Longest legal name; checked before anything is copied.
         guard text.utf8.count <= 63 + 1 + 63 + 1 + 128 else {
-            throw KMSError(.invalidRequest, "the key name is longer than 256 bytes")
+            throw Refusal(.keyNameTooLong)
         }
         let slash = UInt8(ascii: "/")
         let bytes = text.utf8
         guard let first = bytes.firstIndex(of: slash), let last = bytes.lastIndex(of: slash), first < last,
             !bytes[bytes.index(after: first)..<last].contains(slash)
-        else { throw KMSError(.invalidRequest, "a key name has three parts, placement/tenant/key, as eu/acme/orders") }
+        else { throw Refusal(.malformedKeyName) }
         try self.init(
-            placement: PlacementName(String(text[..<first])),
-            tenant: TenantName(String(text[bytes.index(after: first)..<last])),
-            key: String(text[bytes.index(after: last)...]))
+            placement: PlacementName(validating: String(text[..<first])),
+            tenant: TenantName(validating: String(text[bytes.index(after: first)..<last])),
+            validating: String(text[bytes.index(after: last)...]))
     }
 
     package var description: String { "\(placement)/\(tenant)/\(key)" }
@@ -51,11 +49,9 @@ package struct PlacementName: Hashable, Comparable, Sendable, CustomStringConver
     package let rawValue: String
 
     /// Throws `invalidRequest` unless the text is a name.
-    package init(_ text: String) throws(KMSError) {
+    init(validating text: String) throws(Refusal) {
         guard NameRules.isName(text) else {
-            throw KMSError(
-                .invalidRequest,
-                "the placement name must be 1-63 of a-z, 0-9 and -, with a letter or digit at both ends")
+            throw Refusal(.malformedPlacementName)
         }
         rawValue = text
     }
@@ -69,10 +65,9 @@ package struct TenantName: Hashable, Comparable, Sendable, CustomStringConvertib
     package let rawValue: String
 
     /// Throws `invalidRequest` unless the text is a name.
-    package init(_ text: String) throws(KMSError) {
+    init(validating text: String) throws(Refusal) {
         guard NameRules.isName(text) else {
-            throw KMSError(
-                .invalidRequest, "the tenant name must be 1-63 of a-z, 0-9 and -, with a letter or digit at both ends")
+            throw Refusal(.malformedTenantName)
         }
         rawValue = text
     }

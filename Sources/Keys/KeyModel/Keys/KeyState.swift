@@ -45,6 +45,19 @@ package enum KeyState: Hashable, Sendable {
         }
     }
 
+    /// The state as a detail of a refusal.
+    var detail: Refusal {
+        switch self {
+        case .preActive: Refusal(.statePending)
+        case .active: Refusal(.stateActive)
+        case .suspended: Refusal(.stateDisabled)
+        case .deactivated: Refusal(.stateDeactivated)
+        case .compromised: Refusal(.stateCompromised)
+        case .pendingDestruction: Refusal(.statePendingDestruction)
+        case .destroyed: Refusal(.stateDestroyed)
+        }
+    }
+
     /// The state after `transition`, or nil where the table has no such row.
     package func after(_ transition: KeyTransition) -> KeyState? {
         switch (self, transition) {

@@ -18,16 +18,16 @@ package struct KeyTag: Hashable, Comparable, Sendable {
     package static let most = 50
 
     /// The tags in order of their keys. Throws `invalidRequest` for too many, too long, unprintable or repeated ones.
-    package static func checked(_ tags: [KeyTag]) throws(KMSError) -> [KeyTag] {
-        guard tags.count <= most else { throw KMSError(.invalidRequest, "a key has at most \(most) tags") }
+    static func validated(_ tags: [KeyTag]) throws(Refusal) -> [KeyTag] {
+        guard tags.count <= most else { throw Refusal(.tooManyTags, .count(most)) }
         for tag in tags {
             guard NameRules.isPrintable(tag.key, 1...128), NameRules.isPrintable(tag.value, 0...256) else {
-                throw KMSError(.invalidRequest, "a tag is 1-128 bytes of printable ASCII and a value of at most 256")
+                throw Refusal(.malformedTag)
             }
         }
         let sorted = tags.sorted()
         for (tag, next) in zip(sorted, sorted.dropFirst()) where NameRules.same(tag.key, next.key) {
-            throw KMSError(.invalidRequest, "a tag is given twice")
+            throw Refusal(.duplicateTag)
         }
         return sorted
     }

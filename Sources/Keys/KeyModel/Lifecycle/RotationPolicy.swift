@@ -35,9 +35,9 @@ package struct RotationPolicy: Hashable, Sendable {
         [(age, other.age), (uses, other.uses), (bytes, other.bytes)].contains { $1 > 0 && ($0 == 0 || $0 > $1) }
     }
 
-    func check() throws(KMSError) {
+    func check() throws(Refusal) {
         guard age == 0 || (UInt64(Milliseconds.hour)...UInt64(3650 * Milliseconds.day)).contains(age) else {
-            throw KMSError(.invalidRequest, "the age at which a key rotates is 1 hour to 3650 days")
+            throw Refusal(.rotationAgeOutOfRange)
         }
     }
 }

@@ -48,17 +48,17 @@ package struct DirectoryNode: Hashable, Sendable {
         set { (peerEndpoint, apiEndpoint) = (newValue.peer, newValue.api) }
     }
 
-    var problem: String? { problem(storeBytes: 16) }
+    var problem: Refusal? { problem(storeBytes: 16) }
 
-    func problem(storeBytes: Int) -> String? {
-        guard NameRules.isName(name), NameRules.isName(region) else { return "a node and its region need names" }
+    func problem(storeBytes: Int) -> Refusal? {
+        guard NameRules.isName(name), NameRules.isName(region) else { return Refusal(.malformedNodeName) }
         guard number >= 1, incarnation >= 1, !isRemoved else {
-            return "node \(name): number and incarnation begin at 1"
+            return Refusal(.nodeNumberZero, .name(name))
         }
-        guard storeID.count == storeBytes else { return "node \(name): a store id has \(storeBytes) bytes" }
-        guard sealingKey.count <= 4096 else { return "node \(name): a sealing key has at most 4096 bytes" }
+        guard storeID.count == storeBytes else { return Refusal(.storeIDLength, .name(name), .count(storeBytes)) }
+        guard sealingKey.count <= 4096 else { return Refusal(.nodeSealingKeyLength, .name(name)) }
         return [endpoints, override?.assigned, override?.replaced].allSatisfy { $0?.isValid ?? true }
-            ? nil : "node \(name): an endpoint is HOST:PORT"
+            ? nil : Refusal(.malformedNodeEndpoint, .name(name))
     }
 }
 

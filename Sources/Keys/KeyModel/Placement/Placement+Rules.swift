@@ -4,49 +4,50 @@ import Sovereignty
 // agree on.
 extension Placement {
     /// Everything that is wrong with the rule by itself.
-    package func problemsInItself() -> [String] {
+    package func problemsInItself() -> [Refusal] {
         let plaintext =
-            Jurisdictions.problem(servePlaintextAt).map { "plaintext jurisdictions: \($0)" }
+            Jurisdictions.problem(servePlaintextAt).map { Refusal(.plaintextJurisdictions, .detail($0)) }
             ?? (Jurisdictions.all(servePlaintextAt, in: allowedJurisdictions)
-                ? nil : "plaintext can be served in allowed jurisdictions only")
+                ? nil : Refusal(.plaintextOutsidePlacement))
         let hasNamedLeaders = leaderPreference.count <= 32 && leaderPreference.allSatisfy(NameRules.isName)
-        return [
-            Jurisdictions.problem(allowedJurisdictions).map { "allowed jurisdictions: \($0)" },
+        let problems: [Refusal?] = [
+            Jurisdictions.problem(allowedJurisdictions).map { Refusal(.allowedJurisdictions, .detail($0)) },
             plaintext,
             // An even number of voters survives no more failures than the odd one below it.
-            [1, 3, 5, 7].contains(replicas) ? nil : "a placement has 1, 3, 5 or 7 replicas",
+            [1, 3, 5, 7].contains(replicas) ? nil : Refusal(.unsupportedReplicaCount),
             PlacementLimits.staleness.contains(maxStaleness)
-                ? nil : "the largest staleness must be between 5 s and 24 h",
-            hasNamedLeaders ? nil : "the leader preference is a list of at most 32 region names",
-        ].compactMap(\.self)
+                ? nil : Refusal(.stalenessOutOfRange),
+            hasNamedLeaders ? nil : Refusal(.malformedLeaderPreference),
+        ]
+        return problems.compactMap(\.self)
     }
 
-    /// Everything that keeps the rule from being met by these regions and nodes, in words; empty when it can be met.
-    package func problems(regions: [Region], nodes: [PlacementCandidate]) -> [String] {
+    /// Everything that keeps the rule from being met by these regions and nodes; empty when it can be met.
+    package func problems(regions: [Region], nodes: [PlacementCandidate]) -> [Refusal] {
         let permitted = nodes.filter { node in
             regions.first { $0.name == node.region }.map { permits(region: $0) } ?? false
         }
         var problems = problemsInItself() + leaderPreference.compactMap { problem(ofLeader: $0, regions) }
         if permitted.count < replicas {
-            problems.append("\(replicas) replicas are asked for and \(permitted.count) permitted nodes exist")
+            problems.append(Refusal(.tooFewPermittedNodes, .count(replicas), .count(permitted.count)))
         }
         return problems + [problemOfSurvival(on: permitted)].compactMap(\.self)
     }
 
     /// A leader is a replica, so it may stand where replicas may.
-    private func problem(ofLeader name: String, _ regions: [Region]) -> String? {
+    private func problem(ofLeader name: String, _ regions: [Region]) -> Refusal? {
         guard let region = regions.first(where: { $0.name == name }) else {
-            return NameRules.isName(name) ? "the preferred region \(name) is not known" : nil
+            return NameRules.isName(name) ? Refusal(.preferredRegionUnknown, .name(name)) : nil
         }
-        return permits(region: region) ? nil : "the preferred region \(name) is outside the allowed jurisdictions"
+        return permits(region: region) ? nil : Refusal(.preferredRegionOutside, .name(name))
     }
 
     /// After the largest failure that the owner wants to survive, a majority of replicas must still be there.
-    private func problemOfSurvival(on nodes: [PlacementCandidate]) -> String? {
+    private func problemOfSurvival(on nodes: [PlacementCandidate]) -> Refusal? {
         switch survive {
         case .node:
             // With a single node there is nothing to survive: that is a federation for development.
-            return replicas > 1 || nodes.count == 1 ? nil : "one replica does not survive the loss of its node"
+            return replicas > 1 || nodes.count == 1 ? nil : Refusal(.nodeLossNotSurvived)
         case .region:
             var regions: [String] = []
             for node in nodes where !regions.contains(node.region) { regions.append(node.region) }
@@ -54,7 +55,7 @@ extension Placement {
             let room = regions.reduce(0) { room, region in room + min(nodes.count { $0.region == region }, limit) }
             return room >= replicas
                 ? nil
-                : "\(replicas) replicas in \(regions.count) permitted regions do not survive the loss of a region"
+                : Refusal(.regionLossNotSurvived, .count(replicas), .count(regions.count))
         }
     }
 }

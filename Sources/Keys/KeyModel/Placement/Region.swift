@@ -14,9 +14,9 @@ package struct Region: Hashable, Sendable {
         self.jurisdictions = jurisdictions.sorted(by: NameRules.precedes)
     }
 
-    package var problem: String? {
-        guard NameRules.isName(name) else { return "a region's name must be 1-63 of a-z, 0-9 and -" }
-        guard NameRules.isName(cloud) else { return "the cloud of region \(name) must be 1-63 of a-z, 0-9 and -" }
-        return Jurisdictions.problem(jurisdictions).map { "region \(name): \($0)" }
+    package var problem: Refusal? {
+        guard NameRules.isName(name) else { return Refusal(.malformedRegionName) }
+        guard NameRules.isName(cloud) else { return Refusal(.malformedCloudName, .name(name)) }
+        return Jurisdictions.problem(jurisdictions).map { Refusal(.regionJurisdictions, .name(name), .detail($0)) }
     }
 }

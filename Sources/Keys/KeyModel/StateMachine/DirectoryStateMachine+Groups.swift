@@ -3,22 +3,22 @@ import Raft
 extension DirectoryStateMachine {
     static func put<Table: DirectoryTable>(
         _ group: DirectoryGroup, record: ClusterRecord, in table: inout Table, _ enforcement: PlacementEnforcement
-    ) throws(KMSError) -> DirectoryOutcome {
+    ) throws(Refusal) -> DirectoryOutcome {
         if let present = table.group(group.id) {
             guard present.placement == group.placement, present.replicas == group.replicas else {
-                throw KMSError(.alreadyExists, "group \(group.id) is another one")
+                throw Refusal(.groupDiffers, .number(group.id))
             }
             return .group(present)
         }
         guard group.id == record.nextGroup else {
-            throw KMSError(.generationConflict, "the next group gets the id \(record.nextGroup)")
+            throw Refusal(.groupOutOfSequence, .number(record.nextGroup))
         }
         guard table.groups().count < mostGroups else {
-            throw KMSError(.quotaExceeded, "a cluster has at most \(mostGroups) groups")
+            throw Refusal(.tooManyGroups, .count(mostGroups))
         }
         let placement = try check(group.replicas, placement: group.placement, in: &table, enforcement)
         guard group.replicas.count == placement.replicas else {
-            throw KMSError(.invalidRequest, "placement \(placement.name) asks for \(placement.replicas) replicas")
+            throw Refusal(.replicaCountDiffers, .placement(placement.name), .count(placement.replicas))
         }
         let stored = DirectoryGroup(id: group.id, placement: group.placement, replicas: group.replicas)
         var next = record
@@ -31,8 +31,8 @@ extension DirectoryStateMachine {
     static func setReplicas<Table: DirectoryTable>(
         _ replicas: [UInt64], group id: UInt64, record: ClusterRecord, in table: inout Table,
         _ enforcement: PlacementEnforcement
-    ) throws(KMSError) -> DirectoryOutcome {
-        guard var group = table.group(id) else { throw KMSError(.keyNotFound, "there is no group \(id)") }
+    ) throws(Refusal) -> DirectoryOutcome {
+        guard var group = table.group(id) else { throw Refusal(.noSuchGroup, .number(id)) }
         let sorted = replicas.sorted()
         if group.replicas == sorted { return .group(group) }
         _ = try check(sorted, placement: group.placement, in: &table, enforcement)
@@ -43,20 +43,20 @@ extension DirectoryStateMachine {
         return .group(group)
     }
 
-    private static func nextVersion(of group: DirectoryGroup) throws(KMSError) -> UInt64 {
-        guard group.version < .max else { throw KMSError(.quotaExceeded, "the group was changed too often") }
+    private static func nextVersion(of group: DirectoryGroup) throws(Refusal) -> UInt64 {
+        guard group.version < .max else { throw Refusal(.groupVersionExhausted) }
         return group.version + 1
     }
 
     /// Notes who leaves. A released node may be wiping at this moment, so it cannot come back before it is done.
-    private static func beginChange(of group: inout DirectoryGroup, to replicas: [UInt64]) throws(KMSError) {
+    private static func beginChange(of group: inout DirectoryGroup, to replicas: [UInt64]) throws(Refusal) {
         guard !group.replicas.isEmpty else {
-            throw KMSError(.invalidKeyState, "placement \(group.placement) is being removed")
+            throw Refusal(.placementBeingRemoved, .placement(group.placement))
         }
         let nodes = replicas.map { ReplicaID($0).node }
         for departure in group.departures
         where nodes.contains(departure.node) && [.released, .abandoned].contains(departure.state) {
-            throw KMSError(.generationConflict, "node \(departure.node) has not wiped its former replica yet")
+            throw Refusal(.formerReplicaNotWiped, .number(UInt64(departure.node)))
         }
         let version = try nextVersion(of: group)
         let leaving = group.nodes.map {
@@ -75,9 +75,9 @@ extension DirectoryStateMachine {
 
     static func settle<Table: DirectoryTable>(
         group id: UInt64, version: UInt64, in table: inout Table
-    ) throws(KMSError) -> DirectoryOutcome {
-        guard var group = table.group(id) else { throw KMSError(.keyNotFound, "there is no group \(id)") }
-        guard group.version == version else { throw KMSError(.generationConflict, "group \(id) changed meanwhile") }
+    ) throws(Refusal) -> DirectoryOutcome {
+        guard var group = table.group(id) else { throw Refusal(.noSuchGroup, .number(id)) }
+        guard group.version == version else { throw Refusal(.groupChanged, .number(id)) }
         endChange(of: &group)
         table.put(group)
         return .group(group)
@@ -115,11 +115,11 @@ extension DirectoryStateMachine {
 
     static func removePlacement<Table: DirectoryTable>(
         _ name: PlacementName, group id: UInt64, in table: inout Table
-    ) throws(KMSError) -> DirectoryOutcome {
+    ) throws(Refusal) -> DirectoryOutcome {
         guard table.placement(name) != nil else { return .accepted }
         let groups = table.groups().filter { $0.placement == name }
         guard groups.map(\.id) == (id == 0 ? [] : [id]) else {
-            throw KMSError(.generationConflict, "placement \(name) has another group")
+            throw Refusal(.placementHasAnotherGroup, .placement(name))
         }
         if groups.isEmpty { table.removePlacement(name) }
         for var group in groups where !group.replicas.isEmpty {
@@ -135,27 +135,26 @@ extension DirectoryStateMachine {
     /// Every replica must be a node's present incarnation, in a region that the placement permits.
     private static func check<Table: DirectoryTable>(
         _ replicas: [UInt64], placement name: PlacementName, in table: inout Table, _ enforcement: PlacementEnforcement
-    ) throws(KMSError) -> Placement {
+    ) throws(Refusal) -> Placement {
         guard let placement = table.placement(name) else {
-            throw KMSError(.keyNotFound, "there is no placement \(name)")
+            throw Refusal(.noSuchPlacement, .placement(name))
         }
         guard (1...KeyStateMachine.mostHolders).contains(replicas.count) else {
-            throw KMSError(.invalidRequest, "a group has 1 to \(KeyStateMachine.mostHolders) replicas")
+            throw Refusal(.replicaCount, .count(KeyStateMachine.mostHolders))
         }
         for (replica, next) in zip(replicas, replicas.dropFirst())
         where ReplicaID(replica).sharesNode(with: ReplicaID(next)) {
-            throw KMSError(.invalidRequest, "node \(ReplicaID(replica).node) is named twice")
+            throw Refusal(.duplicateReplicaNode, .number(UInt64(ReplicaID(replica).node)))
         }
         for replica in replicas {
             guard ReplicaID(replica).isWellFormed, let node = table.node(ReplicaID(replica).node), !node.isRemoved,
                 node.replica == replica
             else {
-                throw KMSError(
-                    .invalidRequest, "replica \(replica) is no node of this cluster, or a fenced incarnation")
+                throw Refusal(.unknownReplica, .number(replica))
             }
             guard enforcement == .off || table.region(named: node.region).map({ placement.permits(region: $0) }) == true
             else {
-                throw KMSError(.sovereigntyViolation, "node \(node.name) is outside placement \(name)")
+                throw Refusal(.nodeOutsidePlacement, .name(node.name), .placement(name))
             }
         }
         return placement

@@ -19,18 +19,17 @@ package struct Revocation: Hashable, Sendable {
     }
 
     /// Throws for a subject that no certificate can have: whoever gave it would feel safe.
-    package static func check(subject: String, reason: String = "") throws(KMSError) {
+    static func validate(subject: String, reason: String) throws(Refusal) {
         let hash = Hexadecimal.decode(String(decoding: subject.utf8.dropFirst(7), as: UTF8.self)) ?? []
         let isKey = hash.count == 32 && NameRules.same(subject, "sha256:" + Hexadecimal.encode(hash))
         let isName =
             NameRules.isPrintable(subject, 1...512) && !subject.utf8.contains(UInt8(ascii: "*"))
-            && (try? PrincipalPattern(parsing: subject)) != nil
+            && (try? PrincipalPattern(validating: subject)) != nil
         guard isKey || isName else {
-            throw KMSError(
-                .invalidRequest, "name a key as sha256: and 64 of 0-9 and a-f, or a SPIFFE id of at most 512 bytes")
+            throw Refusal(.malformedRevocationSubject)
         }
         guard reason.utf8.count <= 200, reason.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
-            throw KMSError(.invalidRequest, "a reason is one line of at most 200 bytes")
+            throw Refusal(.malformedRevocationReason)
         }
     }
 }
@@ -38,17 +37,16 @@ package struct Revocation: Hashable, Sendable {
 extension DirectoryStateMachine {
     static func revoke<Table: DirectoryTable>(
         _ subject: String, reason: String, after last: String, record: ClusterRecord, in table: inout Table
-    ) throws(KMSError) -> DirectoryOutcome {
-        try FeatureLevel.require(FeatureLevel.reconfiguration, inForce: record.featureLevel)
-        try Revocation.check(subject: subject, reason: reason)
+    ) throws(Refusal) -> DirectoryOutcome {
+        try FeatureLevel.validate(FeatureLevel.reconfiguration, inForce: record.featureLevel)
+        try Revocation.validate(subject: subject, reason: reason)
         if record.revocations.contains(where: { NameRules.same($0.subject, subject) }) { return .accepted }
         // Two revocations that each leave a quorum may leave none together.
         guard NameRules.same(record.revocations.last?.subject ?? "", last) else {
-            throw KMSError(.generationConflict, "somebody else has changed the list meanwhile; try again")
+            throw Refusal(.revocationsChanged)
         }
         guard record.revocations.count < Revocation.most else {
-            throw KMSError(
-                .quotaExceeded, "the list has \(Revocation.most) entries; take off those whose certificates have ended")
+            throw Refusal(.tooManyRevocations, .count(Revocation.most))
         }
         var next = record
         next.revocations.append(Revocation(subject: subject, reason: reason, revokedAt: record.clock))
@@ -58,8 +56,8 @@ extension DirectoryStateMachine {
 
     static func unrevoke<Table: DirectoryTable>(
         _ subject: String, record: ClusterRecord, in table: inout Table
-    ) throws(KMSError) -> DirectoryOutcome {
-        try FeatureLevel.require(FeatureLevel.reconfiguration, inForce: record.featureLevel)
+    ) throws(Refusal) -> DirectoryOutcome {
+        try FeatureLevel.validate(FeatureLevel.reconfiguration, inForce: record.featureLevel)
         var next = record
         next.revocations.removeAll { NameRules.same($0.subject, subject) }
         table.setCluster(next)

@@ -2,11 +2,11 @@
 extension DirectoryStateMachine {
     static func checkGeneration<Table: DirectoryTable>(
         _ command: DirectoryCommand, in table: inout Table
-    ) throws(KMSError) {
+    ) throws(Refusal) {
         let expected = command.header.expectedGeneration
         guard expected != 0 else { return }
         guard case .deletePolicy(let name) = command.body else {
-            throw KMSError(.invalidRequest, "this command expects no generation")
+            throw Refusal(.unexpectedGeneration)
         }
         guard let present = table.policy(named: name) else { return }
         try PolicyRows.check(expected, of: name, present: present)
@@ -14,9 +14,9 @@ extension DirectoryStateMachine {
 
     static func raiseFeatureLevel<Table: DirectoryTable>(
         _ level: UInt32, of record: ClusterRecord, in table: inout Table
-    ) throws(KMSError) -> DirectoryOutcome {
+    ) throws(Refusal) -> DirectoryOutcome {
         guard level >= record.featureLevel else {
-            throw KMSError(.invalidRequest, "the feature level is higher already and never falls")
+            throw Refusal(.featureLevelFalls)
         }
         var next = record
         next.featureLevel = level
@@ -26,12 +26,12 @@ extension DirectoryStateMachine {
 
     static func setOperators<Table: DirectoryTable>(
         _ operators: [String], of record: ClusterRecord, in table: inout Table
-    ) throws(KMSError) -> DirectoryOutcome {
-        try FeatureLevel.require(FeatureLevel.guardedCommands, inForce: record.featureLevel)
+    ) throws(Refusal) -> DirectoryOutcome {
+        try FeatureLevel.validate(FeatureLevel.guardedCommands, inForce: record.featureLevel)
         guard (1...mostOperators).contains(operators.count) else {
-            throw KMSError(.invalidRequest, "1 to \(mostOperators) operators are needed")
+            throw Refusal(.operatorCount, .count(mostOperators))
         }
-        for one in operators { _ = try PrincipalPattern(parsing: one) }
+        for one in operators { _ = try PrincipalPattern(validating: one) }
         var next = record
         next.operators = operators
         table.setCluster(next)
@@ -40,10 +40,10 @@ extension DirectoryStateMachine {
 
     static func put<Table: DirectoryTable>(
         _ policy: Policy, record: ClusterRecord, in table: inout Table
-    ) throws(KMSError) -> DirectoryOutcome {
-        try FeatureLevel.require(FeatureLevel.guardedCommands, inForce: record.featureLevel)
-        try policy.requireKnown(at: record.featureLevel)
-        if let problem = policy.problem { throw KMSError(.invalidRequest, problem) }
+    ) throws(Refusal) -> DirectoryOutcome {
+        try FeatureLevel.validate(FeatureLevel.guardedCommands, inForce: record.featureLevel)
+        try policy.validateActions(at: record.featureLevel)
+        if let problem = policy.problem { throw problem }
         let present = table.policy(named: policy.name)
         // A repetition finds what it wanted, one version on from the one that its writer saw.
         if let present, present.statements == policy.statements, present.document == policy.document,
@@ -52,15 +52,16 @@ extension DirectoryStateMachine {
             return .policy(present)
         }
         let stored = try PolicyRows.next(
-            policy, after: present, count: table.policies().count, owner: "the directory", changedAt: record.clock)
+            policy, after: present, count: table.policies().count, whenFull: .tooManyDirectoryPolicies,
+            changedAt: record.clock)
         table.put(stored)
         return .policy(stored)
     }
 
     static func deletePolicy<Table: DirectoryTable>(
         _ name: String, record: ClusterRecord, in table: inout Table
-    ) throws(KMSError) -> DirectoryOutcome {
-        try FeatureLevel.require(FeatureLevel.guardedCommands, inForce: record.featureLevel)
+    ) throws(Refusal) -> DirectoryOutcome {
+        try FeatureLevel.validate(FeatureLevel.guardedCommands, inForce: record.featureLevel)
         if table.policy(named: name) != nil { table.removePolicy(named: name) }
         return .accepted
     }

@@ -17,7 +17,7 @@ package enum DirectoryStateMachine {
         _ command: DirectoryCommand, at position: (term: UInt64, index: UInt64), to table: inout Table,
         enforcement: PlacementEnforcement = .strict
     ) -> DirectoryOutcome {
-        if let problem = command.header.problem { return .rejected(.invalidRequest, problem) }
+        if let problem = command.header.problem { return .rejected(problem) }
         if var record = table.cluster(), record.clock < command.header.proposedAt {
             record.clock = command.header.proposedAt
             table.setCluster(record)
@@ -26,22 +26,22 @@ package enum DirectoryStateMachine {
             try checkGeneration(command, in: &table)
             return try dispatch(command, in: &table, enforcement)
         } catch {
-            return .rejected(error.code, error.message)
+            return .rejected(error)
         }
     }
 
     private static func dispatch<Table: DirectoryTable>(
         _ command: DirectoryCommand, in table: inout Table, _ enforcement: PlacementEnforcement
-    ) throws(KMSError) -> DirectoryOutcome {
+    ) throws(Refusal) -> DirectoryOutcome {
         if case .bootstrap(let cluster, let regions, let nodes, let operators) = command.body {
             let record = ClusterRecord(cluster: cluster, operators: operators, clock: command.header.proposedAt)
             return try bootstrap(record, regions: regions, nodes: nodes, in: &table)
         }
         guard let record = table.cluster() else {
-            throw KMSError(.invalidKeyState, "the cluster has not been started yet")
+            throw Refusal(.federationNotStarted)
         }
         if command.body.isReconfiguration {
-            try FeatureLevel.require(FeatureLevel.reconfiguration, inForce: record.featureLevel)
+            try FeatureLevel.validate(FeatureLevel.reconfiguration, inForce: record.featureLevel)
         }
         switch command.body {
         case .bootstrap: return .accepted
@@ -72,34 +72,34 @@ package enum DirectoryStateMachine {
 
     private static func bootstrap<Table: DirectoryTable>(
         _ record: ClusterRecord, regions: [Region], nodes: [DirectoryNode], in table: inout Table
-    ) throws(KMSError) -> DirectoryOutcome {
+    ) throws(Refusal) -> DirectoryOutcome {
         if let present = table.cluster() {
             guard present.cluster == record.cluster else {
-                throw KMSError(.alreadyExists, "another cluster was started here")
+                throw Refusal(.anotherFederationStarted)
             }
             return .accepted
         }
-        guard record.cluster.count == 16 else { throw KMSError(.invalidRequest, "a cluster id has 16 bytes") }
-        guard (1...64).contains(record.operators.count) else {
-            throw KMSError(.invalidRequest, "1 to 64 operators are needed")
+        guard record.cluster.count == 16 else { throw Refusal(.federationIDLength) }
+        guard (1...mostOperators).contains(record.operators.count) else {
+            throw Refusal(.operatorCount, .count(mostOperators))
         }
-        for one in record.operators { _ = try PrincipalPattern(parsing: one) }
+        for one in record.operators { _ = try PrincipalPattern(validating: one) }
         guard (1...mostRegions).contains(regions.count), (1...mostNodes).contains(nodes.count) else {
-            throw KMSError(.invalidRequest, "1 to \(mostRegions) regions and 1 to \(mostNodes) nodes are needed")
+            throw Refusal(.regionOrNodeCount, .count(mostRegions), .count(mostNodes))
         }
         for (position, region) in regions.enumerated() {
-            if let problem = region.problem { throw KMSError(.invalidRequest, problem) }
+            if let problem = region.problem { throw problem }
             guard !regions[..<position].contains(where: { $0.name == region.name }) else {
-                throw KMSError(.invalidRequest, "region \(region.name) is named twice")
+                throw Refusal(.duplicateRegion, .name(region.name))
             }
         }
         for (position, node) in nodes.enumerated() {
-            if let problem = node.problem { throw KMSError(.invalidRequest, problem) }
+            if let problem = node.problem { throw problem }
             guard regions.contains(where: { $0.name == node.region }) else {
-                throw KMSError(.invalidRequest, "the region of node \(node.name) is not among the regions")
+                throw Refusal(.foundingRegionUnknown, .name(node.name))
             }
             guard !nodes[..<position].contains(where: { $0.number == node.number || $0.name == node.name }) else {
-                throw KMSError(.invalidRequest, "node \(node.name) or its number is named twice")
+                throw Refusal(.duplicateFoundingNode, .name(node.name))
             }
         }
         table.setCluster(record)
@@ -108,17 +108,17 @@ package enum DirectoryStateMachine {
         return .accepted
     }
 
-    private static func put<Table: DirectoryTable>(_ region: Region, in table: inout Table) throws(KMSError)
+    private static func put<Table: DirectoryTable>(_ region: Region, in table: inout Table) throws(Refusal)
         -> DirectoryOutcome
     {
-        if let problem = region.problem { throw KMSError(.invalidRequest, problem) }
+        if let problem = region.problem { throw problem }
         if let present = table.region(named: region.name) {
             // Groups were admitted under the old ones.
             guard present.jurisdictions == region.jurisdictions else {
-                throw KMSError(.sovereigntyViolation, "the jurisdictions of region \(region.name) never change")
+                throw Refusal(.regionJurisdictionsFixed, .name(region.name))
             }
         } else if table.regions().count >= mostRegions {
-            throw KMSError(.quotaExceeded, "a cluster has at most \(mostRegions) regions")
+            throw Refusal(.tooManyRegions, .count(mostRegions))
         }
         table.put(region)
         return .accepted
@@ -126,14 +126,14 @@ package enum DirectoryStateMachine {
 
     private static func put<Table: DirectoryTable>(
         _ placement: Placement, in table: inout Table
-    ) throws(KMSError) -> DirectoryOutcome {
+    ) throws(Refusal) -> DirectoryOutcome {
         let candidates = DirectoryState(nodes: table.nodes()).candidates
         if let problem = placement.problems(regions: table.regions(), nodes: candidates).first {
-            throw KMSError(.invalidRequest, "placement \(placement.name): \(problem)")
+            throw Refusal(.invalidPlacement, .placement(placement.name), .detail(problem))
         }
         guard let present = table.placement(placement.name) else {
             guard table.placements().count < mostPlacements else {
-                throw KMSError(.quotaExceeded, "a cluster has at most \(mostPlacements) placements")
+                throw Refusal(.tooManyPlacements, .count(mostPlacements))
             }
             var first = placement
             first.version = 1
@@ -141,13 +141,13 @@ package enum DirectoryStateMachine {
             return .placement(first)
         }
         guard present.allowedJurisdictions == placement.allowedJurisdictions else {
-            throw KMSError(.sovereigntyViolation, "the jurisdictions of placement \(placement.name) never change")
+            throw Refusal(.directoryJurisdictionsFixed, .placement(placement.name))
         }
         var next = placement
         next.version = present.version
         if next == present { return .placement(present) }
         let (version, isFull) = present.version.addingReportingOverflow(1)
-        guard !isFull else { throw KMSError(.quotaExceeded, "the placement was changed too often") }
+        guard !isFull else { throw Refusal(.placementVersionExhausted) }
         next.version = version
         table.put(next)
         return .placement(next)

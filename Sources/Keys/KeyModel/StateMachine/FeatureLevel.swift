@@ -9,15 +9,15 @@ package enum FeatureLevel {
     package static let reconfiguration: UInt32 = 3
     /// All algorithms, states and destruction, turnover of epochs, usage, approvals, grants and limits.
     package static let keyLifecycle: UInt32 = 4
+    /// Idempotency records hold a refusal as a number with arguments, not as a sentence.
+    package static let codedRefusals: UInt32 = 5
     /// The newest behaviour which this program knows.
-    package static let highest = keyLifecycle
+    package static let highest = codedRefusals
 
     /// Throws unless the level in force has the behaviour.
-    package static func require(_ wanted: UInt32, inForce level: UInt32) throws(KMSError) {
+    static func validate(_ wanted: UInt32, inForce level: UInt32) throws(Refusal) {
         guard level >= wanted else {
-            throw KMSError(
-                .invalidKeyState,
-                "finish the upgrade first: when every node runs the new program, run `claviger cluster upgrade`")
+            throw Refusal(.upgradeNotFinished)
         }
     }
 }

@@ -3,7 +3,7 @@ import Sovereignty
 extension KeyStateMachine {
     static func apply<Table: KeyTable>(
         _ command: AccessCommand, _ gate: ApprovalGate, in table: inout Table
-    ) throws(KMSError) -> CommandOutcome {
+    ) throws(Refusal) -> CommandOutcome {
         try check(command, gate, in: &table)
         switch command {
         case .setApprovers(var approvers):
@@ -23,7 +23,7 @@ extension KeyStateMachine {
             if others.count >= Grant.most {
                 guard let ended = others.min(by: { $0.expiresAt < $1.expiresAt }),
                     ended.expiresAt <= gate.command.header.proposedAt
-                else { throw KMSError(.quotaExceeded, "a key has at most \(Grant.most) grants") }
+                else { throw Refusal(.tooManyGrants, .count(Grant.most)) }
                 others.removeAll { $0.id == ended.id }
             }
             table.setGrants(others + [grant], on: id)
@@ -31,17 +31,17 @@ extension KeyStateMachine {
             let id = try key(name, in: &table).id
             let grants = table.grants(on: id)
             guard grants.contains(where: { NameRules.same($0.id, grant) }) else {
-                throw KMSError(.keyNotFound, "the key \(name) has no such grant")
+                throw Refusal(.noSuchGrant, .key(name))
             }
             table.setGrants(grants.filter { !NameRules.same($0.id, grant) }, on: id)
         case .setLimit(let limit):
             guard table.limit(limit.scope, subject: limit.subject) != nil || table.limitCount() < RateLimit.most else {
-                throw KMSError(.quotaExceeded, "a placement has at most \(RateLimit.most) limits")
+                throw Refusal(.tooManyLimits, .count(RateLimit.most))
             }
             table.setLimit(limit, limit.scope, subject: limit.subject)
         case .removeLimit(let scope, let subject):
             guard table.limit(scope, subject: subject) != nil else {
-                throw KMSError(.keyNotFound, "there is no such limit")
+                throw Refusal(.noSuchLimit)
             }
             table.setLimit(nil, scope, subject: subject)
         }
@@ -51,47 +51,44 @@ extension KeyStateMachine {
     /// Refuses a malformed command. The gate asks too, so that nobody is asked to approve one.
     static func check<Table: KeyTable>(
         _ command: AccessCommand, _ gate: ApprovalGate, in table: inout Table
-    ) throws(KMSError) {
+    ) throws(Refusal) {
         var placement = try placement(of: &table).placement
-        try FeatureLevel.require(FeatureLevel.keyLifecycle, inForce: table.featureLevel())
+        try FeatureLevel.validate(FeatureLevel.keyLifecycle, inForce: table.featureLevel())
         switch command {
         case .setApprovers(let next):
             try next.check(with: gate.verifier)
             let present = table.approvers()
             guard next.cluster.count == 16,
                 present.isEmpty || next.cluster == present.cluster && next.group == present.group
-            else { throw KMSError(.invalidRequest, "the approvers are for another cluster or group") }
+            else { throw Refusal(.approversOfAnotherGroup) }
         case .export(let name, let number, let recipient):
             let key = try key(name, in: &table)
-            guard recipient.count == 32 else { throw KMSError(.invalidRequest, "a recipient is named by its SHA-256") }
+            guard recipient.count == 32 else { throw Refusal(.malformedRecipient) }
             guard key.isExportable, key.version(number) != nil else {
-                throw KMSError(.invalidKeyState, "the key \(name) has no exportable version \(number)")
+                throw Refusal(.versionNotExportable, .key(name), .version(number))
             }
             // The proposer judged by its own view, which a destruction may have overtaken.
             let date = gate.command.header.proposedAt
             if let obstacle = key.obstacle(to: .process, version: number, at: date, allowingCompromised: true) {
-                throw KMSError(.invalidKeyState, "version \(number) of \(name) cannot be exported: \(obstacle)")
+                throw Refusal(.exportObstructed, .version(number), .key(name), .detail(obstacle))
             }
             guard !table.approvers().isEmpty else {
-                throw KMSError(
-                    .invalidKeyState,
-                    "an export needs approval, and placement \(placement.name) has no approvers: name them with "
-                        + "`claviger approval configure`")
+                throw Refusal(.exportWithoutApprovers, .placement(placement.name))
             }
         case .loosenRule(let staleness, let jurisdictions):
             (placement.maxStaleness, placement.servePlaintextAt) = (staleness, jurisdictions)
-            if let problem = placement.problemsInItself().first { throw KMSError(.invalidRequest, problem) }
+            if let problem = placement.problemsInItself().first { throw problem }
             // The stored rule has them sorted, and would not be read back otherwise.
             guard jurisdictions == jurisdictions.sorted(by: NameRules.precedes) else {
-                throw KMSError(.invalidRequest, "the jurisdictions are not sorted")
+                throw Refusal(.jurisdictionsNotSorted)
             }
         case .createGrant(_, let grant):
-            try grant.check(at: gate.command.header.proposedAt)
+            try grant.validate(at: gate.command.header.proposedAt)
             guard NameRules.same(grant.issuer, gate.command.header.principal) else {
-                throw KMSError(.invalidRequest, "a grant's issuer is whoever asks for it")
+                throw Refusal(.wrongGrantIssuer)
             }
-        case .setLimit(let limit): try limit.check(in: placement.name)
-        case .removeLimit(let scope, let subject): try RateLimit.check(subject, of: scope, in: placement.name)
+        case .setLimit(let limit): try limit.validate(in: placement.name)
+        case .removeLimit(let scope, let subject): try RateLimit.validate(subject, of: scope, in: placement.name)
         case .vote, .revokeGrant: break
         }
     }

@@ -3,7 +3,7 @@ import Sovereignty
 extension KeyStateMachine {
     static func apply<Table: KeyTable>(
         _ command: BackupCommand, by principal: String, now: Int64, in table: inout Table
-    ) throws(KMSError) -> CommandOutcome {
+    ) throws(Refusal) -> CommandOutcome {
         try check(command, in: &table)
         var settings = table.backupSettings()
         switch command {
@@ -41,9 +41,9 @@ extension KeyStateMachine {
     }
 
     /// Refuses a malformed command. The gate asks too, so that nobody is asked to approve one.
-    static func check<Table: KeyTable>(_ command: BackupCommand, in table: inout Table) throws(KMSError) {
+    static func check<Table: KeyTable>(_ command: BackupCommand, in table: inout Table) throws(Refusal) {
         let placement = try placement(of: &table).placement
-        try FeatureLevel.require(FeatureLevel.keyLifecycle, inForce: table.featureLevel())
+        try FeatureLevel.validate(FeatureLevel.keyLifecycle, inForce: table.featureLevel())
         let settings = table.backupSettings()
         switch command {
         case .setCustodians(let custodians, let required): try check(custodians, required: required)
@@ -51,64 +51,58 @@ extension KeyStateMachine {
             try check(locations: [location])
             let isKnown = settings.destinations.contains { $0.location == location }
             guard !jurisdictions.isEmpty else {
-                guard isKnown else { throw KMSError(.keyNotFound, "there is no destination \(location)") }
+                guard isKnown else { throw Refusal(.noSuchDestination, .name(location)) }
                 return
             }
-            if let problem = Jurisdictions.problem(jurisdictions) { throw KMSError(.invalidRequest, problem) }
+            if let problem = Jurisdictions.problem(jurisdictions) { throw problem }
             guard placement.permits(jurisdictions: jurisdictions) else {
-                throw KMSError(
-                    .sovereigntyViolation,
-                    "placement \(placement.name) allows \(placement.allowedJurisdictions.joined(separator: ", ")) only")
+                throw Refusal(
+                    .destinationOutsidePlacement, .placement(placement.name), .names(placement.allowedJurisdictions))
             }
             guard isKnown || settings.destinations.count < BackupSettings.mostDestinations else {
-                throw KMSError(
-                    .quotaExceeded, "a placement has at most \(BackupSettings.mostDestinations) destinations")
+                throw Refusal(.tooManyDestinations, .count(BackupSettings.mostDestinations))
             }
         case .issueShares(let epochs, let custodians, let locations):
             try check(locations: locations)
             guard !custodians.isEmpty, custodians == settings.custodians.map(\.principal),
                 epochs.allSatisfy({ table.epoch($0)?.state == .active })
-            else { throw KMSError(.generationConflict, "custodians or epochs have changed meanwhile: try again") }
+            else { throw Refusal(.custodiansOrEpochsChanged) }
             guard epochs.last.flatMap({ table.epoch($0) }).flatMap({ table.escrow($0.keyCheckValue) })?.isClosed != true
-            else { throw KMSError(.generationConflict, "former custodians have this epoch key: wait for its turnover") }
+            else { throw Refusal(.escrowClosed) }
         case .completeBackup(_, let interval):
             guard (0...366 * Milliseconds.day).contains(interval) else {
-                throw KMSError(.invalidRequest, "backups are at most a year apart")
+                throw Refusal(.backupIntervalOutOfRange)
             }
         case .confirmWipe(let checkValue, let custodian):
             guard table.escrow(checkValue)?.shares.contains(where: { $0.custodian == custodian }) == true else {
-                throw KMSError(.keyNotFound, "this custodian was given no such share")
+                throw Refusal(.noSuchShare)
             }
         case .beginRestore(let backup): try checkRestorable(backup, in: &table)
         case .restore, .finishRestore: break
         }
     }
 
-    private static func check(_ custodians: [Custodian], required: UInt32) throws(KMSError) {
+    private static func check(_ custodians: [Custodian], required: UInt32) throws(Refusal) {
         guard custodians.count <= BackupSettings.mostCustodians, required >= 2, required <= custodians.count else {
-            throw KMSError(
-                .invalidRequest,
-                "a placement has 2 to \(BackupSettings.mostCustodians) custodians, and requires from two to all of them"
-            )
+            throw Refusal(.custodianCount, .count(BackupSettings.mostCustodians))
         }
         for (position, custodian) in custodians.enumerated() {
             try PrincipalPattern.checkExact(custodian.principal)
             guard custodian.publicKey.count == 1216 else {
-                throw KMSError(.invalidRequest, "the key of \(custodian.principal) is no public key of X-Wing")
+                throw Refusal(.malformedCustodianKey, .name(custodian.principal))
             }
             for other in custodians[..<position]
             where other.principal == custodian.principal || other.publicKey == custodian.publicKey {
-                throw KMSError(.invalidRequest, "\(custodian.principal) has the name or the key of another custodian")
+                throw Refusal(.duplicateCustodian, .name(custodian.principal))
             }
         }
     }
 
-    private static func check(locations: [String]) throws(KMSError) {
+    private static func check(locations: [String]) throws(Refusal) {
         guard locations.count <= 2,
             locations.allSatisfy({ NameRules.isPrintable($0, 1...BackupDestination.longestLocation) })
         else {
-            throw KMSError(
-                .invalidRequest, "a location has 1 to \(BackupDestination.longestLocation) bytes of printable ASCII")
+            throw Refusal(.malformedLocation, .count(BackupDestination.longestLocation))
         }
     }
 

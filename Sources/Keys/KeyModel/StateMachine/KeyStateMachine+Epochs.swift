@@ -1,18 +1,18 @@
 extension KeyStateMachine {
     static func beginEpoch<Table: KeyTable>(
         _ number: EpochNumber, keyCheckValue: [UInt8], now: Int64, in table: inout Table
-    ) throws(KMSError) -> CommandOutcome {
+    ) throws(Refusal) -> CommandOutcome {
         _ = try placement(of: &table)
         guard (1...64).contains(keyCheckValue.count) else {
-            throw KMSError(.invalidRequest, "an epoch's key check value has 1 to 64 bytes")
+            throw Refusal(.epochCheckValueLength)
         }
         var status = table.epochStatus()
         if let last = table.epoch(status.last), last.state == .pending {
             if last.number == number, last.keyCheckValue == keyCheckValue { return .epoch(last) }
-            throw KMSError(.generationConflict, "epoch \(last.number) is pending: activate or retire it first")
+            throw Refusal(.epochPending, .epoch(last.number))
         }
         guard status.last.rawValue < .max, number.rawValue == status.last.rawValue + 1 else {
-            throw KMSError(.generationConflict, "the last epoch is \(status.last)")
+            throw Refusal(.epochOutOfSequence, .epoch(status.last))
         }
         let epoch = Epoch(number: number, keyCheckValue: keyCheckValue, createdAt: now)
         status.last = number
@@ -23,16 +23,16 @@ extension KeyStateMachine {
 
     static func recordReceipt<Table: KeyTable>(
         _ number: EpochNumber, replica: UInt64, digest: [UInt8], in table: inout Table
-    ) throws(KMSError) -> CommandOutcome {
+    ) throws(Refusal) -> CommandOutcome {
         _ = try placement(of: &table)
         var epoch = try self.epoch(number, in: &table)
         guard (1...64).contains(digest.count) else {
-            throw KMSError(.invalidRequest, "a receipt's digest has 1 to 64 bytes")
+            throw Refusal(.receiptDigestLength)
         }
         guard let holder = table.holder(replica) else {
-            throw KMSError(.sovereigntyViolation, "only a holder can have received an epoch key")
+            throw Refusal(.receiptFromNonHolder)
         }
-        guard epoch.state != .retired else { throw KMSError(.invalidKeyState, "epoch \(number) is retired") }
+        guard epoch.state != .retired else { throw Refusal(.epochRetired, .epoch(number)) }
         epoch.receipts.removeAll { $0.replica == replica }
         epoch.receipts.append(EpochReceipt(replica: replica, region: holder.region, digest: digest))
         epoch.receipts.sort { $0.replica < $1.replica }
@@ -42,16 +42,16 @@ extension KeyStateMachine {
 
     static func activateEpoch<Table: KeyTable>(
         _ number: EpochNumber, now: Int64, in table: inout Table
-    ) throws(KMSError) -> CommandOutcome {
+    ) throws(Refusal) -> CommandOutcome {
         let record = try placement(of: &table)
         var epoch = try self.epoch(number, in: &table)
         switch epoch.state {
         case .active: return .epoch(epoch)
-        case .retired: throw KMSError(.invalidKeyState, "epoch \(number) is retired")
+        case .retired: throw Refusal(.epochRetired, .epoch(number))
         case .pending: break
         }
         if let obstacle = epoch.obstacle(holders: table.holders(), placement: record.placement) {
-            throw KMSError(.invalidKeyState, obstacle)
+            throw obstacle
         }
         if table.featureLevel() >= FeatureLevel.keyLifecycle {
             for var old in table.epochsInUse() where old.number < number && !old.isSuperseded {
@@ -66,25 +66,25 @@ extension KeyStateMachine {
         return .epoch(epoch)
     }
 
-    static func retireEpoch<Table: KeyTable>(_ number: EpochNumber, in table: inout Table) throws(KMSError)
+    static func retireEpoch<Table: KeyTable>(_ number: EpochNumber, in table: inout Table) throws(Refusal)
         -> CommandOutcome
     {
         _ = try placement(of: &table)
         var epoch = try self.epoch(number, in: &table)
         if epoch.state == .retired { return .epoch(epoch) }
         guard number != table.epochStatus().current else {
-            throw KMSError(.invalidKeyState, "epoch \(number) is the one that wraps now")
+            throw Refusal(.epochIsCurrent, .epoch(number))
         }
         guard epoch.tenantKeys == 0 else {
-            throw KMSError(.invalidKeyState, "\(epoch.tenantKeys) tenant keys still need epoch \(number)")
+            throw Refusal(.epochHasTenantKeys, .number(epoch.tenantKeys), .epoch(number))
         }
         if epoch.state == .active, table.featureLevel() >= FeatureLevel.keyLifecycle {
             let holders = table.holders()
             if let silent = holders.first(where: { !epoch.rewrapConfirmations.contains($0.replica) }) {
-                throw KMSError(.invalidKeyState, "node \(silent.node) has not confirmed the rewrap of epoch \(number)")
+                throw Refusal(.rewrapNotConfirmed, .name(silent.node), .epoch(number))
             }
             guard table.epochsInUse().first?.number == number else {
-                throw KMSError(.invalidKeyState, "an epoch before \(number) is not retired")
+                throw Refusal(.earlierEpochNotRetired, .epoch(number))
             }
             (epoch.receipts, epoch.rewrapConfirmations, epoch.wipes) = ([], [], holders.map { Wipe($0) })
         }
@@ -95,20 +95,19 @@ extension KeyStateMachine {
 
     static func putTenantKey<Table: KeyTable>(
         _ command: KeyCommand.PutTenantKey, now: Int64, in table: inout Table
-    ) throws(KMSError) -> CommandOutcome {
+    ) throws(Refusal) -> CommandOutcome {
         _ = try placement(of: &table)
         guard (1...WrappedKeyMaterial.largest).contains(command.wrapped.bytes.count), command.checkValue.count <= 64
         else {
-            throw KMSError(
-                .invalidRequest, "a wrap has 1 to \(WrappedKeyMaterial.largest) bytes and its check value at most 64")
+            throw Refusal(.tenantWrapLength, .count(WrappedKeyMaterial.largest))
         }
         guard case .epoch(let number) = command.wrapped.wrapping else {
-            throw KMSError(.invalidRequest, "a tenant key is wrapped under an epoch")
+            throw Refusal(.tenantKeyNotUnderEpoch)
         }
         guard number == table.epochStatus().current, var epoch = table.epoch(number), epoch.state == .active else {
-            throw KMSError(.generationConflict, "epoch \(number) is not the one that wraps now")
+            throw Refusal(.epochNotCurrent, .epoch(number))
         }
-        guard epoch.tenantKeys < .max else { throw KMSError(.quotaExceeded, "epoch \(number) wraps too many keys") }
+        guard epoch.tenantKeys < .max else { throw Refusal(.epochFull, .epoch(number)) }
         var tenant = table.tenant(command.tenant) ?? Tenant(name: command.tenant, keys: [])
         if let replaced = command.replacing {
             try rewrap(command, from: replaced, to: number, of: &tenant, in: &table)
@@ -121,13 +120,13 @@ extension KeyStateMachine {
         return .accepted
     }
 
-    private static func addKey(_ command: KeyCommand.PutTenantKey, to tenant: inout Tenant, now: Int64) throws(KMSError)
+    private static func addKey(_ command: KeyCommand.PutTenantKey, to tenant: inout Tenant, now: Int64) throws(Refusal)
     {
-        guard tenant.keys.count < 1000 else { throw KMSError(.quotaExceeded, "a tenant has at most 1000 keys") }
+        guard tenant.keys.count < 1000 else { throw Refusal(.tooManyTenantKeys) }
         guard Int(command.number.rawValue) == Int(tenant.current?.number.rawValue ?? 0) + 1 else {
             throw tenant.key(command.number) == nil
-                ? KMSError(.generationConflict, "the tenant has \(tenant.keys.count) keys")
-                : KMSError(.alreadyExists, "the tenant has key \(command.number) already")
+                ? Refusal(.tenantKeyOutOfSequence, .count(tenant.keys.count))
+                : Refusal(.tenantKeyExists, .tenantKey(command.number))
         }
         tenant.keys.append(
             TenantKey(number: command.number, wrapped: command.wrapped, checkValue: command.checkValue, createdAt: now))
@@ -136,20 +135,19 @@ extension KeyStateMachine {
     private static func rewrap<Table: KeyTable>(
         _ command: KeyCommand.PutTenantKey, from replaced: EpochNumber, to number: EpochNumber, of tenant: inout Tenant,
         in table: inout Table
-    ) throws(KMSError) {
+    ) throws(Refusal) {
         guard let place = tenant.keys.firstIndex(where: { $0.number == command.number }) else {
-            throw KMSError(.keyNotFound, "the tenant has no key \(command.number) to wrap again")
+            throw Refusal(.noSuchTenantKey, .tenantKey(command.number))
         }
         guard tenant.keys[place].epoch == replaced, replaced < number else {
-            throw KMSError(
-                .generationConflict, "tenant key \(command.number) is not wrapped under epoch \(replaced) any more")
+            throw Refusal(.tenantKeyRewrapped, .tenantKey(command.number), .epoch(replaced))
         }
         guard tenant.keys[place].checkValue == command.checkValue else {
-            throw KMSError(.corruption, "the new wrap does not hold the same tenant key")
+            throw Refusal(.rewrapOfAnotherKey)
         }
         if table.featureLevel() >= FeatureLevel.keyLifecycle {
             guard place == tenant.keys.count - 1, !table.lifecycle().isOutgoing(tenant.keys[place]) else {
-                throw KMSError(.generationConflict, "tenant key \(command.number) is on its way out")
+                throw Refusal(.tenantKeyOutgoing, .tenantKey(command.number))
             }
         }
         tenant.keys[place].wrapped = command.wrapped
@@ -159,8 +157,8 @@ extension KeyStateMachine {
         }
     }
 
-    static func epoch<Table: KeyTable>(_ number: EpochNumber, in table: inout Table) throws(KMSError) -> Epoch {
-        guard let epoch = table.epoch(number) else { throw KMSError(.keyNotFound, "there is no epoch \(number)") }
+    static func epoch<Table: KeyTable>(_ number: EpochNumber, in table: inout Table) throws(Refusal) -> Epoch {
+        guard let epoch = table.epoch(number) else { throw Refusal(.noSuchEpoch, .epoch(number)) }
         return epoch
     }
 }

@@ -1,24 +1,24 @@
 extension KeyStateMachine {
     static func createKey<Table: KeyTable>(
         _ command: KeyCommand.CreateKey, now: Int64, in table: inout Table
-    ) throws(KMSError) -> CommandOutcome {
+    ) throws(Refusal) -> CommandOutcome {
         try checkPlacement(of: command.name, in: &table)
         guard try !placement(of: &table).isClosed else {
-            throw KMSError(.invalidKeyState, "placement \(command.name.placement) is being removed")
+            throw Refusal(.placementBeingRemoved, .placement(command.name.placement))
         }
-        let tags = try KeyTag.checked(command.tags)
+        let tags = try KeyTag.validated(command.tags)
         guard table.key(named: command.name) == nil else {
-            throw KMSError(.alreadyExists, "the key \(command.name) exists already")
+            throw Refusal(.keyExists, .key(command.name))
         }
-        guard table.key(command.id) == nil else { throw KMSError(.alreadyExists, "the key id was used before") }
-        try command.specification.check(featureLevel: table.featureLevel())
+        guard table.key(command.id) == nil else { throw Refusal(.keyIDReused) }
+        try command.specification.validate(featureLevel: table.featureLevel())
         let algorithm = command.specification.algorithm
         try check(command.wrapped, of: algorithm, tenant: command.name.tenant, in: &table)
         var version = KeyVersion(
             number: .first, state: .active, wrapped: command.wrapped, createdAt: now, activatedAt: now)
         if let end = command.expiresAt {
             guard command.specification.isImported, end > now, end < Milliseconds.latest else {
-                throw KMSError(.invalidRequest, "an end date is for imported keys, and lies in the future")
+                throw Refusal(.invalidExpiry)
             }
             version.expiry = Deadline(after: end - now, now: now, in: table.lifecycle())
         }
@@ -31,17 +31,17 @@ extension KeyStateMachine {
 
     static func rotateKey<Table: KeyTable>(
         _ name: KeyName, expected: UInt64, wrapped: WrappedKeyMaterial, now: Int64, in table: inout Table
-    ) throws(KMSError) -> CommandOutcome {
+    ) throws(Refusal) -> CommandOutcome {
         var key = try self.key(name, in: &table)
         guard key.generation == expected else {
-            throw KMSError(.generationConflict, "the key changed meanwhile: its generation is \(key.generation)")
+            throw Refusal(.keyGenerationChanged, .number(key.generation))
         }
-        guard key.isEnabled else { throw KMSError(.invalidKeyState, "the key \(name) is disabled") }
+        guard key.isEnabled else { throw Refusal(.keyDisabled, .key(name)) }
         try checkRotatable(key)
         // A version that nothing was protected with yet is as new as another one would be.
         if key.pendingVersion != nil { return .updated(key) }
         guard key.versions.count < Key.mostVersions else {
-            throw KMSError(.quotaExceeded, "a key has at most \(Key.mostVersions) versions")
+            throw Refusal(.tooManyVersions, .count(Key.mostVersions))
         }
         try check(wrapped, of: key.algorithm, tenant: name.tenant, in: &table)
         key.versions.append(
@@ -53,18 +53,18 @@ extension KeyStateMachine {
 
     static func activateVersion<Table: KeyTable>(
         _ name: KeyName, _ number: KeyVersionNumber, now: Int64, in table: inout Table
-    ) throws(KMSError) -> CommandOutcome {
+    ) throws(Refusal) -> CommandOutcome {
         var key = try self.key(name, in: &table)
         guard let position = key.position(of: number) else {
-            throw KMSError(.keyNotFound, "the key \(name) has no version \(number)")
+            throw Refusal(.noSuchVersion, .key(name), .version(number))
         }
         if key.primary == number, key.versions[position].state == .active { return .updated(key) }
-        guard key.isEnabled else { throw KMSError(.invalidKeyState, "the key \(name) is disabled") }
+        guard key.isEnabled else { throw Refusal(.keyDisabled, .key(name)) }
         guard let state = key.versions[position].state.after(.activate) else {
-            throw KMSError(.invalidKeyState, "version \(number) of the key \(name) cannot become active")
+            throw Refusal(.versionCannotActivate, .version(number), .key(name))
         }
         guard number > key.primary else {
-            throw KMSError(.generationConflict, "the key \(name) protects with the later version \(key.primary)")
+            throw Refusal(.laterVersionIsPrimary, .key(name), .version(key.primary))
         }
         key.versions[position].state = state
         key.versions[position].activatedAt = now
@@ -79,7 +79,7 @@ extension KeyStateMachine {
 
     static func setEnabled<Table: KeyTable>(
         _ isEnabled: Bool, key name: KeyName, in table: inout Table
-    ) throws(KMSError) -> CommandOutcome {
+    ) throws(Refusal) -> CommandOutcome {
         var key = try self.key(name, in: &table)
         if key.isEnabled == isEnabled { return .updated(key) }
         key.isEnabled = isEnabled
@@ -88,66 +88,68 @@ extension KeyStateMachine {
 
     static func setTags<Table: KeyTable>(
         _ name: KeyName, _ tags: [KeyTag], in table: inout Table
-    ) throws(KMSError) -> CommandOutcome {
+    ) throws(Refusal) -> CommandOutcome {
         var key = try self.key(name, in: &table)
-        let tags = try KeyTag.checked(tags)
+        let tags = try KeyTag.validated(tags)
         if key.tags == tags { return .updated(key) }
         key.tags = tags
         return try update(&key, in: &table)
     }
 
-    static func checkRotatable(_ key: Key) throws(KMSError) {
+    static func checkRotatable(_ key: Key) throws(Refusal) {
         guard !key.isImported else {
-            throw KMSError(.invalidKeyState, "the key \(key.name) is imported: import new material under another name")
+            throw Refusal(.importedKeyCannotRotate, .key(key.name))
         }
         guard !key.versions.allSatisfy(\.state.isEnding) else {
-            throw KMSError(.invalidKeyState, "the key \(key.name) is destroyed or scheduled for destruction")
+            throw Refusal(.endingKeyCannotRotate, .key(key.name))
         }
     }
 
-    static func update<Table: KeyTable>(_ key: inout Key, in table: inout Table) throws(KMSError)
+    static func update<Table: KeyTable>(_ key: inout Key, in table: inout Table) throws(Refusal)
         -> CommandOutcome
     {
         let (generation, isFull) = key.generation.addingReportingOverflow(1)
-        guard !isFull else { throw KMSError(.quotaExceeded, "the key was changed too often") }
+        guard !isFull else { throw Refusal(.keyGenerationExhausted) }
         key.generation = generation
         table.put(key)
         return .updated(key)
     }
 
-    static func key<Table: KeyTable>(_ name: KeyName, in table: inout Table) throws(KMSError) -> Key {
+    static func key<Table: KeyTable>(_ name: KeyName, in table: inout Table) throws(Refusal) -> Key {
         try checkPlacement(of: name, in: &table)
-        guard let key = table.key(named: name) else { throw KMSError(.keyNotFound, "there is no key \(name)") }
+        guard let key = table.key(named: name) else { throw Refusal(.noSuchKey, .key(name)) }
         return key
     }
 
-    private static func checkPlacement<Table: KeyTable>(of name: KeyName, in table: inout Table) throws(KMSError) {
+    private static func checkPlacement<Table: KeyTable>(of name: KeyName, in table: inout Table) throws(Refusal) {
         let record = try placement(of: &table)
         guard name.placement == record.placement.name else {
-            throw KMSError(.sovereigntyViolation, "this group belongs to placement \(record.placement.name)")
+            throw Refusal(.otherPlacement, .placement(record.placement.name))
         }
     }
 
     /// New material comes under the tenant's newest key: an older one may be on its way out.
     static func check<Table: KeyTable>(
         _ wrapped: WrappedKeyMaterial, of algorithm: Algorithm, tenant name: TenantName, in table: inout Table
-    ) throws(KMSError) {
+    ) throws(Refusal) {
         let largest = algorithm == .aes256 ? WrappedKeyMaterial.largest : WrappedKeyMaterial.largestPrivateKey
         guard (1...largest).contains(wrapped.bytes.count) else {
-            throw KMSError(.invalidRequest, "a wrap has 1 to \(largest) bytes")
+            throw Refusal(.wrapLength, .count(largest))
         }
         guard case .tenantKey(let number) = wrapped.wrapping else {
-            throw KMSError(.invalidRequest, "a key version is wrapped under a tenant key")
+            throw Refusal(.versionNotUnderTenantKey)
         }
         guard let tenant = table.tenant(name), let current = tenant.current else {
-            throw KMSError(.generationConflict, "the tenant \(name) has no key yet")
+            throw Refusal(.tenantHasNoKey, .tenant(name))
         }
         guard current.number == number else {
-            let code: KMSError.Code = table.featureLevel() >= FeatureLevel.keyLifecycle ? .stale : .generationConflict
-            throw KMSError(code, "the tenant \(name) wraps with key \(current.number) now")
+            if table.featureLevel() >= FeatureLevel.keyLifecycle {
+                throw Refusal(.tenantKeyReplaced, .tenant(name), .tenantKey(current.number))
+            }
+            throw Refusal(.tenantKeyConflict, .tenant(name), .tenantKey(current.number))
         }
         guard let epoch = current.epoch, table.epoch(epoch)?.state == .active else {
-            throw KMSError(.invalidKeyState, "the epoch of the tenant's key is not active")
+            throw Refusal(.tenantEpochNotActive)
         }
     }
 }

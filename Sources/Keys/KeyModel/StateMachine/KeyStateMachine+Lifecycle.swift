@@ -3,8 +3,8 @@ import Sovereignty
 extension KeyStateMachine {
     static func apply<Table: KeyTable>(
         _ command: LifecycleCommand, now: Int64, in table: inout Table
-    ) throws(KMSError) -> CommandOutcome {
-        try FeatureLevel.require(FeatureLevel.keyLifecycle, inForce: table.featureLevel())
+    ) throws(Refusal) -> CommandOutcome {
+        try FeatureLevel.validate(FeatureLevel.keyLifecycle, inForce: table.featureLevel())
         switch command {
         case .changeState(let name, let version, let change):
             var next = try changed(name, version, change, now: now, in: &table)
@@ -12,7 +12,7 @@ extension KeyStateMachine {
             return try update(&next.key, in: &table)
         case .setFloor(let name, let floor):
             var key = try key(name, in: &table)
-            try checkFloor(floor, of: key)
+            try validateFloor(floor, of: key)
             if key.floor == floor { return .updated(key) }
             key.floor = floor
             return try update(&key, in: &table)
@@ -31,7 +31,7 @@ extension KeyStateMachine {
         case .configure(let period, let retention): table.setLifecycle(try configured(period, retention, in: &table))
         case .requestTurnover(let tenantKeys):
             guard table.epochStatus().current != nil else {
-                throw KMSError(.invalidKeyState, "the placement has no active epoch key yet")
+                throw Refusal(.noActiveEpoch)
             }
             var record = table.lifecycle()
             // A pending epoch too: its key was made before whatever led to the request.
@@ -41,26 +41,26 @@ extension KeyStateMachine {
         case .attestWipe(let replica, let principal):
             guard NameRules.isPrintable(principal, 1...PrincipalPattern.longest), table.holder(replica) == nil,
                 confirmDeparture(of: replica, attestedBy: principal, now: now, in: &table)
-            else { throw KMSError(.keyNotFound, "no such former holder has yet to confirm its wipe") }
+            else { throw Refusal(.noSuchFormerHolder) }
         }
         return .accepted
     }
 
     /// Throws unless the key can have this floor.
-    package static func checkFloor(_ floor: KeyVersionNumber, of key: Key) throws(KMSError) {
+    static func validateFloor(_ floor: KeyVersionNumber, of key: Key) throws(Refusal) {
         guard floor >= .first, floor <= key.primary else {
-            throw KMSError(.invalidRequest, "the floor is a version from 1 to the primary one, \(key.primary)")
+            throw Refusal(.floorOutOfRange, .version(key.primary))
         }
     }
 
     /// Throws what `apply` would, and changes nothing. The gate asks, so that nobody approves in vain.
     static func check<Table: KeyTable>(
         _ command: LifecycleCommand, now: Int64, in table: inout Table
-    ) throws(KMSError) {
+    ) throws(Refusal) {
         switch command {
         case .changeState(let name, let version, let change):
             _ = try changed(name, version, change, now: now, in: &table)
-        case .setFloor(let name, let floor): try checkFloor(floor, of: key(name, in: &table))
+        case .setFloor(let name, let floor): try validateFloor(floor, of: key(name, in: &table))
         case .setRotation(let name, let policy):
             try policy?.check()
             try checkRotatable(key(name, in: &table))
@@ -72,15 +72,15 @@ extension KeyStateMachine {
 
     private static func configured<Table: KeyTable>(
         _ period: Int64?, _ retention: Int64?, in table: inout Table
-    ) throws(KMSError) -> LifecycleRecord {
+    ) throws(Refusal) -> LifecycleRecord {
         var record = table.lifecycle()
         if let period { record.settings.epochPeriod = period }
         if let retention { record.settings.backupRetention = retention }
         guard (Milliseconds.hour...7 * Milliseconds.day).contains(record.settings.epochPeriod) else {
-            throw KMSError(.invalidRequest, "an epoch lasts 1 hour to 7 days")
+            throw Refusal(.epochPeriodOutOfRange)
         }
         guard (0...3650 * Milliseconds.day).contains(record.settings.backupRetention) else {
-            throw KMSError(.invalidRequest, "backups are kept for 0 to 3650 days")
+            throw Refusal(.backupRetentionOutOfRange)
         }
         return record
     }
@@ -91,17 +91,17 @@ extension KeyStateMachine {
     private static func changed<Table: KeyTable>(
         _ name: KeyName, _ number: KeyVersionNumber?, _ change: LifecycleCommand.StateChange, now: Int64,
         in table: inout Table
-    ) throws(KMSError) -> (key: Key, versions: [KeyVersionNumber]) {
+    ) throws(Refusal) -> (key: Key, versions: [KeyVersionNumber]) {
         var key = try key(name, in: &table)
         guard let named = key.version(number ?? key.primary) else {
-            throw KMSError(.keyNotFound, "the key \(name) has no version \(number ?? key.primary)")
+            throw Refusal(.noSuchVersion, .key(name), .version(number ?? key.primary))
         }
         if case .scheduleDestruction(let wait, _) = change {
             guard (1...Destruction.waitingDays.upperBound * Milliseconds.day).contains(wait) else {
-                throw KMSError(.invalidRequest, "the waiting period is out of range")
+                throw Refusal(.waitingPeriodOutOfRange)
             }
             guard number == nil || named.state != .active else {
-                throw KMSError(.invalidKeyState, "version \(named.number) is active: rotate or deactivate it first")
+                throw Refusal(.versionStillActive, .version(named.number))
             }
         }
         let record = table.lifecycle()
@@ -113,8 +113,12 @@ extension KeyStateMachine {
             changed.append(version.number)
         }
         guard !changed.isEmpty else {
-            let subject = number.map { "version \($0) of the key" } ?? "the key"
-            throw KMSError(.invalidKeyState, "\(subject) \(name) is \(named.state.text): \(change.requirement)")
+            let state = named.state.detail
+            guard let number else {
+                throw Refusal(.keyStateForbidsChange, .key(name), .detail(state), .detail(change.requirement))
+            }
+            throw Refusal(
+                .versionStateForbidsChange, .version(number), .key(name), .detail(state), .detail(change.requirement))
         }
         switch change {
         case .scheduleDestruction(_, false), .destroy(false): try checkUnused(changed, of: key, now: now, in: &table)
@@ -125,22 +129,19 @@ extension KeyStateMachine {
 
     private static func checkUnused<Table: KeyTable>(
         _ versions: [KeyVersionNumber], of key: Key, now: Int64, in table: inout Table
-    ) throws(KMSError) {
+    ) throws(Refusal) {
         guard let last = table.usage(of: key.id)?.callers.first(where: { versions.contains($0.version) }),
             last.lastUsed > now - KeyUsage.recent
         else { return }
-        throw KMSError(
-            .invalidKeyState,
-            "version \(last.version) was used in the last 7 days: see `claviger key usage \(key.name)`, "
-                + "and repeat with --even-if-used to destroy it all the same")
+        throw Refusal(.versionRecentlyUsed, .version(last.version), .key(key.name))
     }
 
     static func destroyDue<Table: KeyTable>(
         _ name: KeyName, now: Int64, in table: inout Table
-    ) throws(KMSError) -> CommandOutcome {
+    ) throws(Refusal) -> CommandOutcome {
         let key = try key(name, in: &table)
         let due = key.dueVersions(now: now, elapsed: table.lifecycle().elapsed)
-        guard !due.isEmpty else { throw KMSError(.invalidKeyState, "no version of the key is due for destruction") }
+        guard !due.isEmpty else { throw Refusal(.nothingDue) }
         return try destroy(due, of: key, now: now, in: &table)
     }
 
@@ -148,9 +149,9 @@ extension KeyStateMachine {
     /// those even where they never wrapped the version in a row: a refused command may have done so in a log.
     private static func destroy<Table: KeyTable>(
         _ numbers: [KeyVersionNumber], of key: Key, now: Int64, in table: inout Table
-    ) throws(KMSError) -> CommandOutcome {
+    ) throws(Refusal) -> CommandOutcome {
         guard let epoch = table.epochStatus().current, var tenant = table.tenant(key.tenant) else {
-            throw KMSError(.corruption, "the key has no tenant key or no epoch")
+            throw Refusal(.keyHierarchyBroken)
         }
         var (key, record) = (key, table.lifecycle())
         for place in numbers.compactMap(key.position(of:)) {
@@ -208,13 +209,13 @@ extension KeyVersion {
 
 extension LifecycleCommand.StateChange {
     /// Why a version in another state is refused.
-    fileprivate var requirement: String {
+    fileprivate var requirement: Refusal {
         switch self {
-        case .deactivate: "only what is active can be deactivated"
-        case .compromise: "nothing is left to mark as compromised"
-        case .scheduleDestruction: "nothing is left to schedule"
-        case .cancelDestruction: "no destruction waits"
-        case .destroy: "only what is scheduled for destruction can be destroyed"
+        case .deactivate: Refusal(.nothingToDeactivate)
+        case .compromise: Refusal(.nothingToCompromise)
+        case .scheduleDestruction: Refusal(.nothingToSchedule)
+        case .cancelDestruction: Refusal(.nothingToCancel)
+        case .destroy: Refusal(.nothingToDestroy)
         }
     }
 }

@@ -4,13 +4,13 @@ import Sovereignty
 extension KeyStateMachine {
     static func apply<Table: KeyTable>(
         _ command: MaintenanceCommand, _ gate: ApprovalGate, now: Int64, in table: inout Table
-    ) throws(KMSError) -> CommandOutcome {
-        try FeatureLevel.require(FeatureLevel.keyLifecycle, inForce: table.featureLevel())
+    ) throws(Refusal) -> CommandOutcome {
+        try FeatureLevel.validate(FeatureLevel.keyLifecycle, inForce: table.featureLevel())
         switch command {
         case .tick(let elapsed):
             var record = table.lifecycle()
             guard elapsed <= min(record.elapsed + Deadline.longestTick, Milliseconds.latest) else {
-                throw KMSError(.invalidRequest, "a tick counts too much time")
+                throw Refusal(.tickTooLong)
             }
             record.elapsed = max(record.elapsed, elapsed)
             table.setLifecycle(record)
@@ -43,23 +43,23 @@ extension KeyStateMachine {
     /// Signatures are for the verifier to judge. Here a head must follow the one before, so that none can be dropped.
     private static func put<Table: KeyTable>(
         _ anchor: AuditAnchor, by verifier: any ApprovalVerifier, in table: inout Table
-    ) throws(KMSError) {
+    ) throws(Refusal) {
         guard let holder = table.holder(anchor.replica) else {
-            throw KMSError(.sovereigntyViolation, "only holders anchor")
+            throw Refusal(.anchorFromNonHolder)
         }
         guard (1...1024).contains(anchor.statement.count),
             [anchor.publicKeys, anchor.signature].allSatisfy({ (1...4096).contains($0.count) })
-        else { throw KMSError(.invalidRequest, "a part of the audit head is missing or too long") }
+        else { throw Refusal(.malformedAuditHead) }
         let last = table.auditAnchor(of: anchor.replica)
         guard last != anchor else { return }
         guard anchor.publicKeys == last?.publicKeys ?? anchor.publicKeys else {
-            throw KMSError(.alreadyExists, "the signing keys of a holder never change")
+            throw Refusal(.auditKeysChanged)
         }
         guard anchor.previous == last.map({ verifier.digest($0.previous + $0.statement) }) ?? [] else {
-            throw KMSError(.generationConflict, "the audit head does not follow the last one of this holder")
+            throw Refusal(.auditHeadOutOfSequence)
         }
         guard continues(anchor, of: holder.node, after: last) else {
-            throw KMSError(.invalidRequest, "the text of the audit head does not continue the last one of this holder")
+            throw Refusal(.auditHeadDiscontinuous)
         }
         table.put(anchor)
     }
@@ -119,10 +119,10 @@ extension KeyStateMachine {
 
     private static func confirmRewrap<Table: KeyTable>(
         of number: EpochNumber, by replica: UInt64, in table: inout Table
-    ) throws(KMSError) {
+    ) throws(Refusal) {
         var epoch = try epoch(number, in: &table)
-        guard table.holder(replica) != nil else { throw KMSError(.sovereigntyViolation, "only holders confirm") }
-        guard !epoch.isNeeded else { throw KMSError(.invalidKeyState, "epoch \(number) is still needed") }
+        guard table.holder(replica) != nil else { throw Refusal(.confirmationFromNonHolder) }
+        guard !epoch.isNeeded else { throw Refusal(.epochStillNeeded, .epoch(number)) }
         guard epoch.state == .active, !epoch.rewrapConfirmations.contains(replica) else { return }
         epoch.rewrapConfirmations = (epoch.rewrapConfirmations + [replica]).sorted()
         table.put(epoch)
@@ -130,10 +130,10 @@ extension KeyStateMachine {
 
     private static func confirmWipe<Table: KeyTable>(
         of number: EpochNumber, by replica: UInt64, now: Int64, in table: inout Table
-    ) throws(KMSError) {
+    ) throws(Refusal) {
         var epoch = try epoch(number, in: &table)
         guard let place = epoch.wipes.firstIndex(where: { $0.replica == replica }) else {
-            throw KMSError(.invalidKeyState, "the replica was not told to wipe epoch \(number)")
+            throw Refusal(.wipeNotRequested, .epoch(number))
         }
         guard epoch.wipes[place].confirmedAt == nil else { return }
         epoch.wipes[place].confirmedAt = now
@@ -164,14 +164,14 @@ extension KeyStateMachine {
     /// versions.
     static func release<Table: KeyTable>(
         _ holder: Holder, of placement: PlacementRecord, in table: inout Table
-    ) throws(KMSError) {
+    ) throws(Refusal) {
         let staying = table.holders().filter { placement.assignment?.replicas.contains($0.replica) ?? ($0 != holder) }
         let epochs = table.openEpochs()
         for epoch in epochs where epoch.state == .active && epoch.isNeeded {
             if staying.isEmpty || staying.contains(where: { epoch.isMissing(at: $0.replica) }),
                 let obstacle = epoch.obstacle(holders: staying, placement: placement.placement)
             {
-                throw KMSError(.invalidKeyState, "without node \(holder.node), \(obstacle)")
+                throw Refusal(.holderStillNeeded, .name(holder.node), .detail(obstacle))
             }
         }
         let isOwed = { (wipe: Wipe) in wipe.replica == holder.replica && wipe.confirmedAt == nil }

@@ -10,23 +10,23 @@ extension KeyStateMachine {
 
     static func initialize<Table: KeyTable>(
         _ record: PlacementRecord, holders: [Holder], in table: inout Table, _ enforcement: PlacementEnforcement
-    ) throws(KMSError) -> CommandOutcome {
+    ) throws(Refusal) -> CommandOutcome {
         if let present = table.placement() {
             guard present == record, table.holders() == holders.sorted(by: { $0.replica < $1.replica }) else {
-                throw KMSError(.alreadyExists, "this group is tied to placement \(present.placement.name) already")
+                throw Refusal(.groupAlreadyInitialized, .placement(present.placement.name))
             }
             return .accepted
         }
         try check(record)
         guard (1...mostHolders).contains(holders.count) else {
-            throw KMSError(.invalidRequest, "a group begins with 1 to \(mostHolders) holders")
+            throw Refusal(.holderCount, .count(mostHolders))
         }
         for (position, holder) in holders.enumerated() {
             try check(holder, against: record, enforcement)
             if holders[..<position].contains(where: {
                 ReplicaID($0.replica).sharesNode(with: ReplicaID(holder.replica)) || $0.node == holder.node
             }) {
-                throw KMSError(.invalidRequest, "node \(holder.node) is named twice as a holder")
+                throw Refusal(.duplicateHolder, .name(holder.node))
             }
         }
         table.setPlacement(record)
@@ -37,42 +37,42 @@ extension KeyStateMachine {
 
     static func admit<Table: KeyTable>(
         _ holder: Holder, in table: inout Table, _ enforcement: PlacementEnforcement
-    ) throws(KMSError) -> CommandOutcome {
+    ) throws(Refusal) -> CommandOutcome {
         let record = try placement(of: &table)
         try check(holder, against: record, enforcement)
         if let present = table.holder(holder.replica) {
             // The sealing key of a holder never changes: whoever could swap it would be given the epoch key.
             guard present == holder else {
-                throw KMSError(.alreadyExists, "the replica is a holder with other properties")
+                throw Refusal(.holderDiffers)
             }
             return .accepted
         }
         guard record.assignment?.replicas.contains(holder.replica) ?? true else {
-            throw KMSError(.generationConflict, "node \(holder.node) is not assigned to the group")
+            throw Refusal(.holderNotAssigned, .name(holder.node))
         }
         let holders = table.holders()
         guard holders.count < mostHolders else {
-            throw KMSError(.quotaExceeded, "a group has at most \(mostHolders) holders")
+            throw Refusal(.tooManyHolders, .count(mostHolders))
         }
         if holders.contains(where: {
             ReplicaID($0.replica).sharesNode(with: ReplicaID(holder.replica)) && $0.replica > holder.replica
         }) {
-            throw KMSError(.invalidRequest, "node \(holder.node) is a holder with a later incarnation")
+            throw Refusal(.holderHasLaterIncarnation, .name(holder.node))
         }
         table.put(holder)
         return .accepted
     }
 
-    static func removeHolder<Table: KeyTable>(_ replica: UInt64, in table: inout Table) throws(KMSError)
+    static func removeHolder<Table: KeyTable>(_ replica: UInt64, in table: inout Table) throws(Refusal)
         -> CommandOutcome
     {
         let record = try placement(of: &table)
         guard let holder = table.holder(replica) else { return .accepted }
         guard table.holders().count > 1 else {
-            throw KMSError(.invalidRequest, "the last holder cannot be removed: every key would be lost")
+            throw Refusal(.lastHolder)
         }
         guard record.assignment?.replicas.contains(replica) != true else {
-            throw KMSError(.generationConflict, "the holder is assigned to the group")
+            throw Refusal(.holderStillAssigned)
         }
         if table.featureLevel() >= FeatureLevel.keyLifecycle { try release(holder, of: record, in: &table) }
         if record.assignment != nil {
@@ -88,15 +88,15 @@ extension KeyStateMachine {
 
     static func assign<Table: KeyTable>(
         _ assignment: ReplicaAssignment, regions: [Region], in table: inout Table
-    ) throws(KMSError) -> CommandOutcome {
+    ) throws(Refusal) -> CommandOutcome {
         let present = try placement(of: &table)
-        try FeatureLevel.require(FeatureLevel.reconfiguration, inForce: table.featureLevel())
+        try FeatureLevel.validate(FeatureLevel.reconfiguration, inForce: table.featureLevel())
         if present.assignment == assignment { return .accepted }
         guard assignment.version > present.assignment?.version ?? 0 else {
-            throw KMSError(.generationConflict, "the group has a newer assignment")
+            throw Refusal(.assignmentOutdated)
         }
         guard (1...mostHolders).contains(assignment.replicas.count) else {
-            throw KMSError(.invalidRequest, "a group has 1 to \(mostHolders) replicas")
+            throw Refusal(.replicaCount, .count(mostHolders))
         }
         // Known regions stay as they are: their jurisdictions never change.
         let added = regions.filter { region in !present.regions.contains { NameRules.same($0.name, region.name) } }
@@ -107,16 +107,16 @@ extension KeyStateMachine {
         return .accepted
     }
 
-    static func close<Table: KeyTable>(_ table: inout Table) throws(KMSError) -> CommandOutcome {
+    static func close<Table: KeyTable>(_ table: inout Table) throws(Refusal) -> CommandOutcome {
         var record = try placement(of: &table)
-        try FeatureLevel.require(FeatureLevel.reconfiguration, inForce: table.featureLevel())
-        guard !table.hasKeys() else { throw KMSError(.invalidKeyState, "placement \(record.placement.name) has keys") }
+        try FeatureLevel.validate(FeatureLevel.reconfiguration, inForce: table.featureLevel())
+        guard !table.hasKeys() else { throw Refusal(.placementHasKeys, .placement(record.placement.name)) }
         record.isClosed = true
         table.setPlacement(record)
         return .accepted
     }
 
-    static func update<Table: KeyTable>(_ record: PlacementRecord, in table: inout Table) throws(KMSError)
+    static func update<Table: KeyTable>(_ record: PlacementRecord, in table: inout Table) throws(Refusal)
         -> CommandOutcome
     {
         let present = try placement(of: &table)
@@ -127,69 +127,67 @@ extension KeyStateMachine {
         if present == record { return .accepted }
         try check(record)
         guard record.placement.name == present.placement.name else {
-            throw KMSError(.sovereigntyViolation, "this group belongs to placement \(present.placement.name)")
+            throw Refusal(.otherPlacement, .placement(present.placement.name))
         }
         guard record.placement.allowedJurisdictions == present.placement.allowedJurisdictions else {
-            throw KMSError(.sovereigntyViolation, "the jurisdictions of a placement never change")
+            throw Refusal(.placementJurisdictionsFixed)
         }
         guard record.placement.version > present.placement.version else {
-            throw KMSError(.generationConflict, "the placement's version is \(present.placement.version) already")
+            throw Refusal(.placementVersionOutdated, .number(present.placement.version))
         }
         for region in present.regions {
             guard let next = record.regions.first(where: { $0.name == region.name }) else {
                 if table.holders().contains(where: { $0.region == region.name }) {
-                    throw KMSError(.invalidRequest, "region \(region.name) has holders and cannot be left out")
+                    throw Refusal(.regionHasHolders, .name(region.name))
                 }
                 continue
             }
             guard next.jurisdictions == region.jurisdictions else {
-                throw KMSError(.sovereigntyViolation, "the jurisdictions of region \(region.name) never change")
+                throw Refusal(.regionJurisdictionsFixed, .name(region.name))
             }
         }
         table.setPlacement(record)
         return .accepted
     }
 
-    private static func check(_ record: PlacementRecord) throws(KMSError) {
+    private static func check(_ record: PlacementRecord) throws(Refusal) {
         guard record.placement.version >= 1 else {
-            throw KMSError(.invalidRequest, "a placement's version begins at 1")
+            throw Refusal(.placementVersionZero)
         }
-        if let problem = record.placement.problemsInItself().first { throw KMSError(.invalidRequest, problem) }
+        if let problem = record.placement.problemsInItself().first { throw problem }
         guard (1...mostRegions).contains(record.regions.count) else {
-            throw KMSError(.invalidRequest, "1 to \(mostRegions) regions are needed")
+            throw Refusal(.regionCount, .count(mostRegions))
         }
         for region in record.regions {
-            if let problem = region.problem { throw KMSError(.invalidRequest, problem) }
+            if let problem = region.problem { throw problem }
         }
         for (region, next) in zip(record.regions, record.regions.dropFirst())
         where NameRules.same(region.name, next.name) {
-            throw KMSError(.invalidRequest, "region \(region.name) is named twice")
+            throw Refusal(.duplicateRegion, .name(region.name))
         }
     }
 
     private static func check(
         _ holder: Holder, against record: PlacementRecord, _ enforcement: PlacementEnforcement
-    ) throws(KMSError) {
+    ) throws(Refusal) {
         guard NameRules.isName(holder.node), NameRules.isName(holder.region), ReplicaID(holder.replica).isWellFormed
         else {
-            throw KMSError(
-                .invalidRequest, "a holder needs names of node and region, and a replica of node and incarnation from 1"
-            )
+            throw Refusal(.malformedHolder)
         }
         if let problem = Jurisdictions.problem(holder.jurisdictions) {
-            throw KMSError(.invalidRequest, "node \(holder.node): \(problem)")
+            throw Refusal(.holderJurisdictions, .name(holder.node), .detail(problem))
         }
         guard (1...4096).contains(holder.sealingKey.count) else {
-            throw KMSError(.invalidRequest, "a holder's sealing key has 1 to 4096 bytes")
+            throw Refusal(.holderSealingKeyLength)
         }
         guard let region = record.regions.first(where: { $0.name == holder.region }) else {
-            throw KMSError(.sovereigntyViolation, "the region of node \(holder.node) is not known to the placement")
+            throw Refusal(.holderRegionUnknown, .name(holder.node))
         }
         guard region.jurisdictions == holder.jurisdictions else {
-            throw KMSError(.sovereigntyViolation, "node \(holder.node) claims other jurisdictions than its region has")
+            throw Refusal(.holderJurisdictionsDiffer, .name(holder.node))
         }
         guard enforcement == .off || record.placement.permits(region: region) else {
-            throw KMSError(.sovereigntyViolation, "region \(region.name) is outside placement \(record.placement.name)")
+            throw Refusal(.regionOutsidePlacement, .name(region.name), .placement(record.placement.name))
         }
     }
 }

@@ -4,7 +4,7 @@ import Sovereignty
 extension KeyStateMachine {
     /// While a restore is under way its rows are incomplete: a turnover would drop tenant keys whose versions have not
     /// come yet, and a new key could take a name of the backup.
-    static func checkNotRestoring<Table: KeyTable>(_ body: KeyCommand.Body, in table: inout Table) throws(KMSError) {
+    static func checkNotRestoring<Table: KeyTable>(_ body: KeyCommand.Body, in table: inout Table) throws(Refusal) {
         switch body {
         case .initialize, .admitHolder, .removeHolder, .updatePlacement, .assignReplicas, .raiseFeatureLevel,
             .beginEpoch, .recordReceipt, .activateEpoch, .retireEpoch, .access(.vote),
@@ -16,19 +16,19 @@ extension KeyStateMachine {
         }
     }
 
-    static func checkRestorable<Table: KeyTable>(_ backup: String, in table: inout Table) throws(KMSError) {
+    static func checkRestorable<Table: KeyTable>(_ backup: String, in table: inout Table) throws(Refusal) {
         let record = try placement(of: &table)
-        guard NameRules.isPrintable(backup, 1...64) else { throw KMSError(.invalidRequest, "a backup needs a name") }
+        guard NameRules.isPrintable(backup, 1...64) else { throw Refusal(.malformedBackupName) }
         guard record.restoring != backup else { return }
         guard record.restoring.isEmpty else {
-            throw KMSError(.invalidKeyState, "backup \(record.restoring) is partly restored here: repeat that restore")
+            throw Refusal(.anotherRestoreUnfinished, .name(record.restoring))
         }
         guard !record.isClosed, !table.hasKeys(), table.epochsInUse().allSatisfy({ $0.tenantKeys == 0 }) else {
-            throw KMSError(.invalidKeyState, "placement \(record.placement.name) is not empty")
+            throw Refusal(.placementNotEmpty, .placement(record.placement.name))
         }
     }
 
-    static func beginRestore<Table: KeyTable>(of backup: String, in table: inout Table) throws(KMSError)
+    static func beginRestore<Table: KeyTable>(of backup: String, in table: inout Table) throws(Refusal)
         -> CommandOutcome
     {
         var record = try placement(of: &table)
@@ -40,7 +40,7 @@ extension KeyStateMachine {
     }
 
     /// Has every tenant key replaced: the custodians' shares lead to them, and must not lead to later versions.
-    static func finishRestore<Table: KeyTable>(_ table: inout Table) throws(KMSError) -> CommandOutcome {
+    static func finishRestore<Table: KeyTable>(_ table: inout Table) throws(Refusal) -> CommandOutcome {
         var record = try placement(of: &table)
         guard !record.restoring.isEmpty else { return .accepted }
         record.restoring = ""
@@ -50,12 +50,12 @@ extension KeyStateMachine {
     }
 
     /// A refusal keeps the items before it, as if they had come in an entry of their own.
-    static func restore<Table: KeyTable>(_ items: [BackupItem], in table: inout Table) throws(KMSError)
+    static func restore<Table: KeyTable>(_ items: [BackupItem], in table: inout Table) throws(Refusal)
         -> CommandOutcome
     {
         let record = try placement(of: &table)
         guard !record.restoring.isEmpty, let epoch = table.epochStatus().current else {
-            throw KMSError(.invalidKeyState, "no restore is under way")
+            throw Refusal(.noRestoreUnderWay)
         }
         for item in items { try restore(item, of: record.placement, under: epoch, in: &table) }
         return .accepted
@@ -63,7 +63,7 @@ extension KeyStateMachine {
 
     private static func restore<Table: KeyTable>(
         _ item: BackupItem, of placement: Placement, under epoch: EpochNumber, in table: inout Table
-    ) throws(KMSError) {
+    ) throws(Refusal) {
         switch item {
         case .lifecycle(let settings, let elapsed):
             var record = table.lifecycle()
@@ -79,7 +79,7 @@ extension KeyStateMachine {
         case .tenant(let part): try restore(part, under: epoch, in: &table)
         case .key(let part):
             guard part.placement == placement.name else {
-                throw KMSError(.sovereigntyViolation, "this group belongs to placement \(placement.name)")
+                throw Refusal(.otherPlacement, .placement(placement.name))
             }
             try restore(part, under: epoch, in: &table)
         case .usage(let part):
@@ -91,7 +91,7 @@ extension KeyStateMachine {
             let present = table.grants(on: key)
             if !present.contains(grant), present.count < Grant.most { table.setGrants(present + [grant], on: key) }
         case .limit(let limit):
-            try limit.check(in: placement.name)
+            try limit.validate(in: placement.name)
             table.setLimit(limit, limit.scope, subject: limit.subject)
         case .policy(let policy):
             _ = try nextPolicy(Policy(name: policy.name, statements: policy.statements), now: 0, in: &table)
@@ -116,14 +116,14 @@ extension KeyStateMachine {
 
     private static func restore<Table: KeyTable>(
         _ part: Tenant, under number: EpochNumber, in table: inout Table
-    ) throws(KMSError) {
+    ) throws(Refusal) {
         var tenant = table.tenant(part.name) ?? Tenant(name: part.name, keys: [])
         let added = part.keys.filter { key in tenant.current.map { $0.number < key.number } ?? true }
         guard var epoch = table.epoch(number), added.allSatisfy({ $0.epoch == number }) else {
-            throw KMSError(.stale, "the epoch has turned over: repeat the restore")
+            throw Refusal(.epochChangedDuringRestore)
         }
         guard zip(added, added.dropFirst()).allSatisfy({ $0.number < $1.number }) else {
-            throw KMSError(.corruption, "the keys of a tenant are not in order")
+            throw Refusal(.restoredTenantKeysUnordered)
         }
         (tenant.keys, tenant.rotation) = (tenant.keys + added, part.rotation)
         epoch.tenantKeys &+= UInt64(added.count)
@@ -133,10 +133,10 @@ extension KeyStateMachine {
 
     private static func restore<Table: KeyTable>(
         _ part: Key, under epoch: EpochNumber, in table: inout Table
-    ) throws(KMSError) {
+    ) throws(Refusal) {
         let present = table.key(part.id)
         guard present?.id == table.key(named: part.name)?.id else {
-            throw KMSError(.corruption, "two keys of the backup have one name or id")
+            throw Refusal(.restoredKeysCollide)
         }
         var key = present ?? part
         key.versions = present?.versions ?? []
@@ -144,7 +144,7 @@ extension KeyStateMachine {
         for var version in part.versions where version.number.rawValue > key.versions.count {
             guard version.number.rawValue == key.versions.count + 1, key.versions.count < Key.mostVersions,
                 version.wrapped == nil || version.tenantKey.flatMap({ tenant?.key($0) }) != nil
-            else { throw KMSError(.corruption, "a version of key \(part.id) is out of order, or has no tenant key") }
+            else { throw Refusal(.restoredVersionInvalid, .id(part.id.bytes)) }
             // The tenant key that once led to the version may be under this epoch now.
             if version.state == .destroyed { version.destruction?.lastEpoch = epoch }
             key.versions.append(version)

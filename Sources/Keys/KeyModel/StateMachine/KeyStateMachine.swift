@@ -23,7 +23,7 @@ package enum KeyStateMachine {
         _ command: KeyCommand, at position: (term: UInt64, index: UInt64), to table: inout Table,
         enforcement: PlacementEnforcement = .strict, verifier: (any ApprovalVerifier)? = nil
     ) -> CommandOutcome {
-        if let problem = command.header.problem { return .rejected(.invalidRequest, problem) }
+        if let problem = command.header.problem { return .rejected(.coded(problem)) }
         let clock = table.clock()
         let now = max(clock, command.header.proposedAt)
         if now != clock { table.setClock(now) }
@@ -36,14 +36,16 @@ package enum KeyStateMachine {
             if !hasExpired(record, at: now) {
                 return record.requestDigest == idempotency.requestDigest
                     ? record.outcome
-                    : .rejected(.invalidRequest, "this idempotency key was used for another request")
+                    : .rejected(.coded(Refusal(.idempotencyKeyReused)))
             }
             table.remove(record)
         }
-        let outcome = outcome(of: command, gate, in: &table, enforcement)
-        // The proposer wraps anew, or waits for approval, and repeats the request under the same key.
-        if case .rejected(.stale, _) = outcome { return outcome }
-        if case .rejected(.approvalRequired, _) = outcome { return outcome }
+        var outcome = outcome(of: command, gate, in: &table, enforcement)
+        if case .rejected(.coded(let refusal)) = outcome {
+            // The proposer wraps anew, or waits for approval, and repeats the request under the same key.
+            if refusal.code == .stale || refusal.code == .approvalRequired { return outcome }
+            outcome = .rejected(Rejection(storing: refusal, atFeatureLevel: table.featureLevel()))
+        }
         table.put(
             IdempotencyRecord(
                 principal: command.header.principal, key: idempotency.key, requestDigest: idempotency.requestDigest,
@@ -64,7 +66,7 @@ package enum KeyStateMachine {
             if let approval { table.remove(approval) }
             return outcome
         } catch {
-            return .rejected(error.code, error.message)
+            return .rejected(.coded(error))
         }
     }
 
@@ -78,7 +80,7 @@ package enum KeyStateMachine {
     private static func dispatch<Table: KeyTable>(
         _ body: KeyCommand.Body, _ gate: ApprovalGate, now: Int64, in table: inout Table,
         _ enforcement: PlacementEnforcement
-    ) throws(KMSError) -> CommandOutcome {
+    ) throws(Refusal) -> CommandOutcome {
         switch body {
         case .initialize(let placement, let regions, let holders):
             let record = PlacementRecord(placement: placement, regions: regions)
@@ -137,9 +139,9 @@ package enum KeyStateMachine {
     // MARK: - Shared checks
 
     /// The group's placement. Throws `invalidKeyState` before `initialize`.
-    static func placement<Table: KeyTable>(of table: inout Table) throws(KMSError) -> PlacementRecord {
+    static func placement<Table: KeyTable>(of table: inout Table) throws(Refusal) -> PlacementRecord {
         guard let record = table.placement() else {
-            throw KMSError(.invalidKeyState, "this group has not been tied to a placement yet")
+            throw Refusal(.groupNotInitialized)
         }
         return record
     }
@@ -147,30 +149,30 @@ package enum KeyStateMachine {
     /// The generation that the caller saw, where the command names one.
     private static func checkGeneration<Table: KeyTable>(
         _ command: KeyCommand, in table: inout Table
-    ) throws(KMSError) {
+    ) throws(Refusal) {
         let expected = command.header.expectedGeneration
         guard expected != 0 else { return }
-        try FeatureLevel.require(FeatureLevel.guardedCommands, inForce: table.featureLevel())
+        try FeatureLevel.validate(FeatureLevel.guardedCommands, inForce: table.featureLevel())
         switch command.body {
         case .disableKey(let name), .enableKey(let name), .setTags(let name, _),
             .lifecycle(.changeState(let name, _, _)), .lifecycle(.setFloor(let name, _)),
             .lifecycle(.setRotation(let name, _)):
             let key = try key(name, in: &table)
             guard key.generation == expected else {
-                throw KMSError(.generationConflict, "the key changed meanwhile: its generation is \(key.generation)")
+                throw Refusal(.keyGenerationChanged, .number(key.generation))
             }
         case .deletePolicy(let name):
             try PolicyRows.check(expected, of: name, present: table.policy(named: name))
-        default: throw KMSError(.invalidRequest, "this command expects no generation")
+        default: throw Refusal(.unexpectedGeneration)
         }
     }
 
-    private static func raiseFeatureLevel<Table: KeyTable>(_ level: UInt32, in table: inout Table) throws(KMSError)
+    private static func raiseFeatureLevel<Table: KeyTable>(_ level: UInt32, in table: inout Table) throws(Refusal)
         -> CommandOutcome
     {
         _ = try placement(of: &table)
         guard level >= table.featureLevel() else {
-            throw KMSError(.invalidRequest, "the feature level is higher already and never falls")
+            throw Refusal(.featureLevelFalls)
         }
         table.setFeatureLevel(level)
         return .accepted

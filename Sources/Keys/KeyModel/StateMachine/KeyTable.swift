@@ -83,8 +83,8 @@ package struct PlacementRecord: Hashable, Sendable {
     package var restoring = ""
 
     /// Why the placement serves nothing at present, or nil.
-    package var restoreRefusal: KMSError? {
-        restoring.isEmpty ? nil : KMSError(.stale, "placement \(placement.name) is being restored")
+    package var restoreRefusal: Refusal? {
+        restoring.isEmpty ? nil : Refusal(.placementBeingRestored, .placement(placement.name))
     }
 
     package init(placement: Placement, regions: [Region]) {

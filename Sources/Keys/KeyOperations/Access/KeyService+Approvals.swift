@@ -41,7 +41,7 @@ extension KeyService {
             } else {
                 try self.authorizeApprover(.listApprovals, at: runtime, in: context, record: &record)
             }
-            guard id == nil || !requests.isEmpty else { throw ApprovalRequest.absence }
+            guard id == nil || !requests.isEmpty else { throw KMSError(Refusal(.noSuchApprovalRequest)) }
             return Approvals(
                 approvers: runtime.view.approvers, requests: requests,
                 isRuleHeldBack: self.heldBackRule(at: runtime) != nil)

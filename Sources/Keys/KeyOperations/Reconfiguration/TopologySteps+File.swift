@@ -127,7 +127,7 @@ extension TopologySteps {
         let path = "placements.\(placement.name)"
         var wanted = try Self.placement(placement)
         if state.canReconfigure { wanted.regions = placement.regions.sorted() }
-        for problem in wanted.problemsInItself() { refuse(path, problem) }
+        for problem in wanted.problemsInItself() { refuse(path, problem.message) }
         let group = state.groups(of: wanted.name).first
         guard group?.replicas.isEmpty != true else { return refuse(path, "it is being removed: finish that first") }
         let holders = topology.replicas(of: placement, keeping: group?.nodes.map(name) ?? [])

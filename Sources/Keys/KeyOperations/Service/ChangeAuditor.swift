@@ -187,7 +187,7 @@ extension AuditRecord {
     /// Notes how the call was refused.
     mutating func refuse(_ error: KMSError) {
         outcome = AuditOutcome(error.code)
-        // The part before the advice names the request.
+        // The part before the advice names the request. A test keeps that part from being reworded.
         guard error.code == .approvalRequired else { return }
         effect = "\(error.message.prefix { $0 != ":" })\(effect.isEmpty ? "" : ": ")\(effect)"
     }

@@ -42,7 +42,7 @@ extension KeyService {
     {
         try await audited(.putPolicy, in: context) { record in
             let owner = try self.policyOwner(placement, .putPolicy, in: context, record: &record)
-            if let problem = policy.problem { throw KMSError(.invalidRequest, problem) }
+            if let problem = policy.problem { throw KMSError(problem) }
             // A node that lags would count on somebody whose rights are gone.
             await self.confirm(owner, in: context)
             try policy.requireKnown(at: owner.featureLevel)

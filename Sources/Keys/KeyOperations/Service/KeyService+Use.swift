@@ -119,7 +119,8 @@ extension KeyService {
                 throw KMSError(.stale, "this node does not know version \(number) of the key as in use yet")
             }
             let verb = use == .protect ? "protect data" : call.action == .decrypt ? "open data" : "be used"
-            throw KMSError(.invalidKeyState, "version \(number) of the key may not \(verb) now: \(obstacle ?? "")")
+            let why = obstacle?.message ?? ""
+            throw KMSError(.invalidKeyState, "version \(number) of the key may not \(verb) now: \(why)")
         }
         let secret = try materials.secret(of: version, in: key, at: admitted.runtime, now: admitted.now)
         return OpenVersion(number: number, use: use, isCompromised: version.state == .compromised, secret: secret)

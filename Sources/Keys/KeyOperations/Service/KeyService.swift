@@ -91,7 +91,7 @@ package final class KeyService: Sendable {
         guard let record = runtime.view.placement else {
             throw KMSError(.noLeader, "placement \(runtime.name) is being set up")
         }
-        if let refusal = record.restoreRefusal { throw refusal }
+        if let refusal = record.restoreRefusal { throw KMSError(refusal) }
         guard let age = runtime.age(now: now), age <= UInt64(record.placement.maxStaleness) * 1_000_000 else {
             throw KMSError(
                 .stale, "the state of placement \(runtime.name) was not confirmed within its maximum staleness")

@@ -29,8 +29,9 @@ extension CommandOutcome {
         case 3: self = .accepted
         case 4: self = .epoch(try Epoch(bytes: subject))
         case 5:
-            let refusal = try Refusal(bytes: subject)
-            self = .rejected(refusal.code, refusal.message)
+            let refusal = try WordedRefusal(bytes: subject)
+            self = .rejected(.worded(refusal.code, refusal.message))
+        case 6: self = .rejected(.coded(try Refusal(bytes: subject)))
         default: throw CodecError("an outcome is of a kind that is not known here")
         }
     }
@@ -41,7 +42,8 @@ extension CommandOutcome {
         case .updated: 2
         case .accepted: 3
         case .epoch: 4
-        case .rejected: 5
+        case .rejected(.worded): 5
+        case .rejected(.coded): 6
         }
     }
 
@@ -50,18 +52,19 @@ extension CommandOutcome {
         case .created(let key), .updated(let key): key.bytes
         case .accepted: []
         case .epoch(let epoch): epoch.bytes
-        case .rejected(let code, let message): Refusal(code: code, message: message).bytes
+        case .rejected(.worded(let code, let message)): WordedRefusal(code: code, message: message).bytes
+        case .rejected(.coded(let refusal)): refusal.bytes
         }
     }
 }
 
-/// Why a command was refused, as a row.
-private struct Refusal {
+/// Why a command was refused, as a row below feature level `codedRefusals`.
+private struct WordedRefusal {
     var code: KMSError.Code
     var message: String
 }
 
-extension Refusal: StoredRow {
+extension WordedRefusal: StoredRow {
     init(_ proto: ProtoRejectedRow) throws(CodecError) {
         self.init(code: try required(KMSError.Code(rawValue: proto.code), "a refusal's code"), message: proto.message)
     }

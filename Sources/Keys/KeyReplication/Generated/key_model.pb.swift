@@ -686,6 +686,7 @@ package nonisolated struct ProtoPolicyRow: Sendable {
   package init() {}
 }
 
+/// A refusal below feature level 5.
 package nonisolated struct ProtoRejectedRow: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -711,10 +712,10 @@ package nonisolated struct ProtoIdempotencyRow: Sendable {
 
   package var requestDigest: Data = Data()
 
-  /// 1 created, 2 updated, 3 accepted, 4 epoch, 5 rejected
+  /// 1 created, 2 updated, 3 accepted, 4 epoch, 5 rejected, 6 rejected from feature level 5 on
   package var outcome: UInt32 = 0
 
-  /// a KeyRow, KeyRow, nothing, an EpochRow, a RejectedRow
+  /// a KeyRow, KeyRow, nothing, an EpochRow, a RejectedRow, a RefusalRow
   package var subject: Data = Data()
 
   package var index: UInt64 = 0

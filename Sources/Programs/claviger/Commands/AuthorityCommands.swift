@@ -1,6 +1,7 @@
 import ArgumentParser
 import Authority
 import Identity
+import KeyModel
 import Sovereignty
 import Topology
 
@@ -41,7 +42,7 @@ struct AuthorityCommand: ParsableCommand {
             guard let jurisdiction else { return }
             guard !callersOnly else { throw ValidationError("give at most one of --jurisdiction and --callers-only") }
             if let problem = Jurisdictions.problem([jurisdiction]) {
-                throw ValidationError("--jurisdiction: \(problem)")
+                throw ValidationError("--jurisdiction: \(problem.message)")
             }
         }
 

@@ -79,7 +79,7 @@ package struct AccessHandler: AsyncUnaryService {
     ) async throws(KMSError) -> Claviger_V1_GrantsResponse {
         let asked = request.grant
         let actions = asked.actions.compactMap(Action.init(rawValue:))
-        guard actions.count == asked.actions.count else { throw Grant.wrongActions }
+        guard actions.count == asked.actions.count else { throw KMSError(Refusal(.ungrantableActions)) }
         let grant = Grant(
             principal: asked.principal, actions: actions, context: asked.context.map(ContextEntry.init),
             isContextExact: asked.contextExact, expiresAt: asked.expires)

@@ -27,7 +27,7 @@ package enum PolicyDocument {
         }
         let isKept = text.utf8.count <= Policy.mostDocumentBytes
         let policy = Policy(name: name, statements: statements, document: isKept ? text : "")
-        if let problem = policy.problem { throw KMSError(.invalidRequest, problem) }
+        if let problem = policy.problem { throw KMSError(problem) }
         return policy
     }
 

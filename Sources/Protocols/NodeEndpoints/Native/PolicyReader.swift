@@ -28,7 +28,7 @@ struct PolicyReader {
             },
             actions: try fields.required("actions").items().map(Self.action), keys: try keys(fields.optional("keys")),
             conditions: try conditions(fields.optional("when")))
-        if let problem = statement.problem { throw value.error(problem) }
+        if let problem = statement.problem { throw value.error(problem.message) }
         return statement
     }
 

@@ -64,9 +64,13 @@ enum KeyDecoders {
         "idempotency-row", from: "a table", shape: .protobuf, isCanonical: true,
         seeds: {
             let samples = try KeySamples()
+            let refusal = Refusal(
+                .exportObstructed, .version(.first), .key(samples.key.name), .detail(Refusal(.versionExpired)),
+                .placement(samples.key.placement), .tenant(samples.key.tenant), .name("n"), .names(["a", "b"]),
+                .alternatives(["c"]), .epoch(.first), .tenantKey(.first), .count(1), .number(2), .id([3]))
             let outcomes: [CommandOutcome] = [
                 .accepted, .created(samples.key), .updated(samples.key), .epoch(samples.epoch),
-                .rejected(.invalidKeyState, "no"),
+                .rejected(.worded(.invalidKeyState, "no")), .rejected(.coded(refusal)),
             ]
             return outcomes.map {
                 IdempotencyRecord(
@@ -74,7 +78,9 @@ enum KeyDecoders {
                     index: 7, at: 8
                 ).bytes
             }
-        }, decode: { try IdempotencyRecord(bytes: $0) }, encode: { $0.generatedBytes })
+        }, decode: { try IdempotencyRecord(bytes: $0) }, encode: { $0.generatedBytes },
+        // A retried request gets its sentence from whatever reason and arguments the row has.
+        and: { _ = $0.outcome.refusal })
 
     /// A stored row: equal values give equal bytes, and no other bytes are read.
     static func row<Row: StoredRow & Equatable & Sendable>(

@@ -34,7 +34,7 @@ extension SimulatedFederation {
     /// I29: a placement with keys is not removed.
     func checkRefusal(ofRemoval result: Result<AppliedProposal, ClusterError>) {
         guard case .success(let applied) = result else { return }
-        guard case .key(.rejected(.invalidKeyState, _)) = KnownOutcome(applied.outcome) else {
+        guard (applied.outcome as? CommandOutcome)?.refusal?.code == .invalidKeyState else {
             return checker.fail("I29", "a placement with keys was closed")
         }
         events.note(.removalRefused)

@@ -66,7 +66,7 @@ enum ScenarioText {
         case .updated(let key): "updated \(self.key(key))"
         case .accepted: "accepted"
         case .epoch(let epoch): "epoch \(epoch.number) is \(epoch.state), \(epoch.receipts.count) receipts"
-        case .rejected(let code, let message): "refused as \(code.rawValue): \(message)"
+        case .rejected(let refusal): "refused as \(KMSError(refusal))"
         }
     }
 
@@ -78,7 +78,7 @@ enum ScenarioText {
         case .group(let group):
             "group \(group.id) version \(group.version) is on \(names(group.replicas.map { ReplicaID($0) }))"
         case .policy(let policy): "policy \(policy.name) has version \(policy.version)"
-        case .rejected(let code, let message): "refused as \(code.rawValue): \(message)"
+        case .rejected(let refusal): "refused as \(KMSError(refusal))"
         }
     }
 

@@ -53,8 +53,8 @@ struct SimulatedManager {
         if work[place].isProbe { work[place].isProbed = true }
         guard work[place].isSetupStep, !work[place].setup.isEmpty else { return }
         switch KnownOutcome(applied.outcome) {
-        case .key(.rejected(let code, _)) where code != .alreadyExists: return
-        case .directory(.rejected(let code, _)) where code != .alreadyExists: return
+        case .key(.rejected(let rejection)) where KMSError(rejection).code != .alreadyExists: return
+        case .directory(.rejected(let refusal)) where refusal.code != .alreadyExists: return
         default: work[place].setup.removeFirst()
         }
     }

@@ -59,7 +59,7 @@ import Testing
         let problems = try placement(
             jurisdictions: jurisdictions, replicas: replicas, preference: preference, serve: serve
         ).problems(regions: Self.regions, nodes: Self.nodes)
-        #expect(problems.contains { $0.contains(text) }, "\(problems)")
+        #expect(problems.contains { $0.message.contains(text) }, "\(problems)")
     }
 
     @Test("Staleness has limits, both inclusive")

@@ -40,8 +40,8 @@ import Testing
         _ = fixture.apply(receipt(1, 1))
         _ = fixture.apply(receipt(1, 2))
         #expect(
-            fixture.apply(.activateEpoch(.first))
-                == .rejected(.invalidKeyState, "epoch 1 has receipts from fewer than two regions"))
+            fixture.apply(.activateEpoch(.first)).refusal?.description
+                == "invalidKeyState: epoch 1 has receipts from fewer than two regions")
         _ = fixture.apply(receipt(1, 3))
         #expect(fixture.apply(.activateEpoch(.first)).code == nil)
     }

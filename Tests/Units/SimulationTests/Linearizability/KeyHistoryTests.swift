@@ -78,7 +78,7 @@ struct KeyHistoryTests {
         #expect(rotate.idempotency == header.idempotency)
         #expect(rotate.principal == "ann")
         #expect(KeyRequest(KeyCommand(.deletePolicy(name: "p"), header: header)) == nil)
-        #expect(KeyAnswer(.rejected(.keyNotFound, "text")) == .refused(.keyNotFound))
+        #expect(KeyAnswer(.rejected(.worded(.keyNotFound, "text"))) == .refused(.keyNotFound))
         #expect(KeyAnswer(.accepted) == nil)
     }
 

@@ -328,7 +328,7 @@ package enum KeyAnswer: Hashable, Sendable {
     package init?(_ outcome: CommandOutcome) {
         switch outcome {
         case .created(let key), .updated(let key): self = .key(KeyFacts(key))
-        case .rejected(let code, _): self = .refused(code)
+        case .rejected(let rejection): self = .refused(KMSError(rejection).code)
         case .accepted, .epoch: return nil
         }
     }

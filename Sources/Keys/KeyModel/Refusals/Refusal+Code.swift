@@ -1,0 +1,82 @@
+extension Refusal.Reason {
+    /// The code that the caller gets. It never changes: rows below feature level `codedRefusals` hold it, and at every
+    /// level it decides whether the refusal is stored.
+    package var code: KMSError.Code {
+        switch self {
+        case .timeBefore1970, .malformedCaller, .idempotencyKeyLength, .requestDigestLength, .idempotencyKeyReused,
+            .unexpectedGeneration, .featureLevelFalls, .malformedKeyPart, .keyNameTooLong, .malformedKeyName,
+            .malformedPlacementName, .malformedTenantName, .malformedPrincipal, .malformedPrincipalSegment,
+            .principalNotExact, .tooManyTags, .malformedTag, .duplicateTag, .wrongPurpose, .importKeyNotConfined,
+            .invalidExpiry, .wrapLength, .versionNotUnderTenantKey, .floorOutOfRange, .rotationAgeOutOfRange,
+            .waitingPeriodOutOfRange, .tickTooLong, .epochCheckValueLength, .receiptDigestLength,
+            .epochPeriodOutOfRange, .tenantWrapLength, .tenantKeyNotUnderEpoch, .holderCount, .duplicateHolder,
+            .holderHasLaterIncarnation, .lastHolder, .replicaCount, .malformedHolder, .holderJurisdictions,
+            .holderSealingKeyLength, .placementVersionZero, .plaintextJurisdictions, .plaintextOutsidePlacement,
+            .allowedJurisdictions, .unsupportedReplicaCount, .stalenessOutOfRange, .malformedLeaderPreference,
+            .tooFewPermittedNodes, .preferredRegionUnknown, .preferredRegionOutside, .nodeLossNotSurvived,
+            .regionLossNotSurvived, .regionHasHolders, .regionCount, .duplicateRegion, .malformedRegionName,
+            .malformedCloudName, .regionJurisdictions, .noJurisdictions, .tooManyJurisdictions, .malformedJurisdiction,
+            .duplicateJurisdiction, .jurisdictionsNotSorted, .malformedPolicyName, .statementCount,
+            .policyDocumentTooLong, .invalidStatement, .duplicateStatement, .malformedStatementID, .principalCount,
+            .actionCount, .tooManyTagsOrConditions, .malformedTagOrCondition, .wrongGrantIssuer, .malformedGrantID,
+            .ungrantableActions, .malformedGrantContext, .grantExpired, .rateOutOfRange, .limitOutsidePlacement,
+            .malformedRecipient, .approversOfAnotherGroup, .approverCount, .malformedApproverKey, .duplicateApprover,
+            .changeTooLargeToApprove, .malformedLocation, .custodianCount, .malformedCustodianKey, .duplicateCustodian,
+            .backupIntervalOutOfRange, .backupRetentionOutOfRange, .malformedBackupName, .malformedAuditHead,
+            .auditHeadDiscontinuous, .federationIDLength, .operatorCount, .regionOrNodeCount, .foundingRegionUnknown,
+            .duplicateFoundingNode, .invalidVoters, .malformedRevocationSubject, .malformedRevocationReason,
+            .malformedNodeName, .nodeNumberZero, .storeIDLength, .nodeSealingKeyLength, .malformedNodeEndpoint,
+            .malformedEndpoint, .announcedWithSealingKey, .newNodeIncarnation, .nodeRegionUnknown,
+            .nodeNameOrRegionChanged, .invalidPlacement, .replicaCountDiffers, .duplicateReplicaNode, .unknownReplica:
+            .invalidRequest
+        case .upgradeNotFinished, .groupNotInitialized, .keyDisabled, .versionCannotActivate, .importedKeyCannotRotate,
+            .endingKeyCannotRotate, .tenantEpochNotActive, .versionStillActive, .keyStateForbidsChange,
+            .versionStateForbidsChange, .versionRecentlyUsed, .nothingDue, .statePending, .stateActive, .stateDisabled,
+            .stateDeactivated, .stateCompromised, .statePendingDestruction, .stateDestroyed, .nothingToDeactivate,
+            .nothingToCompromise, .nothingToSchedule, .nothingToCancel, .nothingToDestroy, .versionMissing,
+            .versionInState, .versionOfDisabledKey, .versionBelowFloor, .versionExpired, .versionNotPrimary,
+            .epochRetired, .tooFewReceipts, .receiptsFromOneRegion, .receiptsFromOneNode, .epochIsCurrent,
+            .epochHasTenantKeys, .rewrapNotConfirmed, .earlierEpochNotRetired, .noActiveEpoch, .epochStillNeeded,
+            .wipeNotRequested, .holderStillNeeded, .placementBeingRemoved, .placementHasKeys, .versionNotExportable,
+            .exportObstructed, .exportWithoutApprovers, .rejectionIsFinal, .tooFewEligibleApprovers,
+            .anotherRestoreUnfinished, .placementNotEmpty, .noRestoreUnderWay, .federationNotStarted, .nodeStillVotes,
+            .nodeStillInGroup:
+            .invalidKeyState
+        case .otherPlacement, .receiptFromNonHolder, .confirmationFromNonHolder, .holderRegionUnknown,
+            .holderJurisdictionsDiffer, .regionOutsidePlacement, .placementJurisdictionsFixed,
+            .regionJurisdictionsFixed, .policyOutsidePlacement, .destinationOutsidePlacement, .anchorFromNonHolder,
+            .directoryJurisdictionsFixed, .nodeOutsidePlacement:
+            .sovereigntyViolation
+        case .noSuchKey, .noSuchVersion, .noSuchEpoch, .noSuchFormerHolder, .noSuchTenantKey, .noSuchPolicy,
+            .noSuchGrant, .noSuchLimit, .noSuchApprovalRequest, .noSuchDestination, .noSuchShare, .noSuchNode,
+            .noSuchPlacement, .noSuchGroup:
+            .keyNotFound
+        case .keyExists, .keyIDReused, .tenantKeyExists, .groupAlreadyInitialized, .holderDiffers, .auditKeysChanged,
+            .anotherFederationStarted, .nodeNumberTaken, .nodeNameTaken, .sealingKeyChanged, .groupDiffers:
+            .alreadyExists
+        case .keyGenerationChanged, .laterVersionIsPrimary, .tenantHasNoKey, .tenantKeyConflict, .epochPending,
+            .epochOutOfSequence, .epochNotCurrent, .tenantKeyOutOfSequence, .tenantKeyRewrapped, .tenantKeyOutgoing,
+            .holderNotAssigned, .holderStillAssigned, .assignmentOutdated, .placementVersionOutdated,
+            .policyVersionChanged, .policyNotCreated, .custodiansOrEpochsChanged, .escrowClosed,
+            .auditHeadOutOfSequence, .revocationsChanged, .incarnationHasAnotherStore, .incarnationOutOfSequence,
+            .placementHasAnotherGroup, .groupOutOfSequence, .groupChanged, .formerReplicaNotWiped:
+            .generationConflict
+        case .tooManyVersions, .keyGenerationExhausted, .epochFull, .tooManyTenantKeys, .tooManyHolders,
+            .tooManyPlacementPolicies, .tooManyDirectoryPolicies, .policyVersionExhausted, .tooManyGrants,
+            .tooManyLimits, .tooManyApprovalRequests, .tooManyDestinations, .tooManyRegions, .tooManyRevocations,
+            .tooManyNodes, .tooManyPlacements, .placementVersionExhausted, .tooManyGroups, .groupVersionExhausted:
+            .quotaExceeded
+        case .tenantKeyReplaced, .placementBeingRestored, .epochChangedDuringRestore:
+            .stale
+        case .keyHierarchyBroken, .rewrapOfAnotherKey, .restoredTenantKeysUnordered, .restoredKeysCollide,
+            .restoredVersionInvalid:
+            .corruption
+        case .approvalsUnverifiable:
+            .unsupported
+        case .approvalPending:
+            .approvalRequired
+        case .approvalRejected, .unknownApprover, .invalidApprovalSignature, .selfApproval:
+            .permissionDenied
+        }
+    }
+}

@@ -1,0 +1,335 @@
+/// The sentences with which versions 0.1 and 0.2 refuse commands. `{0}` stands for the first argument.
+///
+/// Never change this file. Below feature level `codedRefusals` these sentences are written into replicated rows, and a
+/// replica that writes other bytes than a released program halts. To reword a sentence, see `RefusalWording`.
+enum ReleasedSentences {
+    static let templates: [Refusal.Reason: String] = [
+        // Any command
+        .timeBefore1970: "the time of a command is before 1970",
+        .malformedCaller: "the principal must be 1-{0} bytes of printable ASCII",
+        .idempotencyKeyLength: "an idempotency key has 1 to {0} bytes",
+        .requestDigestLength: "a request digest has 1 to {0} bytes",
+        .idempotencyKeyReused: "this idempotency key was used for another request",
+        .unexpectedGeneration: "this command expects no generation",
+        .upgradeNotFinished:
+            "finish the upgrade first: when every node runs the new program, run `claviger cluster upgrade`",
+        .featureLevelFalls: "the feature level is higher already and never falls",
+        .groupNotInitialized: "this group has not been tied to a placement yet",
+        .otherPlacement: "this group belongs to placement {0}",
+
+        // Names and tags
+        .malformedKeyPart: "the key part must be 1-128 of a-z, 0-9, -, . and _, with a letter or digit at both ends",
+        .keyNameTooLong: "the key name is longer than 256 bytes",
+        .malformedKeyName: "a key name has three parts, placement/tenant/key, as eu/acme/orders",
+        .malformedPlacementName:
+            "the placement name must be 1-63 of a-z, 0-9 and -, with a letter or digit at both ends",
+        .malformedTenantName: "the tenant name must be 1-63 of a-z, 0-9 and -, with a letter or digit at both ends",
+        .malformedPrincipal: "a principal is spiffe://DOMAIN/PATH, as spiffe://acme.example/workload/*",
+        .malformedPrincipalSegment: "a principal's segments are letters, digits, '.', '-', '_', or a lone '*'",
+        .principalNotExact: "one SPIFFE id without '*' is needed, as spiffe://acme.example/workload/till",
+        .tooManyTags: "a key has at most {0} tags",
+        .malformedTag: "a tag is 1-128 bytes of printable ASCII and a value of at most 256",
+        .duplicateTag: "a tag is given twice",
+
+        // Keys and versions
+        .noSuchKey: "there is no key {0}",
+        .keyExists: "the key {0} exists already",
+        .keyIDReused: "the key id was used before",
+        .wrongPurpose: "the purpose of {0} is {1}",
+        .importKeyNotConfined: "a key for importing is neither imported nor exportable",
+        .invalidExpiry: "an end date is for imported keys, and lies in the future",
+        .keyGenerationChanged: "the key changed meanwhile: its generation is {0}",
+        .keyDisabled: "the key {0} is disabled",
+        .tooManyVersions: "a key has at most {0} versions",
+        .noSuchVersion: "the key {0} has no version {1}",
+        .versionCannotActivate: "version {0} of the key {1} cannot become active",
+        .laterVersionIsPrimary: "the key {0} protects with the later version {1}",
+        .importedKeyCannotRotate: "the key {0} is imported: import new material under another name",
+        .endingKeyCannotRotate: "the key {0} is destroyed or scheduled for destruction",
+        .keyGenerationExhausted: "the key was changed too often",
+        .wrapLength: "a wrap has 1 to {0} bytes",
+        .versionNotUnderTenantKey: "a key version is wrapped under a tenant key",
+        .tenantHasNoKey: "the tenant {0} has no key yet",
+        .tenantKeyReplaced: "the tenant {0} wraps with key {1} now",
+        .tenantKeyConflict: "the tenant {0} wraps with key {1} now",
+        .tenantEpochNotActive: "the epoch of the tenant's key is not active",
+
+        // States, rotation and destruction
+        .floorOutOfRange: "the floor is a version from 1 to the primary one, {0}",
+        .rotationAgeOutOfRange: "the age at which a key rotates is 1 hour to 3650 days",
+        .waitingPeriodOutOfRange: "the waiting period is out of range",
+        .versionStillActive: "version {0} is active: rotate or deactivate it first",
+        .keyStateForbidsChange: "the key {0} is {1}: {2}",
+        .versionStateForbidsChange: "version {0} of the key {1} is {2}: {3}",
+        .versionRecentlyUsed: """
+        version {0} was used in the last 7 days: see `claviger key usage {1}`, and repeat with --even-if-used to \
+        destroy it all the same
+        """,
+        .nothingDue: "no version of the key is due for destruction",
+        .keyHierarchyBroken: "the key has no tenant key or no epoch",
+        .tickTooLong: "a tick counts too much time",
+
+        // Details: the state of a version, what a change requires, and why a version cannot be used
+        .statePending: "pending",
+        .stateActive: "active",
+        .stateDisabled: "disabled",
+        .stateDeactivated: "deactivated",
+        .stateCompromised: "compromised",
+        .statePendingDestruction: "scheduled for destruction",
+        .stateDestroyed: "destroyed",
+        .nothingToDeactivate: "only what is active can be deactivated",
+        .nothingToCompromise: "nothing is left to mark as compromised",
+        .nothingToSchedule: "nothing is left to schedule",
+        .nothingToCancel: "no destruction waits",
+        .nothingToDestroy: "only what is scheduled for destruction can be destroyed",
+        .versionMissing: "there is no such version",
+        .versionInState: "it is {0}",
+        .versionOfDisabledKey: "the key is disabled",
+        .versionBelowFloor: "it is below the key's floor, version {0}",
+        .versionExpired: "it has expired",
+        .versionNotPrimary: "version {0} is the primary one",
+
+        // Epochs
+        .noSuchEpoch: "there is no epoch {0}",
+        .epochCheckValueLength: "an epoch's key check value has 1 to 64 bytes",
+        .epochPending: "epoch {0} is pending: activate or retire it first",
+        .epochOutOfSequence: "the last epoch is {0}",
+        .receiptDigestLength: "a receipt's digest has 1 to 64 bytes",
+        .receiptFromNonHolder: "only a holder can have received an epoch key",
+        .epochRetired: "epoch {0} is retired",
+        .tooFewReceipts: "epoch {0} has receipts from {1} holders and needs {2}",
+        .receiptsFromOneRegion: "epoch {0} has receipts from fewer than two regions",
+        .receiptsFromOneNode: "epoch {0} has receipts from fewer than two nodes",
+        .epochIsCurrent: "epoch {0} is the one that wraps now",
+        .epochHasTenantKeys: "{0} tenant keys still need epoch {1}",
+        .rewrapNotConfirmed: "node {0} has not confirmed the rewrap of epoch {1}",
+        .earlierEpochNotRetired: "an epoch before {0} is not retired",
+        .noActiveEpoch: "the placement has no active epoch key yet",
+        .epochPeriodOutOfRange: "an epoch lasts 1 hour to 7 days",
+        .confirmationFromNonHolder: "only holders confirm",
+        .epochStillNeeded: "epoch {0} is still needed",
+        .wipeNotRequested: "the replica was not told to wipe epoch {0}",
+        .noSuchFormerHolder: "no such former holder has yet to confirm its wipe",
+
+        // Tenant keys
+        .tenantWrapLength: "a wrap has 1 to {0} bytes and its check value at most 64",
+        .tenantKeyNotUnderEpoch: "a tenant key is wrapped under an epoch",
+        .epochNotCurrent: "epoch {0} is not the one that wraps now",
+        .epochFull: "epoch {0} wraps too many keys",
+        .tooManyTenantKeys: "a tenant has at most 1000 keys",
+        .tenantKeyOutOfSequence: "the tenant has {0} keys",
+        .tenantKeyExists: "the tenant has key {0} already",
+        .noSuchTenantKey: "the tenant has no key {0} to wrap again",
+        .tenantKeyRewrapped: "tenant key {0} is not wrapped under epoch {1} any more",
+        .rewrapOfAnotherKey: "the new wrap does not hold the same tenant key",
+        .tenantKeyOutgoing: "tenant key {0} is on its way out",
+
+        // Holders
+        .groupAlreadyInitialized: "this group is tied to placement {0} already",
+        .holderCount: "a group begins with 1 to {0} holders",
+        .duplicateHolder: "node {0} is named twice as a holder",
+        .holderDiffers: "the replica is a holder with other properties",
+        .holderNotAssigned: "node {0} is not assigned to the group",
+        .tooManyHolders: "a group has at most {0} holders",
+        .holderHasLaterIncarnation: "node {0} is a holder with a later incarnation",
+        .lastHolder: "the last holder cannot be removed: every key would be lost",
+        .holderStillAssigned: "the holder is assigned to the group",
+        .holderStillNeeded: "without node {0}, {1}",
+        .assignmentOutdated: "the group has a newer assignment",
+        .replicaCount: "a group has 1 to {0} replicas",
+        .malformedHolder: "a holder needs names of node and region, and a replica of node and incarnation from 1",
+        .holderJurisdictions: "node {0}: {1}",
+        .holderSealingKeyLength: "a holder's sealing key has 1 to 4096 bytes",
+        .holderRegionUnknown: "the region of node {0} is not known to the placement",
+        .holderJurisdictionsDiffer: "node {0} claims other jurisdictions than its region has",
+        .regionOutsidePlacement: "region {0} is outside placement {1}",
+
+        // Placements
+        .placementBeingRemoved: "placement {0} is being removed",
+        .placementHasKeys: "placement {0} has keys",
+        .placementJurisdictionsFixed: "the jurisdictions of a placement never change",
+        .placementVersionOutdated: "the placement's version is {0} already",
+        .placementVersionZero: "a placement's version begins at 1",
+        .plaintextJurisdictions: "plaintext jurisdictions: {0}",
+        .plaintextOutsidePlacement: "plaintext can be served in allowed jurisdictions only",
+        .allowedJurisdictions: "allowed jurisdictions: {0}",
+        .unsupportedReplicaCount: "a placement has 1, 3, 5 or 7 replicas",
+        .stalenessOutOfRange: "the largest staleness must be between 5 s and 24 h",
+        .malformedLeaderPreference: "the leader preference is a list of at most 32 region names",
+        .tooFewPermittedNodes: "{0} replicas are asked for and {1} permitted nodes exist",
+        .preferredRegionUnknown: "the preferred region {0} is not known",
+        .preferredRegionOutside: "the preferred region {0} is outside the allowed jurisdictions",
+        .nodeLossNotSurvived: "one replica does not survive the loss of its node",
+        .regionLossNotSurvived: "{0} replicas in {1} permitted regions do not survive the loss of a region",
+
+        // Regions and jurisdictions
+        .regionHasHolders: "region {0} has holders and cannot be left out",
+        .regionJurisdictionsFixed: "the jurisdictions of region {0} never change",
+        .regionCount: "1 to {0} regions are needed",
+        .duplicateRegion: "region {0} is named twice",
+        .malformedRegionName: "a region's name must be 1-63 of a-z, 0-9 and -",
+        .malformedCloudName: "the cloud of region {0} must be 1-63 of a-z, 0-9 and -",
+        .regionJurisdictions: "region {0}: {1}",
+        .noJurisdictions: "at least one jurisdiction is needed",
+        .tooManyJurisdictions: "at most {0} jurisdictions can be named",
+        .malformedJurisdiction: "a jurisdiction must be 1-63 of A-Z, 0-9 and -, beginning with a letter",
+        .duplicateJurisdiction: "a jurisdiction is named twice",
+        .jurisdictionsNotSorted: "the jurisdictions are not sorted",
+
+        // Policies
+        .noSuchPolicy: "there is no such policy",
+        .policyVersionChanged: "policy {0} has version {1}",
+        .policyNotCreated: "there is no policy {0} yet",
+        .tooManyPlacementPolicies: "a placement has at most {0} policies",
+        .tooManyDirectoryPolicies: "the directory has at most {0} policies",
+        .policyVersionExhausted: "the policy was changed too often",
+        .policyOutsidePlacement: "a policy here can speak of placement {0} only",
+        .malformedPolicyName: "a policy's name must be 1-63 of a-z, 0-9 and -",
+        .statementCount: "policy {0} must have 1 to {1} statements",
+        .policyDocumentTooLong: "the text kept with policy {0} has more than {1} bytes",
+        .invalidStatement: "policy {0}, statement {1}: {2}",
+        .duplicateStatement: "policy {0} has two statements {1}",
+        .malformedStatementID: "the id must be 1-63 of a-z, 0-9 and -",
+        .principalCount: "1 to {0} principals are needed",
+        .actionCount: "at least one action is needed, and none twice",
+        .tooManyTagsOrConditions: "at most {0} tags and {1} conditions are taken",
+        .malformedTagOrCondition: "a tag or a condition is too long or not printable",
+
+        // Grants, limits and exports
+        .tooManyGrants: "a key has at most {0} grants",
+        .noSuchGrant: "the key {0} has no such grant",
+        .wrongGrantIssuer: "a grant's issuer is whoever asks for it",
+        .malformedGrantID: "a grant's id is 1-63 of a-z, 0-9 and -",
+        .ungrantableActions: """
+        a grant names one or more of encrypt, decrypt, sign, verify, generateMac, verifyMac, deriveSharedSecret, \
+        encapsulate, decapsulate, getPublicKey, generateDataKey, generateDataKeyWithoutPlaintext, \
+        generateDataKeyPair, generateDataKeyPairWithoutPlaintext, reEncryptFrom, reEncryptTo, asymmetricEncrypt, \
+        asymmetricDecrypt, describeKey, each once
+        """,
+        .malformedGrantContext:
+            "a grant's context has at most {0} entries and 2048 bytes, and each entry a name of its own",
+        .grantExpired: "a grant needs an end date in the future",
+        .tooManyLimits: "a placement has at most {0} limits",
+        .noSuchLimit: "there is no such limit",
+        .rateOutOfRange: "rate and burst are from 1 to {0}",
+        .limitOutsidePlacement: "the key is not of placement {0}",
+        .malformedRecipient: "a recipient is named by its SHA-256",
+        .versionNotExportable: "the key {0} has no exportable version {1}",
+        .exportObstructed: "version {0} of {1} cannot be exported: {2}",
+        .exportWithoutApprovers: """
+        an export needs approval, and placement {0} has no approvers: name them with `claviger approval configure`
+        """,
+
+        // Approvals
+        .approversOfAnotherGroup: "the approvers are for another cluster or group",
+        .approverCount: "a placement has at most {0} approvers, and requires from one to all of them",
+        .malformedApproverKey: "the key of {0} is no uncompressed point of P-256",
+        .duplicateApprover: "{0} has the name or the key of another approver",
+        .approvalsUnverifiable: "approvals cannot be verified here",
+        .approvalPending: """
+        request {0} has {1} of {2} approvals: approvers run `claviger approval approve {3} {0} --key FILE`, then \
+        repeat this call
+        """,
+        .approvalRejected: "request {0} was rejected by {1}",
+        .noSuchApprovalRequest:
+            "no such request is open: it may be carried out or expired, or the approvers have changed",
+        .unknownApprover: "no approver of this placement has this key",
+        .invalidApprovalSignature: "the signature is not the approver's for this request",
+        .selfApproval: "nobody approves their own request",
+        .rejectionIsFinal: "the request was rejected, and a rejection is final",
+        .tooFewEligibleApprovers: """
+        this needs the approval of every approver, and nobody approves their own request: somebody who is no \
+        approver has to ask
+        """,
+        .changeTooLargeToApprove: "the change is too large for one approval",
+        .tooManyApprovalRequests:
+            "at most {0} requests wait for approval, {1} of one requester: carry some out, or have them rejected",
+
+        // Backups
+        .noSuchDestination: "there is no destination {0}",
+        .destinationOutsidePlacement: "placement {0} allows {1} only",
+        .tooManyDestinations: "a placement has at most {0} destinations",
+        .malformedLocation: "a location has 1 to {0} bytes of printable ASCII",
+        .custodianCount: "a placement has 2 to {0} custodians, and requires from two to all of them",
+        .malformedCustodianKey: "the key of {0} is no public key of X-Wing",
+        .duplicateCustodian: "{0} has the name or the key of another custodian",
+        .custodiansOrEpochsChanged: "custodians or epochs have changed meanwhile: try again",
+        .escrowClosed: "former custodians have this epoch key: wait for its turnover",
+        .noSuchShare: "this custodian was given no such share",
+        .backupIntervalOutOfRange: "backups are at most a year apart",
+        .backupRetentionOutOfRange: "backups are kept for 0 to 3650 days",
+
+        // Restores
+        .placementBeingRestored: "placement {0} is being restored",
+        .malformedBackupName: "a backup needs a name",
+        .anotherRestoreUnfinished: "backup {0} is partly restored here: repeat that restore",
+        .placementNotEmpty: "placement {0} is not empty",
+        .noRestoreUnderWay: "no restore is under way",
+        .epochChangedDuringRestore: "the epoch has turned over: repeat the restore",
+        .restoredTenantKeysUnordered: "the keys of a tenant are not in order",
+        .restoredKeysCollide: "two keys of the backup have one name or id",
+        .restoredVersionInvalid: "a version of key {0} is out of order, or has no tenant key",
+
+        // Audit heads
+        .anchorFromNonHolder: "only holders anchor",
+        .malformedAuditHead: "a part of the audit head is missing or too long",
+        .auditKeysChanged: "the signing keys of a holder never change",
+        .auditHeadOutOfSequence: "the audit head does not follow the last one of this holder",
+        .auditHeadDiscontinuous: "the text of the audit head does not continue the last one of this holder",
+
+        // The directory: the federation
+        .federationNotStarted: "the cluster has not been started yet",
+        .anotherFederationStarted: "another cluster was started here",
+        .federationIDLength: "a cluster id has 16 bytes",
+        .operatorCount: "1 to {0} operators are needed",
+        .regionOrNodeCount: "1 to {0} regions and 1 to {1} nodes are needed",
+        .foundingRegionUnknown: "the region of node {0} is not among the regions",
+        .duplicateFoundingNode: "node {0} or its number is named twice",
+        .tooManyRegions: "a cluster has at most {0} regions",
+        .invalidVoters: "the directory needs an odd number of different voters",
+        .malformedRevocationSubject: "name a key as sha256: and 64 of 0-9 and a-f, or a SPIFFE id of at most 512 bytes",
+        .malformedRevocationReason: "a reason is one line of at most 200 bytes",
+        .revocationsChanged: "somebody else has changed the list meanwhile; try again",
+        .tooManyRevocations: "the list has {0} entries; take off those whose certificates have ended",
+
+        // The directory: nodes
+        .noSuchNode: "there is no node {0}",
+        .malformedNodeName: "a node and its region need names",
+        .nodeNumberZero: "node {0}: number and incarnation begin at 1",
+        .storeIDLength: "node {0}: a store id has {1} bytes",
+        .nodeSealingKeyLength: "node {0}: a sealing key has at most 4096 bytes",
+        .malformedNodeEndpoint: "node {0}: an endpoint is HOST:PORT",
+        .malformedEndpoint: "an endpoint is HOST:PORT",
+        .nodeNumberTaken: "node number {0} is taken",
+        .nodeNameTaken: "another node is called {0}",
+        .announcedWithSealingKey: "a node registers its sealing key itself",
+        .newNodeIncarnation: "a new node begins with incarnation 1",
+        .tooManyNodes: "a cluster has at most {0} nodes",
+        .nodeRegionUnknown: "the region of node {0} is not known",
+        .nodeNameOrRegionChanged: "a node keeps its name and region",
+        .incarnationHasAnotherStore: "incarnation {0} of node {1} has another store",
+        .sealingKeyChanged: "the sealing key of an incarnation never changes",
+        .incarnationOutOfSequence: "node {0} has incarnation {1}; only the next one, on a new store, is taken",
+        .nodeStillVotes: "node {0} still votes in the directory",
+        .nodeStillInGroup: "node {0} is still in group {1}",
+
+        // The directory: placements and their groups
+        .noSuchPlacement: "there is no placement {0}",
+        .invalidPlacement: "placement {0}: {1}",
+        .tooManyPlacements: "a cluster has at most {0} placements",
+        .directoryJurisdictionsFixed: "the jurisdictions of placement {0} never change",
+        .placementVersionExhausted: "the placement was changed too often",
+        .placementHasAnotherGroup: "placement {0} has another group",
+        .noSuchGroup: "there is no group {0}",
+        .groupDiffers: "group {0} is another one",
+        .groupOutOfSequence: "the next group gets the id {0}",
+        .tooManyGroups: "a cluster has at most {0} groups",
+        .replicaCountDiffers: "placement {0} asks for {1} replicas",
+        .groupVersionExhausted: "the group was changed too often",
+        .groupChanged: "group {0} changed meanwhile",
+        .formerReplicaNotWiped: "node {0} has not wiped its former replica yet",
+        .duplicateReplicaNode: "node {0} is named twice",
+        .unknownReplica: "replica {0} is no node of this cluster, or a fenced incarnation",
+        .nodeOutsidePlacement: "node {0} is outside placement {1}",
+    ]
+}
