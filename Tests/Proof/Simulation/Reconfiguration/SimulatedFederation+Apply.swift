@@ -22,7 +22,7 @@ extension SimulatedFederation {
 
     private var commands: [DirectoryCommand.Body] {
         if target.directory.canReconfigure { return nodeCommands + groupCommands }
-        return groupCommands + (target.isUpgrading ? [] : [.raiseFeatureLevel(FeatureLevel.reconfiguration)])
+        return groupCommands + (target.isUpgrading ? [] : [.raiseFeatureLevel(FeatureLevel.highest)])
     }
 
     private var nodeCommands: [DirectoryCommand.Body] {

@@ -248,6 +248,7 @@ extension SimulatedFederation {
         case .success(let applied):
             checker.groups[pending.group]?.acknowledge(applied.position.index, at: now)
             log.write(pending, place, applied, answeredAt: now)
+            countRefusal(applied.outcome as? CommandOutcome)
             done(place)
         case .failure(.outcomeUnknown):
             events.note(.outcomeUnknown)
@@ -256,6 +257,15 @@ extension SimulatedFederation {
             events.note(.diskFullRefusal)
             again(place)
         case .failure: again(place)
+        }
+    }
+
+    /// Every write of a client has an idempotency key, so its refusal is stored unless it is `stale`.
+    private func countRefusal(_ outcome: CommandOutcome?) {
+        switch outcome {
+        case .rejected(.worded): events.note(.refusalStoredAsSentence)
+        case .rejected(.coded(let refusal)) where refusal.code != .stale: events.note(.refusalStoredAsCode)
+        default: break
         }
     }
 

@@ -119,6 +119,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case epochTurnedOver, tenantKeyReplaced, crashInTurnover, wipeAttested
     case destroyedAtDeadline, destroyedOnRequest, destructionCancelled, receiptCompleted
     case droppedByLoss, duplicated, delivered, digestsCompared
+    case refusalStoredAsSentence, refusalStoredAsCode
     case historyOrdered, historyUnknown
 
     package var name: String {

@@ -71,7 +71,12 @@ struct SimulatedFederationTests {
         (.nodeChanges, [.nodeAdded, .nodeRemoved, .nodeReplaced, .nodeAbandoned]),
         (.voterChanges, [.votersChanged]), (.addressChanges, [.portsChanged, .hostChanged]),
         (.placementRemovals, [.placementRemoved, .removalRefused]),
-        (.upgrades, [.nodeUpgraded, .nodeDowngraded, .upgradeCompleted]), (.certificateChanges, [.connectionsReset]),
+        (
+            .upgrades,
+            [.nodeUpgraded, .nodeDowngraded, .upgradeCompleted, .refusalStoredAsSentence, .refusalStoredAsCode]
+        ),
+        (.mixedPrograms, [.refusalStoredAsSentence, .refusalStoredAsCode]),
+        (.certificateChanges, [.connectionsReset]),
         (
             [.lifecycle, .crashes, .wipes],
             [
