@@ -118,7 +118,14 @@ final class TLSPipe: ChannelInboundHandler, PeerPipe {
     var isWritable: Bool { context?.channel.isWritable ?? false }
 
     func write(_ bytes: ByteBuffer) {
-        context?.write(wrapOutboundOut(bytes), promise: nil)
+        guard let context else { return }
+        // The kernel reports a timeout once. When a write gets it, only that write's promise hears of it, and the end
+        // of the connection would pass for the death of the peer's process. One promise for each flush is enough.
+        let written = mustFlush ? nil : context.eventLoop.makePromise(of: Void.self)
+        written?.futureResult.assumeIsolated().whenFailure { error in
+            if error is IOError, let context = self.context { self.errorCaught(context: context, error: error) }
+        }
+        context.write(wrapOutboundOut(bytes), promise: written)
         mustFlush = true
         if !isReading { flush() }
     }
