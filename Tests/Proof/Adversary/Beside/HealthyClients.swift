@@ -108,7 +108,10 @@ final class HealthyClients: Sendable {
 
     private func scrape() async throws {
         let (host, port) = (setup.host, setup.target.metricsPort)
-        let text = try await blocking { LoopbackProbe.text(host: host, port: port, path: "/metrics") }
+        // A slow answer is no failure: the report's promise judges how long calls took.
+        let text = try await blocking {
+            LoopbackProbe.text(host: host, port: port, path: "/metrics", timeoutMilliseconds: 30_000)
+        }
         guard let text, text.contains("claviger_") else { throw TestFailure("no metrics") }
     }
 }
