@@ -16,7 +16,8 @@ from test_runner.skips import is_ci, read_allowed_skips
 TOOLS = Path(__file__).resolve().parents[2] / "tools"
 STAND_IN = Path(__file__).with_name("swift_stand_in.py")
 ONE_IN_EACH_STAGE = {
-    "RaftTests.Log/appends()": "pass",
+    "StorageTests.Log/appends()": "pass",
+    "RaftTests.Safety/holds()": "pass",
     "PeeringTests.Link/opens()": "pass",
     "IdentityTests.Files/opens()": "pass",
     "IntegrationTests.Federation/starts()": "pass",
@@ -71,13 +72,14 @@ def test_each_test_runs_once_in_the_mode_of_its_stage(project: Project) -> None:
     project.plan(ONE_IN_EACH_STAGE)
     status, output = project.run()
     assert status == 0
-    assert output.endswith("\n4 passed, 0 failed, 1 skipped\n")
+    assert output.endswith("\n5 passed, 0 failed, 1 skipped\n")
     assert "remedy: make deps-python" in output
     assert (project.root / "played").read_text().splitlines() == [
+        "StorageTests parallel",
         "RaftTests parallel",
         "PeeringTests serial",
         "IdentityTests parallel",
-        "IntegrationTests serial",
+        "IntegrationTests parallel 3",
     ]
 
 
@@ -95,25 +97,25 @@ def test_a_filter_that_matches_nothing_is_an_error(project: Project) -> None:
 
 
 def test_a_failure_is_shown_in_full_and_later_stages_run(project: Project) -> None:
-    project.plan({**ONE_IN_EACH_STAGE, "RaftTests.Log/cuts(at:)": "fail", "RaftTests.Log/knows()": "known"})
+    project.plan({**ONE_IN_EACH_STAGE, "StorageTests.Log/cuts(at:)": "fail", "StorageTests.Log/knows()": "known"})
     status, output = project.run()
     assert status == 1
     assert "   Tests/A.swift:8: Expectation failed: 1 == 2" in output
-    assert r"repeat: make test FILTER='RaftTests.Log/cuts\b'" in output
-    assert output.endswith("\n5 passed, 1 failed, 1 skipped\n")
+    assert r"repeat: make test FILTER='StorageTests.Log/cuts\b'" in output
+    assert output.endswith("\n6 passed, 1 failed, 1 skipped\n")
 
 
 @pytest.mark.parametrize(
     ("action", "words"),
     [
         ("crash", "Fatal error: boom"),
-        ("crash", "still running: RaftTests.Log/appends()"),
+        ("crash", "still running: StorageTests.Log/appends()"),
         ("exit", "ended with status 0 before its tests were done"),
         ("bad status", "ended with status 3 although no test failed"),
     ],
 )
 def test_a_stage_that_ends_badly_is_a_failure(project: Project, action: str, words: str) -> None:
-    project.plan({"RaftTests.Log/appends()": action})
+    project.plan({"StorageTests.Log/appends()": action})
     status, output = project.run("--only", "units")
     assert status == 1
     assert words in output
@@ -126,16 +128,16 @@ def test_a_stage_without_tests_is_a_failure(project: Project) -> None:
 
 
 def test_a_hang_is_ended_and_named(project: Project) -> None:
-    project.plan({"RaftTests.Log/waits()": "hang", "RaftTests.Log/follows()": "pass"})
+    project.plan({"StorageTests.Log/waits()": "hang", "StorageTests.Log/follows()": "pass"})
     status, output = project.run("--only", "units", "--limit", "3")
     assert status == 1
-    assert "still running: RaftTests.Log/waits()" in output
+    assert "still running: StorageTests.Log/waits()" in output
     assert "1 of its 2 tests did not start" in output
     assert project.survivors() == []
 
 
 def test_an_interrupt_leaves_no_process(project: Project) -> None:
-    project.plan({**ONE_IN_EACH_STAGE, "RaftTests.Log/waits()": "hang"})
+    project.plan({**ONE_IN_EACH_STAGE, "StorageTests.Log/waits()": "hang"})
     process = project.start()
     while process.poll() is None and not (project.root / "pids").exists():
         time.sleep(0.02)
@@ -147,7 +149,7 @@ def test_an_interrupt_leaves_no_process(project: Project) -> None:
 
 
 def test_a_detached_process_ends_with_its_stage(project: Project) -> None:
-    project.plan({"RaftTests.Log/leaks()": "leak"})
+    project.plan({"StorageTests.Log/leaks()": "leak"})
     assert project.run("--only", "units")[0] == 0
     assert project.survivors() == []
 
@@ -156,7 +158,7 @@ def test_in_ci_only_the_listed_skips_are_allowed(project: Project) -> None:
     project.plan(
         {
             "ClusterTests.Clock/isAhead()": "skip started by another test",
-            "RaftTests.Log/needs()": "skip SKIPPED: there is no moto; make deps-interop",
+            "StorageTests.Log/needs()": "skip SKIPPED: there is no moto; make deps-interop",
         }
     )
     status, output = project.run("--only", "units", ci="true")

@@ -30,7 +30,7 @@ class Project:
         swift = shlex.join([sys.executable, "-S", str(HERE / "swift_stand_in.py")])
         self.write(".build/release/clavigerPackageTests.xctest", f'#!/bin/sh\ncd .build; exec {swift} "$@"\n')
         (root / ".build/release/clavigerPackageTests.xctest").chmod(0o755)
-        self.write(".build/plan.json", json.dumps({"RaftTests.Log/appends()": "pass"}))
+        self.write(".build/plan.json", json.dumps({"StorageTests.Log/appends()": "pass"}))
         for program in ("make", "clavigerd", "claviger-sim", "claviger-chaos"):
             (root / ".build/release" / program).symlink_to(HERE / "verify_stand_in.sh")
 
@@ -182,7 +182,9 @@ def test_what_was_not_shown_has_not_passed(project: Project, step: str, call: st
 
 
 def test_a_skipped_test_fails_its_step_with_the_remedy(project: Project) -> None:
-    project.write(".build/plan.json", json.dumps({"RaftTests.Log/needs()": "skip SKIPPED: no moto; make deps-interop"}))
+    project.write(
+        ".build/plan.json", json.dumps({"StorageTests.Log/needs()": "skip SKIPPED: no moto; make deps-interop"})
+    )
     assert project.run("units,seeds") == 1
     assert project.row("units")["figure"] == "0 passed, 1 failed, 0 skipped; remedy: make deps-interop"
     assert project.row("seeds")["result"] == "passed"

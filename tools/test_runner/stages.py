@@ -2,6 +2,8 @@
 
 from dataclasses import dataclass
 
+# These targets compute for minutes without a pause. They would keep every thread of the pool from tests that wait.
+COMPUTING = ("SimulationTests", "RaftTests", "KeyCryptoTests")
 # These targets hold real connections to deadlines. They run one test after another, so that none starves the others.
 TIMED = (
     "FederationHarnessTests",
@@ -15,7 +17,8 @@ TIMED = (
 # These targets start programs. They run apart, because Swift Testing's watch over exit tests takes the first dead
 # child of any kind for its own, and waits for ever behind one that is not.
 SPAWNING = ("IdentityTests", "LocalDeploymentTests", "ChaosTests", "ObjectStorageTests", "SealingTests")
-# This target starts a federation for nearly every test. One runs at a time, so that each finds the machine free.
+# This target starts a federation for nearly every test. They wait most of the time, but many at once would starve each
+# other, so the stage has a width.
 FEDERATIONS = ("IntegrationTests",)
 
 
@@ -27,6 +30,8 @@ class SwiftStage:
     excluded: str
     is_parallel: bool
     limit_seconds: float = 1800
+    # The most tests that a parallel stage runs at a time. None sets no bound.
+    width: int | None = None
 
 
 @dataclass(frozen=True)
@@ -51,9 +56,10 @@ def _outside(targets: tuple[str, ...]) -> str:
 
 # A stage is defined by what it leaves out. A second --filter would add to the user's filter instead of narrowing it.
 STAGES: tuple[Stage, ...] = (
-    SwiftStage("units", excluded=_inside(TIMED + SPAWNING + FEDERATIONS), is_parallel=True),
+    SwiftStage("units", excluded=_inside(COMPUTING + TIMED + SPAWNING + FEDERATIONS), is_parallel=True),
+    SwiftStage("computing", excluded=_outside(COMPUTING), is_parallel=True),
     SwiftStage("timed", excluded=_outside(TIMED), is_parallel=False),
     SwiftStage("spawning", excluded=_outside(SPAWNING), is_parallel=True),
-    SwiftStage("integration", excluded=_outside(FEDERATIONS), is_parallel=False, limit_seconds=3600),
+    SwiftStage("integration", excluded=_outside(FEDERATIONS), is_parallel=True, limit_seconds=3600, width=3),
     PytestStage("pytest", folders=("Tests/EndToEnd", "Tests/Tools")),
 )

@@ -20,6 +20,7 @@ BUILD_STEP = Step("build", checks.build, CODE, limit_minutes=240)
 STEPS: tuple[Step, ...] = (
     BUILD_STEP,
     Step("units", partial(checks.tests, stage="units"), PAGES_TOO, needs=_CLIENTS),
+    Step("computing", partial(checks.tests, stage="computing"), CODE),
     Step("timed", partial(checks.tests, stage="timed"), PAGES_TOO, needs=_CLIENTS),
     Step("spawning", partial(checks.tests, stage="spawning"), CODE, needs=_RELEASES),
     Step("integration", partial(checks.tests, stage="integration"), PAGES_TOO, needs=_RELEASES),
