@@ -18,7 +18,6 @@ parser.add_argument("--event-stream-version", choices=["6.3"], required=True)
 parser.add_argument("--skip", required=True)
 parser.add_argument("--filter", default="")
 parser.add_argument("--no-parallel", action="store_true")
-parser.add_argument("--experimental-maximum-parallelization-width", dest="width")
 arguments = parser.parse_args()
 
 
@@ -64,8 +63,7 @@ plan = {
 for identifier in plan:
     write("test", {"kind": "function", "id": identifier})
     with Path("played").open("a") as played:
-        mode = ["serial"] if arguments.no_parallel else ["parallel", arguments.width]
-        print(identifier.partition(".")[0], *filter(None, mode), file=played)
+        print(identifier.partition(".")[0], "serial" if arguments.no_parallel else "parallel", file=played)
 statuses = [play(identifier, action) for identifier, action in plan.items()]
 event("runEnded")
 sys.exit(max(statuses, default=69))

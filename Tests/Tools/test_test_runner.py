@@ -79,8 +79,19 @@ def test_each_test_runs_once_in_the_mode_of_its_stage(project: Project) -> None:
         "RaftTests parallel",
         "PeeringTests serial",
         "IdentityTests parallel",
-        "IntegrationTests parallel 3",
+        "IntegrationTests serial",
     ]
+
+
+def test_long_suites_run_when_a_filter_or_their_stage_names_them(project: Project) -> None:
+    project.plan({**ONE_IN_EACH_STAGE, "IntegrationTests.BackupTests/restores()": "fail"})
+    status, output = project.run()
+    assert status == 0
+    assert "'make verify' adds the stage integration-long" in output
+    for arguments in (["--filter", "restores"], ["--only", "integration-long"]):
+        status, output = project.run(*arguments)
+        assert status == 1
+        assert "\n0 passed, 1 failed, " in output
 
 
 def test_a_filter_keeps_the_modes(project: Project) -> None:

@@ -12,7 +12,7 @@ from test_runner.report import account
 from test_runner.results import Result, Verdict, closing_line
 from test_runner.skips import ALLOWED_SKIPS, is_ci, read_allowed_skips, refuse_skip
 from test_runner.stage_run import SWIFT_TESTS, Settings, run_stage
-from test_runner.stages import STAGES, SwiftStage
+from test_runner.stages import LONG_STAGE, STAGES, SwiftStage
 
 _LOGS = Path(".build/test-logs")
 _KEPT_LOGS = 30
@@ -31,9 +31,7 @@ def _parser() -> argparse.ArgumentParser:
         metavar="REGEX",
         help="run the tests whose identifier matches, as Target.Suite/function or path.py::function",
     )
-    parser.add_argument(
-        "--only", type=options.names_among(names), default=names, metavar="STAGE,...", help=", ".join(names)
-    )
+    parser.add_argument("--only", type=options.names_among(names), metavar="STAGE,...", help=", ".join(names))
     parser.add_argument("--strict", action="store_true", help="fail for skips that are not allowed, as with CI set")
     parser.add_argument("--limit", type=options.seconds, metavar="SECONDS", help="another time limit for each stage")
     return parser
@@ -52,7 +50,10 @@ def _new_log() -> Path:
 def main() -> int:
     parser = _parser()
     arguments = parser.parse_args()
-    stages = [stage for stage in STAGES if stage.name in arguments.only]
+    is_long_stage_left_out = not arguments.only and not arguments.filter
+    stages = [stage for stage in STAGES if not arguments.only or stage.name in arguments.only]
+    if is_long_stage_left_out:
+        stages.remove(LONG_STAGE)
     needs_swift = any(isinstance(stage, SwiftStage) for stage in stages)
     if needs_swift and not (arguments.build / SWIFT_TESTS).is_file():
         parser.error(f"there is no {arguments.build / SWIFT_TESTS}; 'make test' and 'make build-tests' build the tests")
@@ -82,6 +83,8 @@ def main() -> int:
     lines = list(account(results, settings))
     if is_filter_idle:
         lines.append(f"error: no test matches '{settings.filter}'; name a target, a suite, a function or a Python file")
+    if is_long_stage_left_out:
+        lines.append(f"'make verify' adds the stage {LONG_STAGE.name} and the tests of the proof tools.")
     lines.append(closing_line(results))
     with settings.log.open("a") as log:
         print(*lines, sep="\n", file=log)

@@ -81,8 +81,6 @@ def _swift_command(stage: SwiftStage, settings: Settings, events: Path) -> list[
         command += ["--filter", settings.filter]
     if not stage.is_parallel:
         command.append("--no-parallel")
-    if stage.width:
-        command += ["--experimental-maximum-parallelization-width", str(stage.width)]
     return command
 
 

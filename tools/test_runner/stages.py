@@ -17,9 +17,34 @@ TIMED = (
 # These targets start programs. They run apart, because Swift Testing's watch over exit tests takes the first dead
 # child of any kind for its own, and waits for ever behind one that is not.
 SPAWNING = ("IdentityTests", "LocalDeploymentTests", "ChaosTests", "ObjectStorageTests", "SealingTests")
-# This target starts a federation for nearly every test. They wait most of the time, but many at once would starve each
-# other, so the stage has a width.
+# This target starts a federation for nearly every test. One runs at a time, so that each finds the machine free.
 FEDERATIONS = ("IntegrationTests",)
+# These suites of that target take half a minute or more each, or put nodes under a load that the unoptimized programs
+# cannot carry on slow cores. `make verify` runs them, and so does a filter that names them.
+LONG_SUITES = tuple(
+    rf"IntegrationTests\.{name}Tests"
+    for name in (
+        "Algorithm",
+        "AuditCommand",
+        "Backup",
+        "Cause",
+        "Certificate",
+        "DestructionScan",
+        "Drill",
+        "Hostile",
+        "NodeLimit",
+        "Operator",
+        "RateLimit",
+        "Recovery",
+        "Renewal",
+        "ReportAndAnomaly",
+        "Restart",
+        "RollingRestart",
+        "Seal",
+        "TopologyChange",
+        "Upgrade",
+    )
+)
 
 
 @dataclass(frozen=True)
@@ -30,8 +55,6 @@ class SwiftStage:
     excluded: str
     is_parallel: bool
     limit_seconds: float = 1800
-    # The most tests that a parallel stage runs at a time. None sets no bound.
-    width: int | None = None
 
 
 @dataclass(frozen=True)
@@ -47,12 +70,14 @@ Stage = SwiftStage | PytestStage
 
 
 def _inside(targets: tuple[str, ...]) -> str:
-    return rf"^(?:{'|'.join(targets)})\."
+    return rf"^(?:{'|'.join(targets)})\b"
 
 
 def _outside(targets: tuple[str, ...]) -> str:
-    return rf"^(?!(?:{'|'.join(targets)})\.)"
+    return rf"^(?!(?:{'|'.join(targets)})\b)"
 
+
+LONG_STAGE = SwiftStage("integration-long", excluded=_outside(LONG_SUITES), is_parallel=False, limit_seconds=3600)
 
 # A stage is defined by what it leaves out. A second --filter would add to the user's filter instead of narrowing it.
 STAGES: tuple[Stage, ...] = (
@@ -60,6 +85,7 @@ STAGES: tuple[Stage, ...] = (
     SwiftStage("computing", excluded=_outside(COMPUTING), is_parallel=True),
     SwiftStage("timed", excluded=_outside(TIMED), is_parallel=False),
     SwiftStage("spawning", excluded=_outside(SPAWNING), is_parallel=True),
-    SwiftStage("integration", excluded=_outside(FEDERATIONS), is_parallel=True, limit_seconds=3600, width=3),
+    SwiftStage("integration", excluded=f"{_outside(FEDERATIONS)}|{_inside(LONG_SUITES)}", is_parallel=False),
+    LONG_STAGE,
     PytestStage("pytest", folders=("Tests/EndToEnd", "Tests/Tools")),
 )

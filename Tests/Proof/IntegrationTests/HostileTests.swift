@@ -30,11 +30,10 @@ struct HostileTests {
             // How long a call takes is for claviger-bench to judge, on a machine that does nothing else.
             var promise = HostileReport.Promise()
             promise.longestCallMilliseconds = 20_000
-            let inputs = cases(4000, quick: 800)
-            let report = try await HostileRun(setup, inputs: inputs, seed: seed, promise: promise).run()
+            let report = try await HostileRun(setup, inputs: 4000, seed: seed, promise: promise).run()
             #expect(report.broken.isEmpty, "\(report.broken)")
             for attack in report.attacks {
-                #expect(attack.inputs >= inputs)
+                #expect(attack.inputs >= 4000)
                 for kind in attack.kinds { #expect(kind.inputs > 0, "\(attack.port): \(kind.kind)") }
             }
             #expect(LocalFederation.isReady(try federation.node(name)))
