@@ -1,4 +1,6 @@
 import Audit
+import Glibc
+import TestSupport
 import Testing
 
 @Suite("The files of an audit log")
@@ -50,6 +52,39 @@ struct AuditFileTests {
         try fixture.tamper(file, "PRAGMA writable_schema = ON; UPDATE sqlite_master SET \(change) WHERE name = 'chain'")
         #expect(try await fixture.write(3..<4).sequence == 4)
         #expect(try fixture.verify().records == 4)
+    }
+
+    @Test("No record is accepted while the open file is away, and the log goes on when it is back")
+    func movedWhileOpen() async throws {
+        let log = try fixture.open()
+        try await log.append(3..<4)
+        try #require(rename(file, file + ".away") == 0)
+        let error = await #expect(throws: AuditError.self) { try await log.append(4..<5) }
+        #expect(error?.description.contains("was moved or deleted") == true)
+        #expect(log.isDegraded)
+        try #require(rename(file + ".away", file) == 0)
+        #expect(await eventually { !log.isDegraded })
+        let head = try await log.append(5..<6)
+        log.close()
+        // The record that tells of the refusal stands between the two.
+        #expect(head.sequence == 6)
+        #expect(try fixture.verify().records == 6)
+    }
+
+    @Test("A start without the files makes no new one under the name of a missing one")
+    func movedWhileClosed() throws {
+        try #require(rename(file, file + ".away") == 0)
+        #expect(throws: AuditError.self) { _ = try fixture.open() }
+        #expect(try fixture.files().isEmpty)
+    }
+
+    @Test("The log of another node is refused with that node's name")
+    func otherNode() throws {
+        fixture.configuration = AuditConfiguration(directory: fixture.directory, node: "eu-north", region: "north")
+        fixture.configuration.reserve = 0
+        let error = #expect(throws: AuditError.self) { _ = try fixture.open() }
+        #expect(error?.description.contains("it belongs to node eu-west") == true)
+        #expect(try fixture.verify().records == 3)
     }
 
     @Test("Numbers at the ends of their range are damage", arguments: [Int64.min + 1, Int64.max - 3])

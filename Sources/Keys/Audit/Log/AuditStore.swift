@@ -1,3 +1,5 @@
+import Glibc
+
 /// The files of a log as its writer holds them: the newest one open, and the head of the chain.
 final class AuditStore {
     private let configuration: AuditConfiguration
@@ -17,7 +19,16 @@ final class AuditStore {
         try directory.create()
         self.lock = try AuditLock(directory: configuration.directory)
         self.note = AuditHeadFile(directory: configuration.directory, system: configuration.system)
+        // A new file would take the name of the missing one, which could then not be put back.
+        if let noted = note.read(), noted.sequence > 0, try directory.files().isEmpty {
+            throw AuditError.damaged(path: directory.path, reason: "record \(noted.sequence) was durable and is gone")
+        }
         (self.file, self.head) = try Self.openNewest(directory, configuration)
+        guard file.header.node == configuration.node else {
+            throw AuditError.cannotOpen(
+                path: file.path,
+                reason: "it belongs to node \(file.header.node); put back the audit files of \(configuration.node)")
+        }
         try directory.sync()
         try checkNote()
     }
@@ -33,6 +44,7 @@ final class AuditStore {
 
     /// Makes rows that follow the head durable and moves the head.
     func append(_ rows: AuditRows) throws {
+        try requireFileInPlace()
         try file.append(rows, hook: configuration.commitHook)
         head = rows.head
         note.write(head)
@@ -61,6 +73,7 @@ final class AuditStore {
     /// Looks at the disk again after a failure. Rows whose commit was in doubt may be there; none that succeeded may be
     /// gone.
     func reopen() throws {
+        try requireFileInPlace()
         file.abandon()
         let (file, found) = try Self.openNewest(directory, configuration)
         self.file = file
@@ -81,6 +94,12 @@ final class AuditStore {
             file.abandon()
         }
         if head.sequence > 0 { note.write(head, synced: true) }
+    }
+
+    /// SQLite goes on writing to a file that was deleted or moved, where nobody would find the records.
+    private func requireFileInPlace() throws(AuditError) {
+        guard access(file.path, F_OK) != 0, errno == ENOENT else { return }
+        throw .unavailable("\(file.path) was moved or deleted; put it back")
     }
 
     private func rotate() throws {
