@@ -117,6 +117,13 @@ extension Diagnosis {
     private mutating func examineVersions(_ health: FederationHealth) {
         let versions = Set(health.nodes.filter(\.hasAnswered).map(\.version)).sorted()
         guard !versions.isEmpty else { return }
+        // Such a node looks well until the next command of a group reaches it.
+        for node in health.nodes where node.hasAnswered && node.highestLevel < health.featureLevel {
+            add(
+                .failure, .version, node.name,
+                "version \(node.version) does not know feature level \(health.featureLevel), so its replicas stop",
+                advice: "start the newer program there again")
+        }
         let text = "nodes run \(versions.joined(separator: " and ")) at feature level \(health.featureLevel)"
         let isDue = health.nodes.allSatisfy { $0.hasAnswered && $0.highestLevel > health.featureLevel }
         add(

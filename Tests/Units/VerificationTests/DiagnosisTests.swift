@@ -106,6 +106,13 @@ import Verification
         #expect(diagnosis.findings.map(\.severity) == [.ok, .warning, .warning])
     }
 
+    @Test("A program that does not know the federation's level is a failure") func outdated() {
+        var nodes = health().nodes
+        for index in 1..<3 { nodes[index].highestLevel = 2 }
+        let upgraded = FederationHealth(nodes: nodes, groups: health().groups, featureLevel: 2)
+        #expect(complaints(upgraded) == ["failure version n0"])
+    }
+
     @Test("Older programs and an unfinished upgrade are notes") func versions() {
         #expect(complaints { $0.host = nil } == ["note version n0"])
         #expect(complaints { $0.version = "0.1.0" } == ["note version federation"])

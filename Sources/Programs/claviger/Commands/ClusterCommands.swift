@@ -65,7 +65,12 @@ struct ClusterCommand: ParsableCommand {
 
         private func summary(_ result: Result) -> String {
             guard result.featureLevel > result.formerLevel else {
-                return "feature level \(result.formerLevel) is in force, and there is nothing more to switch on"
+                // A node of an older release answers so while others already know a higher level.
+                let highest = result.nodes.compactMap(\.featureLevel).max() ?? 0
+                let rest =
+                    highest > result.formerLevel
+                    ? "level \(highest) needs the new program on every node" : "there is nothing more to switch on"
+                return "feature level \(result.formerLevel) is in force, and \(rest)"
             }
             return dryRun
                 ? "feature level \(result.formerLevel) is in force, \(result.featureLevel) can be switched on"
