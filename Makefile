@@ -148,21 +148,22 @@ up: quick-programs ## start the local federation
 	$(QUICK)/claviger local up --topology $(TOPOLOGY)
 
 # Either build controls a federation that the other one started.
-CLAVIGER = $(firstword $(wildcard $(QUICK)/claviger) $(BIN)/claviger)
+CLAVIGER = $(or $(firstword $(wildcard $(QUICK)/claviger $(BIN)/claviger)),$(error nothing is built yet; run 'make up'))
 
 down: ## stop the local federation
 	$(CLAVIGER) local down
 
 status: ## show the local federation
-	$(CLAVIGER) local status --topology $(TOPOLOGY)
+	$(CLAVIGER) local status $(if $(filter file,$(origin TOPOLOGY)),,--topology $(TOPOLOGY))
 
 # etcd/raft's files are not part of the project. A folder that somebody names must exist; the default need not.
 ETCD_SCENARIOS = $(if $(filter file,$(origin DIR)),$(wildcard $(DIR)),$(DIR))
 
 conformance: deps ## replay our consensus scenarios, and those of etcd/raft from DIR
+	$(if $(ETCD_SCENARIOS),@test -d '$(DIR)' || { echo "conformance: DIR=$(DIR) is no folder"; exit 2; })
 	tools/build quick claviger-sim
 	$(if $(ETCD_SCENARIOS),,@echo "conformance: $(DIR) is missing, so etcd/raft's scenarios are left out; set DIR to add them")
-	$(QUICK)/claviger-sim conformance $(addprefix --dir ,$(ETCD_SCENARIOS) $(SCENARIOS))
+	$(QUICK)/claviger-sim conformance $(if $(ETCD_SCENARIOS),--dir '$(ETCD_SCENARIOS)') --dir $(SCENARIOS)
 
 # What was built: programs do not know it by themselves.
 COMMIT := git describe --always --dirty --abbrev=12 2>/dev/null || echo unknown

@@ -2,6 +2,7 @@
 
 import json
 import os
+import select
 import shlex
 import signal
 import subprocess
@@ -157,6 +158,18 @@ def test_an_interrupt_leaves_no_process(project: Project) -> None:
     assert process.returncode == 130
     assert output.endswith("\n1 passed, 1 failed, 0 skipped\n")
     assert project.survivors() == []
+
+
+def test_a_killed_runner_takes_its_stage_along(project: Project) -> None:
+    project.plan({})
+    project.write(".build/debug/clavigerPackageTests.xctest", "#!/bin/sh\nexec 3> alive\nexec sleep 600\n")
+    os.mkfifo(project.root / "alive")
+    runner = project.start("--only", "units")
+    with (project.root / "alive").open() as alive:
+        runner.kill()
+        runner.wait()
+        # The pipe reaches its end when the stage's process is gone.
+        assert select.select([alive], [], [], 60)[0] == [alive]
 
 
 def test_a_detached_process_ends_with_its_stage(project: Project) -> None:

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from types import FrameType
 
+_PR_SET_PDEATHSIG = 1
 _PR_SET_CHILD_SUBREAPER = 36
 _POLL_SECONDS = 0.02
 _KILL_SECONDS = 5
@@ -81,6 +82,7 @@ class Supervisor:
                     stderr=output,
                     env={**os.environ, **environment},
                     start_new_session=True,
+                    preexec_fn=_end_with_parent,
                 )
             except OSError as error:
                 output.write(f"{command[0]} cannot be started: {error.strerror}\n".encode())
@@ -112,6 +114,11 @@ class Supervisor:
                 with contextlib.suppress(ProcessLookupError, PermissionError):
                     os.kill(child, signal.SIGKILL)
             time.sleep(_POLL_SECONDS)
+
+
+def _end_with_parent() -> None:
+    """Runs in the child. After a SIGKILL of the supervisor, the next run must not find this command still at work."""
+    ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGTERM, 0, 0, 0)
 
 
 def _signal_group(group: int, number: int) -> bool:

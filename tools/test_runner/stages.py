@@ -69,12 +69,16 @@ class PytestStage:
 Stage = SwiftStage | PytestStage
 
 
+# Swift's regular expressions see no word boundary at a dot between letters.
+_NAME_END = r"(?:[./]|$)"
+
+
 def _inside(targets: tuple[str, ...]) -> str:
-    return rf"^(?:{'|'.join(targets)})\b"
+    return rf"^(?:{'|'.join(targets)}){_NAME_END}"
 
 
 def _outside(targets: tuple[str, ...]) -> str:
-    return rf"^(?!(?:{'|'.join(targets)})\b)"
+    return rf"^(?!(?:{'|'.join(targets)}){_NAME_END})"
 
 
 LONG_STAGE = SwiftStage("integration-long", excluded=_outside(LONG_SUITES), is_parallel=False, limit_seconds=3600)
