@@ -39,7 +39,9 @@ struct LifecycleCommandTests {
             try await run("key schedule-destroy \(key) --version 1", code: 1, says: "--even-if-used")
             try await run("key schedule-destroy \(key) --version 1 --even-if-used", says: "pending destruction")
             try await run("key compromise \(key) --version 1", says: "COMPROMISED")
-            #expect(try await client.describeKey(key).versions[0].compromised >= versions[0].deactivated)
+            // Another process made the change, so only a confirmed read is sure to show it.
+            let compromised = try await client.describeKey(key, confirmed: true)
+            #expect(compromised.versions[0].compromised >= versions[0].deactivated)
             let waiting = try await client.receipt(for: key, version: 1)
             #expect(waiting.destroyAfter - waiting.unusableSince == 30 * 86_400_000 && waiting.destroyed == 0)
             try await run("placement configure eu --backup-retention 2d", says: "2d")

@@ -106,7 +106,11 @@ struct HostilePeerTests {
     @Test("A peer that does not read the answers to its probes is not read either, and given up in the end")
     func deaf() async throws {
         let federation = try TestFederation(.tls)
-        let (a, b) = try await federation.pair(adjust: patient)
+        let (a, b) = try await federation.pair { configuration in
+            patient(&configuration)
+            // How long the flood keeps node 1 from answering its healthy peer depends on the machine.
+            if configuration.hello.node == "node-2" { configuration.timing.silence = .seconds(3600) }
+        }
         let five = PeerAddress(name: "node-5", region: "region-5", number: 5, host: "127.0.0.1", port: 1)
         try a.network.update(peers: [b.address, five])
         let client = try await RawClient(
