@@ -1,5 +1,6 @@
 import Cluster
 import KeyModel
+import KeyReplication
 import Raft
 
 /// Operators who change their minds about the topology, also before the last change is complete.
@@ -137,9 +138,19 @@ extension SimulatedFederation {
         record(.management, node, "should be at \(host)")
         // The others learn of the new host by the directory, which needs a majority without this node for that.
         let hasDeadMember = target.dead.contains { target.directory.node(UInt16($0))?.isRemoved == false }
-        guard random.draw(below: 2) == 0, !hasDeadMember else { return }
+        let others = staying.filter { $0 != node.number }
+        guard random.draw(below: 2) == 0, !hasDeadMember, knowEachOther(others) else { return }
         node.file = target.endpoints
         crash(node, isSeen: true, restartAfter: 300_000_000)
+    }
+
+    /// Whether each of these nodes has applied the present addresses of all of them. The leader's directory does not
+    /// show that: a node that missed the last move would reach nobody after the next one.
+    private func knowEachOther(_ numbers: [Int]) -> Bool {
+        numbers.allSatisfy { number in
+            let state = node(number).directory.state
+            return numbers.allSatisfy { state.node(UInt16($0))?.endpoints == target.endpoints[$0 - 1] }
+        }
     }
 
     func isRegistered(_ number: Int) -> Bool {

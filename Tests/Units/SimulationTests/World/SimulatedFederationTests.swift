@@ -59,6 +59,11 @@ struct SimulatedFederationTests {
         #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation))")
     }
 
+    @Test("A second machine moves only when the other nodes know where the first one went") func secondMove() {
+        let result = SeedRun.result(of: 52955)
+        #expect(result.violation == nil, "\(String(describing: result.violation))")
+    }
+
     /// What each kind of reconfiguration must bring about.
     static let changes: [(fault: Faults, events: [RareEvent])] = [
         (
