@@ -28,13 +28,16 @@ struct ShardClockTests {
 
     @Test(
         "Time that the machine sleeps counts, so that old state is not taken for fresh after it",
-        .enabled(if: canMoveClocks, "SKIPPED: no time namespaces here"))
-    func countsSleep() {
+        .enabled(if: canMoveClocks, "SKIPPED: no time namespaces here; allow user namespaces"))
+    func countsSleep() throws {
+        // From another user namespace, this process's entry in /proc cannot be followed.
+        let program = try #require(realpath("/proc/self/exe", nil))
+        defer { free(program) }
         let floor = monotonicNanoseconds() + Self.slept * 1_000_000_000
         var arguments = [Self.unshare]
         if geteuid() != 0 { arguments += ["--user", "--map-root-user"] }
         arguments += ["--time", "--fork", "--boottime", "\(Self.slept)"]
-        arguments += ["/usr/bin/env", "\(Self.variable)=\(floor)", "/proc/\(getpid())/exe"]
+        arguments += ["/usr/bin/env", "\(Self.variable)=\(floor)", String(cString: program)]
         arguments += ["--testing-library", "swift-testing", "--filter", "ShardClockTests/isAhead"]
         let words = arguments.map { strdup($0) } + [nil]
         defer { for word in words { free(word) } }
