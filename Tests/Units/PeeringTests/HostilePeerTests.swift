@@ -9,16 +9,14 @@ import Wire
 /// Strangers and broken peers at the TLS port, with a healthy pair beside them.
 @Suite("Hostile peers", .timeLimit(.minutes(1)))
 struct HostilePeerTests {
-    /// The product's own bound for a silent link. Under the short one of other suites a busy machine, or a flood that
-    /// keeps the node's thread for a moment, ends the healthy pair too.
-    private func patient(_ configuration: inout PeeringConfiguration) {
-        configuration.timing.silence = PeeringTiming().silence
-    }
-
     /// Runs `body` against node 1 of a healthy pair, then checks that the pair never noticed.
-    private func beside(_ body: (TestFederation, TestNode, Int) async throws -> Void) async throws {
+    private func beside(
+        handshake: Duration? = nil, _ body: (TestFederation, TestNode, Int) async throws -> Void
+    ) async throws {
         let federation = try TestFederation(.tls)
-        let (a, b) = try await federation.pair(adjust: patient)
+        let (a, b) = try await federation.pair { configuration in
+            if let handshake { configuration.timing.handshake = handshake }
+        }
         try a.network.update(peers: [
             b.address, PeerAddress(name: "node-5", region: "region-5", number: 5, host: "127.0.0.1", port: 1),
         ])
@@ -60,7 +58,7 @@ struct HostilePeerTests {
 
     @Test("Noise instead of TLS is closed and counted")
     func noise() async throws {
-        try await beside { _, node, port in
+        try await beside(handshake: .seconds(2)) { _, node, port in
             for count in [1, 5, 100, 10_000] {
                 let client = try await RawClient(port: port)
                 await client.send((0..<count).map { _ in UInt8.random(in: 0...255) })
@@ -73,7 +71,7 @@ struct HostilePeerTests {
 
     @Test("A silent connection is closed after the handshake's time, before and after TLS")
     func silent() async throws {
-        try await beside { federation, node, port in
+        try await beside(handshake: .seconds(2)) { federation, node, port in
             let plain = try await RawClient(port: port)
             let secured = try await RawClient(port: port, tls: try client(of: federation.issuer))
             _ = try await plain.ended()
@@ -85,11 +83,8 @@ struct HostilePeerTests {
     @Test("A crowd of silent connections keeps no peer out")
     func crowd() async throws {
         let federation = try TestFederation(.tls)
-        let adjust = { (configuration: inout PeeringConfiguration) in
-            configuration.timing.handshake = .seconds(3600)
-            configuration.limits.pendingHandshakes = 4
-        }
-        let (a, b) = (try federation.node(1, adjust: adjust), try federation.node(2))
+        let a = try federation.node(1) { $0.limits.pendingHandshakes = 4 }
+        let b = try federation.node(2)
         try await a.start()
         let port = try #require(a.network.localPort)
         var crowd: [RawClient] = []
@@ -107,9 +102,8 @@ struct HostilePeerTests {
     func deaf() async throws {
         let federation = try TestFederation(.tls)
         let (a, b) = try await federation.pair { configuration in
-            patient(&configuration)
-            // How long the flood keeps node 1 from answering its healthy peer depends on the machine.
-            if configuration.hello.node == "node-2" { configuration.timing.silence = .seconds(3600) }
+            // How long the flood keeps node 1 from answering node 2 depends on the machine, so only node 1 gives up.
+            if configuration.hello.node == "node-1" { configuration.timing.silence = PeeringTiming().silence }
         }
         let five = PeerAddress(name: "node-5", region: "region-5", number: 5, host: "127.0.0.1", port: 1)
         try a.network.update(peers: [b.address, five])
@@ -229,7 +223,8 @@ struct HostilePeerTests {
 
     private func serverCertificate(_ port: Int, _ issuer: TestAuthority) async throws -> [UInt8] {
         let client = try await RawClient(port: port, tls: try client(of: issuer))
-        // The node ends the connection, once TLS is up, as one from a stranger.
+        await client.send(try opening())
+        // The node ends the connection as one from a stranger.
         _ = try await client.ended()
         return try #require(client.serverCertificate)
     }

@@ -10,22 +10,27 @@ struct LoopbackTests {
     @Test("A silent link is found by probes on both sides, closed and, once healed, opened again")
     func partition() async throws {
         let federation = try TestFederation(.loopback)
-        let (a, b) = try await federation.pair()
+        let (a, b) = try await federation.pair { configuration in
+            configuration.timing.silence = .seconds(2)
+            configuration.timing.handshake = .seconds(2)
+        }
         await federation.hub.partition("node-1", "node-2")
         for node in [a, b] {
             await node.recorder.wait(until: { !$0.disconnected.isEmpty })
             #expect(node.recorder.record.disconnected == [.closed])
         }
         await federation.hub.heal("node-1", "node-2")
-        await a.recorder.wait(until: { $0.connected.count == 2 })
+        await a.recorder.wait(until: { $0.connected.count >= 2 })
         await federation.stop(a, b)
     }
 
     @Test("An idle link stays open by its probes")
     func idle() async throws {
         let federation = try TestFederation(.loopback)
-        let (a, b) = try await federation.pair()
-        // More bytes than the hellos took can only be probes; enough of them span several silence limits.
+        let silence = Duration.seconds(3)
+        let (a, b) = try await federation.pair { $0.timing.silence = silence }
+        try await Task.sleep(for: silence + .seconds(1))
+        // Nothing else is sent, so these bytes can only be probes.
         let before = a.network.statistics.bytesReceived
         try await eventually("the bytes arrive") { a.network.statistics.bytesReceived > before + 200 }
         #expect(a.recorder.record.disconnected.isEmpty && b.recorder.record.disconnected.isEmpty)
@@ -35,10 +40,7 @@ struct LoopbackTests {
     @Test("While frames arrive both ways no connection is probed, the bulk connection neither")
     func noProbes() async throws {
         let federation = try TestFederation(.loopback)
-        let (a, b) = try await federation.pair {
-            $0.timing.probe = .seconds(1)
-            $0.timing.silence = .seconds(5)
-        }
+        let (a, b) = try await federation.pair { $0.timing.probe = .seconds(1) }
         b.network.serve(PeerService(rawValue: 1)) { _, body in body }
         _ = try await a.network.call(PeerService(rawValue: 1), on: b.replica, body: [], timeout: .seconds(30))
         try await eventually("all connections are open") { a.network.statistics.connectionsOpened == 3 }

@@ -1,5 +1,7 @@
 import Peering
 import Synchronization
+import TestSupport
+import Testing
 import Wire
 
 /// A delegate that remembers everything and can be waited on.
@@ -14,39 +16,16 @@ final class Recorder: PeerNetworkDelegate {
         var refusing: [String: String] = [:]
     }
 
-    private struct Waiter {
-        var condition: @Sendable (Record) -> Bool
-        var continuation: CheckedContinuation<Void, Never>
-    }
+    private let state = Mutex(Record())
 
-    private struct State {
-        var record = Record()
-        var waiters: [Waiter] = []
-    }
+    var record: Record { state.withLock { $0 } }
 
-    private let state = Mutex(State())
+    func change(_ body: (inout Record) -> Void) { state.withLock { body(&$0) } }
 
-    var record: Record { state.withLock { $0.record } }
-
-    func change(_ body: (inout Record) -> Void) {
-        let ready = state.withLock { state -> [Waiter] in
-            body(&state.record)
-            let ready = state.waiters.filter { $0.condition(state.record) }
-            state.waiters.removeAll { $0.condition(state.record) }
-            return ready
-        }
-        for waiter in ready { waiter.continuation.resume() }
-    }
-
-    func wait(until condition: @escaping @Sendable (Record) -> Bool) async {
-        await withCheckedContinuation { continuation in
-            let isReady = state.withLock { state in
-                if condition(state.record) { return true }
-                state.waiters.append(Waiter(condition: condition, continuation: continuation))
-                return false
-            }
-            if isReady { continuation.resume() }
-        }
+    /// Records a failure and returns when the time is up or the test is cancelled, so that no test waits for ever.
+    func wait(until condition: (Record) -> Bool, line: Int = #line) async {
+        let isReached = await eventually { condition(record) }
+        #expect(isReached, "the event that line \(line) waits for did not come")
     }
 
     func peerWillConnect(_ peer: PeerIdentity, hello: PeerHello) -> String? { record.refusing[peer.name] }

@@ -42,11 +42,13 @@ struct TestFederation: Sendable {
         issuer = try TestAuthority()
     }
 
+    /// No deadline passes within a test's time limit, so a busy machine breaks no connection. A test of a deadline sets
+    /// that one itself.
     static func configuration(_ number: UInt64, incarnation: UInt64 = 1) -> PeeringConfiguration {
         var timing = PeeringTiming()
-        timing.handshake = .milliseconds(500)
+        timing.handshake = .seconds(120)
         timing.probe = .milliseconds(50)
-        timing.silence = .milliseconds(600)
+        timing.silence = .seconds(120)
         timing.lastRetry = .milliseconds(100)
         return PeeringConfiguration(
             trustDomain: "claviger.test",
@@ -93,14 +95,17 @@ struct TestFederation: Sendable {
         }
     }
 
-    /// Two nodes that are connected to each other.
+    /// Two nodes whose connections are open in both directions. A handshake that is still under way could end after
+    /// the test has stopped the peer, and would then count as one more session.
     func pair(
         adjust: (inout PeeringConfiguration) -> Void = { _ in }
     ) async throws -> (TestNode, TestNode) {
         let (a, b) = (try node(1, adjust: adjust), try node(2, adjust: adjust))
         try await start([a, b])
-        await a.recorder.wait(until: { !$0.connected.isEmpty })
-        await b.recorder.wait(until: { !$0.connected.isEmpty })
+        for node in [a, b] {
+            await node.recorder.wait(until: { !$0.connected.isEmpty })
+            try await eventually("\(node.name) has both connections") { node.network.statistics.connectionsOpened >= 2 }
+        }
         return (a, b)
     }
 
