@@ -7,6 +7,7 @@ import re
 import signal
 import subprocess
 import sys
+import tempfile
 import time
 from pathlib import Path
 from typing import Any
@@ -18,6 +19,7 @@ parser.add_argument("--event-stream-version", choices=["6.3"], required=True)
 parser.add_argument("--skip", required=True)
 parser.add_argument("--filter", default="")
 parser.add_argument("--no-parallel", action="store_true")
+parser.add_argument("--experimental-maximum-parallelization-width", dest="width", default="parallel")
 arguments = parser.parse_args()
 
 
@@ -40,11 +42,17 @@ def play(test: str, action: str) -> int:
         place = {"fileID": "A/A.swift", "filePath": f"{Path.cwd()}/Tests/A.swift", "line": 8}
         issue = {"isFailure": action == "fail", "sourceLocation": place}
         event("issueRecorded", "fail", "Expectation failed: 1 == 2", testID=test, issue=issue)
+    if action == "overdue":
+        event(
+            "issueRecorded", "fail", "Time limit was exceeded: 60.000 seconds", testID=test, issue={"isFailure": True}
+        )
+    if action in ("hang", "fail"):
+        Path("folder").write_text(tempfile.mkdtemp())
     if action in ("hang", "leak"):
         node = subprocess.Popen(["sleep", "60"], start_new_session=True)
         Path("pids.new").write_text(f"{os.getpid()} {node.pid}")
         Path("pids.new").rename("pids")
-    if action == "hang":
+    if action in ("hang", "overdue"):
         time.sleep(60)
     if action == "crash":
         print("A.swift:8: Fatal error: boom", flush=True)
@@ -63,7 +71,7 @@ plan = {
 for identifier in plan:
     write("test", {"kind": "function", "id": identifier})
     with Path("played").open("a") as played:
-        print(identifier.partition(".")[0], "serial" if arguments.no_parallel else "parallel", file=played)
+        print(identifier.partition(".")[0], "serial" if arguments.no_parallel else arguments.width, file=played)
 statuses = [play(identifier, action) for identifier, action in plan.items()]
 event("runEnded")
 sys.exit(max(statuses, default=69))

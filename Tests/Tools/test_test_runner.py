@@ -1,13 +1,16 @@
 """The test runner, started as `make test` starts it, in a project of stand-ins."""
 
+import contextlib
 import json
 import os
 import select
 import shlex
+import shutil
 import signal
 import subprocess
 import sys
 import time
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -60,13 +63,21 @@ class Project:
         output = process.communicate(timeout=60)[0]
         return process.returncode, output
 
+    def temporary_folder(self) -> Path:
+        return Path((self.root / "folder").read_text())
+
     def survivors(self) -> list[str]:
         return [pid for pid in (self.root / "pids").read_text().split() if Path("/proc", pid).exists()]
 
 
 @pytest.fixture
-def project(tmp_path: Path) -> Project:
-    return Project(tmp_path.resolve())
+def project(tmp_path: Path) -> Iterator[Project]:
+    project = Project(tmp_path.resolve())
+    yield project
+    if (project.root / "folder").exists():
+        shutil.rmtree(project.temporary_folder(), ignore_errors=True)
+        with contextlib.suppress(OSError):
+            project.temporary_folder().parent.rmdir()
 
 
 def test_each_test_runs_once_in_the_mode_of_its_stage(project: Project) -> None:
@@ -93,6 +104,12 @@ def test_long_suites_run_when_a_filter_or_their_stage_names_them(project: Projec
         status, output = project.run(*arguments)
         assert status == 1
         assert "\n0 passed, 1 failed, " in output
+
+
+def test_only_the_integration_tests_take_the_number_of_federations(project: Project) -> None:
+    project.plan(ONE_IN_EACH_STAGE)
+    project.run("--only", "timed,integration", "--federations", "2")
+    assert (project.root / "played").read_text().splitlines() == ["PeeringTests serial", "IntegrationTests 2"]
 
 
 def test_a_filter_keeps_the_modes(project: Project) -> None:
@@ -148,7 +165,21 @@ def test_a_hang_is_ended_and_named(project: Project) -> None:
     assert project.survivors() == []
 
 
-def test_an_interrupt_leaves_no_process(project: Project) -> None:
+def test_a_test_that_ignores_its_own_time_limit_ends_its_stage(project: Project) -> None:
+    project.plan({"StorageTests.Log/waits()": "overdue"})
+    status, output = project.run("--only", "units", "--cancelled", "0.2")
+    assert status == 1
+    assert "Time limit was exceeded" in output
+    assert "still running: StorageTests.Log/waits()" in output
+
+
+def test_the_files_of_a_failed_test_stay(project: Project) -> None:
+    project.plan({"StorageTests.Log/appends()": "fail"})
+    project.run("--only", "units")
+    assert project.temporary_folder().is_dir()
+
+
+def test_an_interrupt_leaves_no_process_and_no_folder(project: Project) -> None:
     project.plan({**ONE_IN_EACH_STAGE, "StorageTests.Log/waits()": "hang"})
     process = project.start()
     while process.poll() is None and not (project.root / "pids").exists():
@@ -158,6 +189,7 @@ def test_an_interrupt_leaves_no_process(project: Project) -> None:
     assert process.returncode == 130
     assert output.endswith("\n1 passed, 1 failed, 0 skipped\n")
     assert project.survivors() == []
+    assert not project.temporary_folder().exists()
 
 
 def test_a_killed_runner_takes_its_stage_along(project: Project) -> None:

@@ -34,6 +34,20 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument("--only", type=options.names_among(names), metavar="STAGE,...", help=", ".join(names))
     parser.add_argument("--strict", action="store_true", help="fail for skips that are not allowed, as with CI set")
     parser.add_argument("--limit", type=options.seconds, metavar="SECONDS", help="another time limit for each stage")
+    parser.add_argument(
+        "--cancelled",
+        type=options.seconds,
+        default=120,
+        metavar="SECONDS",
+        help="end a stage when a test still runs so long after its own time limit (default: %(default)s)",
+    )
+    parser.add_argument(
+        "--federations",
+        type=int,
+        choices=range(1, 5),
+        default=1,
+        help="how many integration tests run at a time (default: %(default)s)",
+    )
     return parser
 
 
@@ -62,7 +76,14 @@ def main() -> int:
     except ValueError as error:
         parser.error(str(error))
     is_strict = arguments.strict or is_ci(os.environ)
-    settings = Settings(build=arguments.build, log=_new_log(), filter=arguments.filter, limit_seconds=arguments.limit)
+    settings = Settings(
+        build=arguments.build,
+        log=_new_log(),
+        filter=arguments.filter,
+        limit_seconds=arguments.limit,
+        cancelled_seconds=arguments.cancelled,
+        federations=arguments.federations,
+    )
     supervisor = Supervisor(grace_seconds=_GRACE_SECONDS)
 
     print(f"Testing {settings.build}, with the log in {settings.log}")

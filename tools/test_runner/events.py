@@ -1,6 +1,7 @@
 """Follows a file of JSON lines in which a test framework tells what happens."""
 
 import json
+import time
 from abc import ABC, abstractmethod
 from pathlib import Path
 from typing import Any
@@ -18,6 +19,8 @@ class EventReader(ABC):
         self.planned: set[str] = set()
         self.running: dict[str, float] = {}
         self.results: dict[str, Result] = {}
+        # When the tests that have exceeded their own time limit were heard of, by `time.monotonic`.
+        self.timed_out: dict[str, float] = {}
         self.has_ended = False
         self.unreadable_lines = 0
         self._offset = 0
@@ -36,6 +39,11 @@ class EventReader(ABC):
             except (ValueError, LookupError, TypeError):
                 self.unreadable_lines += 1
         return bool(lines)
+
+    def is_stuck(self, grace_seconds: float) -> bool:
+        """Returns whether a test still runs long after its time limit. A limit cancels it, which it may not notice."""
+        now = time.monotonic()
+        return any(test in self.running and now - since > grace_seconds for test, since in self.timed_out.items())
 
     @abstractmethod
     def take(self, record: dict[str, Any]) -> None:

@@ -31,7 +31,7 @@ class Ending:
 
     def __str__(self) -> str:
         if self.is_overdue:
-            return f"was ended at its time limit, after {duration(self.seconds)}"
+            return f"was ended at a time limit, after {duration(self.seconds)}"
         if self.status < 0:
             return f"died of signal {-self.status} ({signal.strsignal(-self.status)})"
         return f"ended with status {self.status}"
@@ -70,8 +70,12 @@ class Supervisor:
         limit_seconds: float,
         environment: Mapping[str, str],
         watch: Callable[[], None] = lambda: None,
+        is_stuck: Callable[[], bool] = lambda: False,
     ) -> Ending:
-        """Appends the command's output to the log, and calls `watch` often while it runs."""
+        """Appends the command's output to the log, and calls `watch` often while it runs.
+
+        The command is overdue after `limit_seconds`, or as soon as `is_stuck` says so.
+        """
         began = time.monotonic()
         with log.open("ab", buffering=0) as output:
             try:
@@ -93,7 +97,7 @@ class Supervisor:
                 time.sleep(_POLL_SECONDS)
                 _reap(process)
                 watch()
-                is_overdue = process.returncode is None and time.monotonic() - began > limit_seconds
+                is_overdue = process.returncode is None and (time.monotonic() - began > limit_seconds or is_stuck())
         finally:
             self._end_all(process)
         status = -signal.SIGKILL if process.returncode is None else process.returncode

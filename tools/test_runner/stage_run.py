@@ -3,6 +3,7 @@
 import os
 import re
 import shlex
+import shutil
 import tempfile
 from dataclasses import dataclass
 from pathlib import Path
@@ -33,19 +34,35 @@ class Settings:
     filter: str
     # Without a limit here, each stage has its own.
     limit_seconds: float | None
+    # A test that has exceeded its own time limit may clean up for so long.
+    cancelled_seconds: float
+    # So many tests that start a federation run at a time.
+    federations: int
 
 
 def run_stage(stage: Stage, settings: Settings, supervisor: Supervisor) -> list[Result]:
     if isinstance(stage, PytestStage) and not Path(PYTHON).exists():
         comment = f"SKIPPED: there is no {PYTHON}; make deps-python"
         return [Result(stage.name, f"stage {stage.name}", Verdict.SKIPPED, detail=comment, is_test=False)]
+    # The path is short, because that of a socket has at most 107 bytes.
+    scratch = Path(tempfile.mkdtemp(prefix="claviger-", dir="/tmp"))
+    scratch.chmod(0o755)
+    results = _run(stage, settings, supervisor, scratch)
+    has_failure = any(result.is_test and result.verdict is Verdict.FAILED for result in results)
+    # A failed test may have kept its files for a look. An interrupted one could not remove them.
+    if not has_failure or not any(scratch.iterdir()):
+        shutil.rmtree(scratch, ignore_errors=True)
+    return results
+
+
+def _run(stage: Stage, settings: Settings, supervisor: Supervisor, scratch: Path) -> list[Result]:
     with tempfile.TemporaryDirectory(prefix="claviger-events-") as folder:
         path = Path(folder, "events.jsonl")
         events: EventReader
         if isinstance(stage, SwiftStage):
             events = SwiftEvents(stage.name, path)
             command = _swift_command(stage, settings, path)
-            environment = {}
+            environment = {"TMPDIR": str(scratch)}
         else:
             events = PytestEvents(stage.name, path)
             command = _pytest_command(stage, settings, path)
@@ -59,6 +76,7 @@ def run_stage(stage: Stage, settings: Settings, supervisor: Supervisor) -> list[
             limit_seconds=settings.limit_seconds or stage.limit_seconds,
             environment=environment,
             watch=lambda: _announce_failures(events, announced),
+            is_stuck=lambda: events.is_stuck(settings.cancelled_seconds),
         )
         events.read()
     output = settings.log.read_bytes()[offset:].decode(errors="replace")
@@ -79,7 +97,9 @@ def _swift_command(stage: SwiftStage, settings: Settings, events: Path) -> list[
     command += ["--skip", stage.excluded]
     if settings.filter:
         command += ["--filter", settings.filter]
-    if not stage.is_parallel:
+    if stage.starts_federations and settings.federations > 1:
+        command += ["--experimental-maximum-parallelization-width", str(settings.federations)]
+    elif not stage.is_parallel:
         command.append("--no-parallel")
     return command
 

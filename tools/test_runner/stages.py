@@ -17,7 +17,8 @@ TIMED = (
 # These targets start programs. They run apart, because Swift Testing's watch over exit tests takes the first dead
 # child of any kind for its own, and waits for ever behind one that is not.
 SPAWNING = ("IdentityTests", "LocalDeploymentTests", "ChaosTests", "ObjectStorageTests", "SealingTests")
-# This target starts a federation for nearly every test. One runs at a time, so that each finds the machine free.
+# This target starts a federation for nearly every test. One runs at a time, because unoptimized nodes need both cores.
+# Optimized nodes mostly wait, so `make verify` asks for two.
 FEDERATIONS = ("IntegrationTests",)
 # These suites of that target take half a minute or more each, or put nodes under a load that the unoptimized programs
 # cannot carry on slow cores. `make verify` runs them, and so does a filter that names them.
@@ -54,6 +55,7 @@ class SwiftStage:
     name: str
     excluded: str
     is_parallel: bool
+    starts_federations: bool = False
     limit_seconds: float = 1800
 
 
@@ -81,7 +83,9 @@ def _outside(targets: tuple[str, ...]) -> str:
     return rf"^(?!(?:{'|'.join(targets)}){_NAME_END})"
 
 
-LONG_STAGE = SwiftStage("integration-long", excluded=_outside(LONG_SUITES), is_parallel=False, limit_seconds=3600)
+LONG_STAGE = SwiftStage(
+    "integration-long", excluded=_outside(LONG_SUITES), is_parallel=False, starts_federations=True, limit_seconds=3600
+)
 
 # A stage is defined by what it leaves out. A second --filter would add to the user's filter instead of narrowing it.
 STAGES: tuple[Stage, ...] = (
@@ -89,7 +93,12 @@ STAGES: tuple[Stage, ...] = (
     SwiftStage("computing", excluded=_outside(COMPUTING), is_parallel=True),
     SwiftStage("timed", excluded=_outside(TIMED), is_parallel=False),
     SwiftStage("spawning", excluded=_outside(SPAWNING), is_parallel=True),
-    SwiftStage("integration", excluded=f"{_outside(FEDERATIONS)}|{_inside(LONG_SUITES)}", is_parallel=False),
+    SwiftStage(
+        "integration",
+        excluded=f"{_outside(FEDERATIONS)}|{_inside(LONG_SUITES)}",
+        is_parallel=False,
+        starts_federations=True,
+    ),
     LONG_STAGE,
     PytestStage("pytest", folders=("Tests/EndToEnd", "Tests/Tools")),
 )

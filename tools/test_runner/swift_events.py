@@ -1,6 +1,7 @@
 """Reads the event stream of Swift Testing."""
 
 import re
+import time
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -57,6 +58,8 @@ class SwiftEvents(EventReader):
         if not issue["isFailure"]:
             return
         text = _text(event)
+        if text.startswith("Time limit was exceeded"):
+            self.timed_out[test] = time.monotonic()
         if place := issue.get("sourceLocation"):
             path = place.get("filePath", place["fileID"]).removeprefix(f"{Path.cwd()}/")
             text = f"{path}:{place['line']}: {text}"

@@ -26,7 +26,8 @@ def build(context: Context) -> str:
 
 
 def tests(context: Context, stage: str) -> str:
-    output = context.run([sys.executable, "-m", "test_runner", "--build", BUILD, "--only", stage, "--strict"])
+    options = ["--only", stage, "--strict", "--federations", "2"]
+    output = context.run([sys.executable, "-m", "test_runner", "--build", BUILD, *options])
     counts = output.require(r"(\d+) passed, (\d+) failed, \d+ skipped$")
     failures = output.text.partition("\n== failed\n")[2]
     remedies = dict.fromkeys(re.findall(r"^   remedy: (.*)", failures, re.MULTILINE))

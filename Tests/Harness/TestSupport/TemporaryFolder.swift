@@ -7,8 +7,15 @@ package final class TemporaryFolder: Sendable {
     package let path: String
     private let isKept = Atomic<Bool>(false)
 
-    /// - Parameter parent: short by default, because the path of a socket has at most 107 bytes.
-    package init(in parent: String = "/tmp") throws {
+    /// The test runner names a folder in TMPDIR, which it removes after an interruption. A long path is passed over,
+    /// because the path of a socket has at most 107 bytes.
+    private static var parent: String {
+        let named = getenv("TMPDIR").map { String(cString: $0) } ?? ""
+        return named.hasPrefix("/") && named.utf8.count <= 24 ? named : "/tmp"
+    }
+
+    package init() throws {
+        let parent = Self.parent
         var template = Array("\(parent)/claviger-XXXXXX".utf8CString)
         guard let path = mkdtemp(&template).map({ String(cString: $0) }) else {
             throw TestFailure("no folder can be made in \(parent): \(String(cString: strerror(errno)))")
