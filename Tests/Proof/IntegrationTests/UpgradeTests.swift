@@ -59,6 +59,20 @@ struct UpgradeTests {
             try await diary.check()
         }
     }
+
+    @Test("A node that returns with the program of 0.2 after the upgrade is shown as degraded, with the reason")
+    func oldNodeReturns() async throws {
+        let released = try await Release.second.programs()
+        try await TestFederation.run(of: TestFederation.holders) { federation, client in
+            try await federation.expectLevel(FeatureLevel.highest, client)
+            try await federation.replace("eu-north", by: released)
+            try await eventually("the status names the old program") {
+                let status = try await OperatorCommand.run(["cluster", "status"], in: federation)
+                let row = status.text.split(separator: "\n").first { $0.hasPrefix("eu-north") } ?? ""
+                return row.contains("degraded") && row.contains("does not know feature level \(FeatureLevel.highest)")
+            }
+        }
+    }
 }
 
 /// Everything that was written, for a look at whether it is still so.

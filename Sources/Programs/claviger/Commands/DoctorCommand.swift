@@ -149,7 +149,7 @@ extension FederationHealth {
         }
         self.init(
             nodes: status.nodes.map { Node($0, survey.answer(of: $0.node)?.status) }, groups: groups,
-            featureLevel: max(1, survey.federation.groups.first { $0.placement.isEmpty }?.featureLevel ?? 1))
+            featureLevel: survey.featureLevel)
     }
 }
 

@@ -8,7 +8,7 @@ struct LeadershipCommand: ParsableCommand {
 
     struct Transfer: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "transfer", abstract: "Asks the leader of a group to hand over.")
+            commandName: "transfer", abstract: "Asks the leader of a group to hand over, and waits until it has.")
 
         @OptionGroup var federation: FederationOptions
 
@@ -17,9 +17,6 @@ struct LeadershipCommand: ParsableCommand {
 
         @Option(help: ArgumentHelp("Who is to lead; the leader chooses if absent.", valueName: "node"))
         var to: String?
-
-        /// The directory is the first group of every federation.
-        private static let directory: UInt64 = 1
 
         func run() async throws {
             try await federation.change { client in
@@ -30,13 +27,14 @@ struct LeadershipCommand: ParsableCommand {
                 let number = try number(in: survey)
                 let leader = survey.leader(ofGroup: number)
                 guard !leader.isEmpty else { throw CommandFailure("nobody is known to lead group \(number)") }
-                return try await client.transferLeadership(group: number, from: leader, to: to ?? "")
+                let transfer = LeadershipTransfer(group: number, leader: leader, successor: to)
+                return try await transfer.carryOut(by: client)
             }
         }
 
         private func number(in survey: FederationSurvey) throws -> UInt64 {
             if let placement = survey.placement(named: group) { return placement.group }
-            if group == "directory" { return Self.directory }
+            if group == "directory" { return FederationSurvey.directoryGroup }
             if let number = UInt64(group), number > 0 { return number }
             throw CommandFailure("'\(group)' is no placement and no group's number")
         }

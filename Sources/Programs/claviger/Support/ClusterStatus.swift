@@ -62,7 +62,10 @@ struct ClusterStatus: Encodable {
     private static func row(of node: Claviger_V1_Node, _ survey: FederationSurvey) -> NodeRow {
         let region = survey.region(named: node.region)
         let status = survey.answer(of: node.name)?.status
-        let complaints = status.map { NodeHealth.complaints(of: $0, survey.federation.placements) } ?? []
+        var complaints = status.map { NodeHealth.complaints(of: $0, survey.federation.placements) } ?? []
+        if let status, max(1, status.highestFeatureLevel) < survey.featureLevel {
+            complaints.append("its program does not know feature level \(survey.featureLevel)")
+        }
         return NodeRow(
             node: node.name, number: node.number, region: node.region, cloud: region?.cloud,
             jurisdictions: region?.jurisdictions ?? [],
@@ -126,7 +129,7 @@ extension ClusterStatus {
 /// The health of a node according to its own answer.
 enum NodeHealth: String, Encodable {
     case good, sealed, draining, isolated
-    /// It answers, and a replica on it does not serve.
+    /// It answers, and a replica on it does not serve, or will stop at the next command.
     case degraded
     case unreachable
     /// It was not asked.

@@ -10,6 +10,9 @@ struct FederationSurvey: Sendable {
         let inventory: Claviger_V1_InventoryResponse
     }
 
+    /// The directory is the first group of every federation.
+    static let directoryGroup: UInt64 = 1
+
     let federation: Claviger_V1_DescribeFederationResponse
     /// By node name, without those that `--only` excludes. Each call went to that node, whose certificate was checked.
     let answers: [String: Result<Answer, ClientError>]
@@ -50,6 +53,14 @@ struct FederationSurvey: Sendable {
         case .failure(let error): error.description
         case nil: "not asked, because of --only"
         }
+    }
+
+    /// The highest feature level that the directory has at any node. An older program does not see it rise.
+    var featureLevel: UInt32 {
+        let groups = federation.groups + federation.nodes.flatMap { answer(of: $0.name)?.status.groups ?? [] }
+        let levels = groups.filter { $0.id == Self.directoryGroup }.map(\.featureLevel)
+        // Nodes of 0.1 report no level.
+        return max(1, levels.max() ?? 1)
     }
 
     /// The leader of a group according to its replicas; the newest term counts. Empty for none.
