@@ -14,6 +14,8 @@ package enum FileLock {
         guard flock(file, LOCK_EX | LOCK_NB) == 0 else {
             throw LocatedError(path, "another command is changing this federation; try again when it is done")
         }
+        // A process that is being started has a copy of the descriptor for a moment, and would keep the lock with it.
+        defer { _ = flock(file, LOCK_UN) }
         return try body()
     }
 }

@@ -43,7 +43,8 @@ struct FederationTests {
             try await federation.underLoad(users) {
                 for number in 2...6 {
                     let key = try await makers.rotateKey(TestFederation.key).key
-                    #expect(key.primaryVersion == UInt32(number))
+                    #expect(key.versions.count == number)
+                    try await makers.awaitPrimaryVersion(UInt32(number), of: key.name)
                 }
             }
             await makers.close()

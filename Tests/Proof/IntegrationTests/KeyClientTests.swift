@@ -2,6 +2,7 @@ import ClavigerClient
 import Glibc
 import Identity
 import LocalDeployment
+import TestSupport
 import Testing
 import Topology
 
@@ -27,7 +28,11 @@ struct KeyClientTests {
 
             let sealed = try await keys.encrypt("order 7".utf8, key: name, context: ["shop": "berlin"])
             let changed = try await keys.rotateKey(name, ifGeneration: made.generation)
-            #expect(changed.primaryVersion == made.primaryVersion + 1)
+            #expect(changed.versions.map(\.number) == [made.primaryVersion, made.primaryVersion + 1])
+            // The answer comes before the activation if a holder is slow.
+            try await eventually("the new version is primary") {
+                try await keys.describeKey(name, confirmed: true).primaryVersion == made.primaryVersion + 1
+            }
             await #expect(throws: ClientError(.generationConflict, "")) {
                 _ = try await keys.setKeyTags(name, [:], ifGeneration: made.generation)
             }
@@ -39,7 +44,15 @@ struct KeyClientTests {
             #expect(try await keys.listKeys("eu/acme/").map(\.name).contains(name))
 
             #expect(try await keys.disableKey(name).state == .disabled)
-            await #expect(throws: ClientError(.invalidKeyState, "")) { _ = try await keys.encrypt([1], key: name) }
+            // The holder that encrypts need not be the one that took the change.
+            try await eventually("the disabled key is refused") {
+                do throws(ClientError) {
+                    _ = try await keys.encrypt([1], key: name)
+                    return false
+                } catch {
+                    return error.code == .invalidKeyState
+                }
+            }
             #expect(try await keys.enableKey(name).state == .active)
             #expect(try await keys.describeKey(name, confirmed: true).state == .active)
             await keys.close()

@@ -42,8 +42,14 @@ struct PluginLifeTests {
             try PrivateFile.makeDirectory("\(root)/run")
             try await eventually("it is made in the new directory") { LoopbackProbe.isServed(socketPath: socket) }
             #expect(next.status == nil)
-            try await Task.sleep(for: .seconds(4))
-            try checkRecords(federation)
+            // It looks at its key ten times a second, and uses it once a second.
+            try await eventually("the key is proved eight times") {
+                let counts = try countRecords(federation)
+                return counts["encrypt", default: 0] >= 8 && counts["decrypt", default: 0] >= 8
+            }
+            // One for each node that was asked, and one more where it did not know of the policy yet.
+            let counts = try countRecords(federation)
+            #expect((1...6).contains(counts["describeKey"] ?? 0), "\(counts)")
 
             try FileManager.default.removeItem(atPath: "\(root)/run")
             try await eventually("a plugin that cannot have a socket ends") { next.status != nil }
@@ -62,8 +68,8 @@ struct PluginLifeTests {
         #expect(LoopbackProbe.isServed(socketPath: "\(root)/\(Self.socketName)"))
     }
 
-    /// It looked at its key ten times a second, and used it once a second.
-    private func checkRecords(_ federation: TestFederation) throws {
+    /// The plugin's audit records at all holders, by action.
+    private func countRecords(_ federation: TestFederation) throws -> [String: Int] {
         var counts: [String: Int] = [:]
         for name in TestFederation.holders {
             let directory = "\(federation.files(name).dataPath)/audit"
@@ -72,9 +78,7 @@ struct PluginLifeTests {
                 counts[entry.record.action, default: 0] += 1
             }
         }
-        // One for each node that was asked, and one more where it did not know of the policy yet.
-        #expect((1...6).contains(counts["describeKey"] ?? 0), "\(counts)")
-        #expect((counts["encrypt"] ?? 0) >= 6 && (counts["decrypt"] ?? 0) >= 6, "\(counts)")
+        return counts
     }
 
     private func start(_ root: String) throws -> DetachedProcess {

@@ -74,6 +74,10 @@ private struct CommandTour {
         try await run("key", "create", Self.key, "--tag", "team=shop")
         try await pipe(["encrypt", Self.key, "--context", "shop=berlin"], plain, sealed)
         try await run("key", "rotate", Self.key)
+        // The answer comes before the activation if a holder is slow.
+        try await eventually("the new version is primary") {
+            try await run("key", "show", Self.key, "--output", "json").decoded(ListedKey.self).primaryVersion == 2
+        }
         try await run("key", "tag", Self.key, "team=office")
         try await pipe(["decrypt", "--context", "shop=berlin"], sealed, opened)
         #expect(try TextFile.read(opened, limit: 1024) == "order 7\n")

@@ -96,7 +96,9 @@ struct StoredFederationTests {
 
     private func write(_ client: FailoverClient) async throws -> Written {
         var written = Written()
-        let orders = try await client.rotateKey("eu/acme/orders", expectedGeneration: 5).key
+        _ = try await client.rotateKey("eu/acme/orders", expectedGeneration: 5)
+        try await client.awaitPrimaryVersion(4, of: "eu/acme/orders")
+        let orders = try await client.describeKey("eu/acme/orders", confirmed: true)
         #expect(orders.primaryVersion == 4 && orders.generation > 5)
         written.keys.append(orders)
         written.keys.append(try await client.enableKey(StoredFederation.disabledKey).key)

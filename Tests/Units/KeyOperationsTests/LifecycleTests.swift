@@ -173,13 +173,16 @@ extension Operations {
                 #expect(primaries("many") == [2] && primaries("acme") == [1])
 
                 _ = try await node.encrypt([1])
-                try await Task.sleep(for: .milliseconds(700))
-                for each in federation.holders { each.clocks.wallReads.store(0, ordering: .relaxed) }
-                try await Task.sleep(for: .seconds(1))
-                let reads = federation.holders.map { $0.clocks.wallReads.load(ordering: .relaxed) }
-                #expect(reads.allSatisfy { $0 < 4 }, "\(reads)")
-
                 let used = try #require(key(at: node)).id
+                try await eventually("the use is in the log") { node.runtime?.view.usage(of: used) != nil }
+                try await eventually("all holders rest for a second") {
+                    for each in federation.holders { each.clocks.wallReads.store(0, ordering: .relaxed) }
+                    try await Task.sleep(for: .seconds(1))
+                    let reads = federation.holders.map { $0.clocks.wallReads.load(ordering: .relaxed) }
+                    guard reads.allSatisfy({ $0 < 4 }) else { throw TestFailure("reads of the clock: \(reads)") }
+                    return true
+                }
+
                 #expect(node.runtime?.view.usage(of: used)?.callers.count == 1)
                 _ = try await node.keys.requestTurnover(
                     of: "eu", tenantKeys: true, idempotencyKey: [], in: node.context())

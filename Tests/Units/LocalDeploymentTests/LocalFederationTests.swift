@@ -59,9 +59,9 @@ final class FakeFederation {
     }
 
     /// Says its arguments, then lives until it is asked to end.
-    static let patient = "echo \"args: $*\"; trap 'echo bye; exit 0' TERM; while :; do sleep 0.05; done"
+    static let patient = "trap 'echo bye; exit 0' TERM; echo \"args: $*\"; while :; do sleep 0.05; done"
     /// Takes a while to end.
-    static let slow = "echo \"args: $*\"; trap 'sleep 0.5; echo bye; exit 0' TERM; while :; do sleep 0.05; done"
+    static let slow = "trap 'sleep 0.5; echo bye; exit 0' TERM; echo \"args: $*\"; while :; do sleep 0.05; done"
     /// Says when it has learned not to listen to SIGTERM.
     static let stubborn = "trap '' TERM; echo deaf; while :; do sleep 0.05; done"
 

@@ -65,11 +65,11 @@ final class LoopbackListener {
 
 @Suite("Asking a port of this machine")
 struct LoopbackProbeTests {
-    @Test func `a socket's file alone does not say that somebody takes connections on it`() throws {
+    @Test func `a socket's file alone does not say that somebody takes connections on it`() async throws {
         let path = FileManager.default.temporaryDirectory.path + "/claviger-\(UInt32.random(in: .min ... .max)).sock"
         defer { unlink(path) }
         #expect(!LoopbackProbe.isServed(socketPath: path))
-        let descriptor = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0)
+        let descriptor = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
         try #require(descriptor >= 0)
         var address = sockaddr_un()
         address.sun_family = sa_family_t(AF_UNIX)
@@ -84,7 +84,8 @@ struct LoopbackProbeTests {
         try #require(listen(descriptor, 1) == 0)
         #expect(LoopbackProbe.isServed(socketPath: path))
         close(descriptor)
-        #expect(!LoopbackProbe.isServed(socketPath: path), "who is killed leaves the file behind")
+        // A process that another test is starting has a copy of the descriptor for a moment.
+        #expect(await eventually { !LoopbackProbe.isServed(socketPath: path) }, "who is killed leaves the file behind")
         #expect(!LoopbackProbe.isServed(socketPath: String(repeating: "long", count: 50)))
     }
 

@@ -142,12 +142,21 @@ import Foundation
         _ = try await node.keys.cluster.createGroup(silent, machine: KeyReplica(view: KeyView()))
         _ = try await node.keys.createKey(
             "eu/acme/late", algorithm: .aes256, tags: [], idempotencyKey: [], in: node.context(TestNode.workload))
-        let before = try node.recordCount()
-        node.keys.placements.insert(PlacementRuntime(name: eu, group: GroupID(3), view: behind, status: present.status))
-        async let sealed = client.encrypt(encryption([1], key: "eu/acme/late"))
-        try await Task.sleep(for: .milliseconds(300))
-        node.keys.placements.insert(present)
-        #expect(try await sealed.keyVersion == 1)
+        let lagging = PlacementRuntime(name: eu, group: GroupID(3), view: behind, status: present.status)
+        var before = 0
+        // The node waits a second for the quorum. A round in which the rows come back later shows nothing.
+        try await eventually("the rows are back while the node waits") {
+            before = try node.recordCount()
+            node.keys.placements.insert(lagging)
+            let start = ContinuousClock.now
+            async let sealed = client.encrypt(encryption([1], key: "eu/acme/late"))
+            try await Task.sleep(for: .milliseconds(300))
+            node.keys.placements.insert(present)
+            let isInTime = ContinuousClock.now - start < .milliseconds(900)
+            let answer = try? await sealed
+            if isInTime { #expect(answer?.keyVersion == 1) }
+            return isInTime
+        }
         #expect(try node.recordCount() == before + 1)
         let missing = await failure { try await client.encrypt(encryption([1], key: "eu/acme/never")) }
         #expect(missing?.code == .notFound)

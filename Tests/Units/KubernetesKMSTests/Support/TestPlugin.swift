@@ -22,8 +22,7 @@ final class TestPlugin: Sendable {
     ) async throws {
         self.upstream = upstream
         self.path = path
-        var configuration = PluginServer.standardConfiguration
-        configuration.drainGrace = .milliseconds(500)
+        let configuration = PluginServer.standardConfiguration
         plugin = KMSPlugin(upstream: upstream, timing: timing)
         try await plugin.prepare()
         server = PluginServer(plugin: plugin, allowedUsers: allowedUsers, configuration: configuration)

@@ -89,7 +89,7 @@ import UnaryGRPC
     }
 
     @Test func `all attempts of a write carry one idempotency key`() async throws {
-        let client = try await federation.client()
+        let client = try await federation.patientClient()
         federation.set(0, .unavailable)
         federation.set(1, .noLeader)
         let answer = try await client.createKey("eu/acme/orders", timeout: .seconds(20))

@@ -56,7 +56,9 @@ import UnaryGRPC
     }
 
     @Test func `a deadline ends the call at both ends`() async throws {
-        #expect(await client.refusal(of: "Hold", within: .milliseconds(300)) == GRPCStatus(.deadlineExceeded))
+        // The call must reach the service before its deadline, so the handshake comes first.
+        try await client.echo()
+        #expect(await client.refusal(of: "Hold", within: .seconds(2)) == GRPCStatus(.deadlineExceeded))
         #expect(await eventually { test.echo.cancelled.load(ordering: .relaxed) == 1 })
     }
 

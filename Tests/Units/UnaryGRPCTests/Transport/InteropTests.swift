@@ -28,12 +28,17 @@ import UnaryGRPC
     @Test(.enabled(if: python != nil, "SKIPPED: no python3 with grpcio; run 'make deps-interop'"))
     func `restarts fail no call of grpcio`() async throws {
         let server = try await SocketServer()
-        async let load = blocking { try runProgram(Self.python ?? "", ["\(Self.clients)/load.py", server.path, "5"]) }
-        for _ in 0..<4 {
-            // Each restart is to meet calls, however long Python takes to begin.
-            let before = server.echo.calls.load(ordering: .relaxed)
-            #expect(await eventually { server.echo.calls.load(ordering: .relaxed) > before + 100 })
-            try await server.restart()
+        let folder = try TemporaryFolder()
+        let arguments = ["\(Self.clients)/load.py", server.path, folder.path + "/stop"]
+        async let load = blocking { try runProgram(Self.python ?? "", arguments) }
+        do {
+            defer { try? folder.write([], "stop") }
+            for round in 0...4 {
+                // Calls come before and after each restart, however slow the machine is.
+                let before = server.echo.calls.load(ordering: .relaxed)
+                #expect(await eventually { server.echo.calls.load(ordering: .relaxed) > before + 100 })
+                if round < 4 { try await server.restart() }
+            }
         }
         let result = try await load
         #expect(result.code == 0, "\(result.text)")
