@@ -6,10 +6,9 @@ import Synchronization
 /// Says which level there is whenever that changes, keeps the reserve while there is room for it, and gives it up when
 /// there is almost none.
 package final class SpaceMonitor: Sendable {
-    /// Nanoseconds between two measurements. What is written meanwhile must fit into what is left at a level.
+    /// Nanoseconds between two measurements. What is written meanwhile must fit into what is left at a level. Much free
+    /// space is no reason to look less often: a quota or another program's allocation takes it at once.
     private static let interval: UInt64 = 250_000_000
-    /// With so many free bytes a measurement holds for eight intervals: no disk takes them in that time.
-    private static let plenty: UInt64 = 16 << 30
     private let volume: StoreVolume
     private let changed: @Sendable (SpaceLevel) -> Void
     private let signal = ThreadSignal()
@@ -45,8 +44,7 @@ package final class SpaceMonitor: Sendable {
 
     private func run() {
         while true {
-            let pause = level == .good && free >= Self.plenty ? 8 * Self.interval : Self.interval
-            let isOver = signal.wait(until: monotonicNanoseconds() + pause) { isStopping ? true : nil } ?? false
+            let isOver = signal.wait(until: monotonicNanoseconds() + Self.interval) { isStopping ? true : nil } ?? false
             if isOver { return }
             measure(isFirst: false)
         }
