@@ -4,6 +4,9 @@ import UnaryGRPC
 
 /// What a client's calls share: the map of the federation, and connections to its nodes. Confined to the client's loop.
 final class ClientCore {
+    /// Between two refreshes while a known node cannot be reached.
+    private static let searchInterval = TimeAmount.seconds(2)
+
     let configuration: ClientConfiguration
     let eventLoop: any EventLoop
     /// Shared by all calls.
@@ -92,9 +95,23 @@ final class ClientCore {
     }
 
     func startRefreshing() {
+        refreshRegularly()
+        searchMissingNodes()
+    }
+
+    private func refreshRegularly() {
         refresh()
         eventLoop.assumeIsolated().scheduleTask(in: configuration.refreshInterval) { [weak self] in
-            if let self, !self.isClosed { self.startRefreshing() }
+            if let self, !self.isClosed { self.refreshRegularly() }
+        }
+    }
+
+    /// A node that cannot be reached may have moved. No call shows that while other nodes answer, and once they have
+    /// moved too, nobody is left to tell the new addresses.
+    private func searchMissingNodes() {
+        if knownLinks.contains(where: { $0.client.failure != nil }) { refresh() }
+        eventLoop.assumeIsolated().scheduleTask(in: Self.searchInterval) { [weak self] in
+            if let self, !self.isClosed { self.searchMissingNodes() }
         }
     }
 

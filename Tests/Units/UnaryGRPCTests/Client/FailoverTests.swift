@@ -1,6 +1,7 @@
 import ClientAPI
 import NIOCore
 import Synchronization
+import TestSupport
 import Testing
 import UnaryGRPC
 
@@ -181,6 +182,18 @@ import UnaryGRPC
         await #expect(throws: ClientError(.deadlineExceeded, "")) {
             _ = try await client.encrypt(key: "eu/acme/orders", plaintext: [1], timeout: .milliseconds(500))
         }
+    }
+
+    @Test func `a node that moves is found before any call needs it`() async throws {
+        let client = try await federation.patientClient { $0.refreshInterval = .hours(1) }
+        _ = try await client.encrypt(key: "eu/acme/orders", plaintext: [1], timeout: .minutes(1))
+        let before = federation.describeCalls
+        let moved = try await federation.move(2)
+        try await eventually("the client asks for the addresses") { federation.describeCalls > before }
+        await federation.stop()
+        _ = try await client.encrypt(key: "eu/acme/orders", plaintext: [1], timeout: .minutes(1))
+        #expect(federation.keyCalls[2] == 1)
+        await moved.shutdown()
     }
 
     @Test func `who never learned the federation hears why`() async throws {

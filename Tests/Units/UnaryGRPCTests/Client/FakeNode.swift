@@ -16,6 +16,7 @@ final class FakeNode: UnaryService {
     let description = Mutex(Claviger_V1_DescribeFederationResponse())
     /// Key calls that arrived.
     let keyCalls = Atomic<Int>(0)
+    let describeCalls = Atomic<Int>(0)
     let idempotencyKeys = Mutex<[[UInt8]]>([])
     /// Of the key calls that arrived, in their order.
     let requestIDs = Mutex<[String?]>([])
@@ -49,7 +50,9 @@ final class FakeNode: UnaryService {
         case .good, .noLeader, .refusing: break
         }
         switch call.method {
-        case FederationMethod.describe: answer(call, description.withLock { $0 })
+        case FederationMethod.describe:
+            describeCalls.add(1, ordering: .relaxed)
+            answer(call, description.withLock { $0 })
         case KeyMethod.encrypt:
             var reply = Claviger_V1_EncryptResponse()
             reply.keyVersion = 7
@@ -135,6 +138,20 @@ final class FakeFederation: Sendable {
             change(&$0)
         }
     }
+
+    /// Serves a node at another port, which all nodes describe from now on. The caller shuts the new server down.
+    func move(_ index: Int) async throws -> UnaryServer {
+        let node = nodes[index]
+        let server = UnaryServer.serving(node) { $0.drainGrace = .milliseconds(100) }
+        let address = try await server.listen(
+            host: "127.0.0.1", port: 0,
+            credentials: try authority.issue("spiffe://claviger.local/region/\(node.region)/node/\(node.name)"))
+        for each in nodes { each.description.withLock { $0.nodes[index].api.port = UInt32(address.port ?? 0) } }
+        await servers[index].shutdown()
+        return server
+    }
+
+    var describeCalls: Int { nodes.reduce(0) { $0 + $1.describeCalls.load(ordering: .relaxed) } }
 
     func set(_ index: Int, _ mood: FakeNode.Mood) { nodes[index].mood.withLock { $0 = mood } }
 
