@@ -15,6 +15,8 @@ package enum ClusterError: Error, Hashable, Sendable, CustomStringConvertible {
     case halted(String)
     /// The replica may have lost acknowledged state and takes no part.
     case quarantined(String)
+    /// The replica may be of an abandoned history and takes no part.
+    case fenced(String)
     case refused(String)
     case storage(String)
     case shuttingDown
@@ -31,6 +33,7 @@ package enum ClusterError: Error, Hashable, Sendable, CustomStringConvertible {
         case .tooLarge(let bytes, let limit): "\(bytes) bytes exceed an entry's limit of \(limit)"
         case .halted(let reason): "the group stopped on this node: \(reason)"
         case .quarantined(let reason): "this replica is quarantined: \(reason)"
+        case .fenced(let reason): "this replica is fenced: \(reason)"
         case .refused(let reason): reason
         case .storage(let reason): reason
         case .shuttingDown: "the node is shutting down"

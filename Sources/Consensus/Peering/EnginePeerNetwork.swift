@@ -78,6 +78,12 @@ package class EnginePeerNetwork: PeerNetwork, @unchecked Sendable {
 
     package func isConnected(to peer: ReplicaID) -> Bool { engine.outboxes.isOpen(for: peer) }
 
+    package func reconsiderPeers() {
+        let engine = self.engine
+        guard !engine.outboxes.isShut else { return }
+        engine.loop.execute { engine.reconsiderPeers() }
+    }
+
     package func call(
         _ service: PeerService, on peer: ReplicaID, body: [UInt8], timeout: Duration
     ) async throws(PeeringError) -> [UInt8] {

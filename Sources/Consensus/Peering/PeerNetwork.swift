@@ -30,10 +30,13 @@ package protocol PeerNetworkDelegate: AnyObject, Sendable {
     func peer(_ peer: PeerIdentity, sent frames: [PeerFrame])
     /// A peer that we dialed refused us, in its words. The network goes on trying.
     func peerDidRefuse(_ peer: PeerAddress, because reason: String)
+    /// What a node is told whose name or number is not in the address book; nil if it never was a member.
+    func reasonToRefuse(formerNode name: String) -> String?
 }
 
 extension PeerNetworkDelegate {
     package func peerDidRefuse(_ peer: PeerAddress, because reason: String) {}
+    package func reasonToRefuse(formerNode name: String) -> String? { nil }
 }
 
 /// A request from one node to another outside of consensus: epoch keys, inventories, snapshot chunks.
@@ -48,6 +51,8 @@ package protocol PeerNetwork: AnyObject, Sendable {
     /// blocks; drops what exceeds the peer's bounded queue (consensus repeats it).
     func send(_ frames: [PeerFrame], to peer: ReplicaID)
     func isConnected(to peer: ReplicaID) -> Bool
+    /// Asks the delegate about every connected peer again, and disconnects those that it refuses now.
+    func reconsiderPeers()
     /// Calls a service of a peer on the bulk connection, apart from consensus traffic.
     func call(_ service: PeerService, on peer: ReplicaID, body: [UInt8], timeout: Duration) async throws(PeeringError)
         -> [UInt8]

@@ -30,6 +30,8 @@ package enum PeerRefusal: String, Hashable, Sendable, CaseIterable {
 /// Counters since the start of a peer network.
 package struct PeeringStatistics: Hashable, Sendable {
     package var connectedPeers = 0
+    /// Peers that have neither accepted nor refused this node yet, and have not been tried in vain either.
+    package var unaskedPeers = 0
     package var connectionsOpened: UInt64 = 0
     package var framesSent: UInt64 = 0
     package var bytesSent: UInt64 = 0

@@ -35,6 +35,10 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     package var epochs: [Epoch] = []
     /// SHA-256 of each chunk as it is stored, in the order of their items.
     package var chunks: [String] = []
+    /// Counts the restores in the placement's history. This and what follows are in format 2 only.
+    package var generation: UInt64?
+    /// How many of the first chunks hold the federation's revocations, policies and topology.
+    package var federationChunks: Int?
 
     package init() {}
 
@@ -63,7 +67,7 @@ package struct BackupManifest: Codable, Hashable, Sendable {
         {
             throw BackupError("the manifest was changed: the epoch key does not authenticate it")
         }
-        guard let manifest = try? JSONDecoder().decode(Self.self, from: Data(body)), manifest.format == 1,
+        guard let manifest = try? JSONDecoder().decode(Self.self, from: Data(body)), (1...2).contains(manifest.format),
             try CanonicalJSON.encode(manifest) == body
         else { throw BackupError("the manifest is of a format that this version does not know") }
         guard manifest.isSound else { throw BackupError("the manifest has a field that is out of range") }
@@ -77,7 +81,12 @@ package struct BackupManifest: Codable, Hashable, Sendable {
             && jurisdictions.allSatisfy(NameRules.isJurisdiction) && (0..<253_402_300_800_000).contains(time)
             && custodians.allSatisfy { NameRules.isPrintable($0, 1...2048) } && keys >= 0 && term < 1 << 60
             && (1...64).contains(epochs.count) && epochs.allSatisfy { isDigits($0.checkValue, 16) }
-            && (2...16).contains(required) && chunks.allSatisfy { isDigits($0, 32) }
+            && (2...16).contains(required) && chunks.allSatisfy { isDigits($0, 32) } && fitsFormat
+    }
+
+    private var fitsFormat: Bool {
+        guard format == 2 else { return generation == nil && federationChunks == nil }
+        return generation ?? .max < 1 << 60 && (0...chunks.count).contains(federationChunks ?? 0)
     }
 }
 

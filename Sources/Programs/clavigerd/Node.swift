@@ -130,7 +130,7 @@ final class Node: Sendable {
         let operations = OperationMetrics(
             ["Encrypt", "Decrypt", "EncryptBatch", "DecryptBatch"] + KeyHandler.operations
                 + OperationsHandler.operations + LifecycleHandler.operations + AccessHandler.operations
-                + FederationHandler.operations + CertificateHandler.operations + BackupHandler.operations
+                + FederationHandler.operations + CertificateHandler.operations + NodeBackups.operations
                 + NodeAudit.operations
                 + NodeCompliance.operations, in: metrics)
         let scheduler = FairScheduler(service: keys, metrics: metrics)

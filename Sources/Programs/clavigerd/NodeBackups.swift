@@ -16,10 +16,17 @@ struct NodeBackups: Sendable {
         recovery = RecoveryService(federation: federation)
     }
 
+    static var operations: [String] {
+        BackupHandler.operations + RestoreHandler.operations + RecoveryHandler.operations
+    }
+
     func services(_ metrics: OperationMetrics) -> [any UnaryService] {
-        let handler = BackupHandler(
-            service: federation.service, backups: backups, restores: restores, recovery: recovery, metrics: metrics)
-        return [AsyncUnaryAdapter(handler, limit: 16)]
+        let keys = federation.service
+        return [
+            AsyncUnaryAdapter(BackupHandler(service: keys, backups: backups, metrics: metrics), limit: 16),
+            AsyncUnaryAdapter(RestoreHandler(service: keys, restores: restores, metrics: metrics), limit: 16),
+            AsyncUnaryAdapter(RecoveryHandler(service: keys, recovery: recovery, metrics: metrics), limit: 16),
+        ]
     }
 
     /// Works until cancelled.

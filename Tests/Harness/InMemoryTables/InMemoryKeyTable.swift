@@ -57,6 +57,16 @@ package struct InMemoryKeyTable: KeyTable, Equatable, Sendable {
     package func versionCount(under number: TenantKeyNumber, of tenant: TenantName) -> Int {
         keyRows.rows.filter { $0.tenant == tenant }.flatMap(\.versions).count { $0.tenantKey == number }
     }
+    package mutating func removeContents(limit: Int) -> Bool {
+        keyRows = SortedRows()
+        names = SortedRows()
+        tenantRows = SortedRows()
+        usageRows = SortedRows()
+        grantRows = SortedRows()
+        limitRows = SortedRows()
+        policyRows = SortedRows()
+        return true
+    }
 
     package func lifecycle() -> LifecycleRecord { lifecycleRow }
     package mutating func setLifecycle(_ record: LifecycleRecord) { lifecycleRow = record }
@@ -66,6 +76,7 @@ package struct InMemoryKeyTable: KeyTable, Equatable, Sendable {
     package func backupSettings() -> BackupSettings { backupRow }
     package mutating func setBackupSettings(_ settings: BackupSettings) { backupRow = settings }
     package func escrow(_ checkValue: [UInt8]) -> EpochEscrow? { escrowRows[RowBytes(checkValue)] }
+    package func escrows() -> [EpochEscrow] { escrowRows.rows }
     package mutating func put(_ escrow: EpochEscrow) { escrowRows[RowBytes(escrow.checkValue)] = escrow }
     package func auditAnchor(of replica: UInt64) -> AuditAnchor? { anchorRows[replica] }
     package mutating func put(_ anchor: AuditAnchor) { anchorRows[anchor.replica] = anchor }

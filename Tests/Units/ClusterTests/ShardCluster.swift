@@ -31,6 +31,8 @@ final class NotesMachine: ReplicatedStateMachine {
 
 /// Hands frames on, and answers no call.
 final class TestNetwork: PeerNetwork {
+    func reconsiderPeers() {}
+
     private let deliver: @Sendable ([PeerFrame], ReplicaID) -> Void
     private let calls = Mutex<[ReplicaID]>([])
     /// Who was called, in order.

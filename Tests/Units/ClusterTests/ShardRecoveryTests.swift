@@ -7,7 +7,7 @@ import Testing
 struct ShardRecoveryTests {
     private func force(_ node: ShardCluster.Node, in cluster: ShardCluster) throws -> LogPosition? {
         let answer = Answer<Result<LogPosition, ClusterError>>()
-        cluster.turn(node, [.forceSoleMember(ShardCluster.group, after: .zero) { answer.set($0) }])
+        cluster.turn(node, [.forceSoleMember(ShardCluster.group, HistoryStart(after: .zero)) { answer.set($0) }])
         return try answer.value?.get()
     }
 

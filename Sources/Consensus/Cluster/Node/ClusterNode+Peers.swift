@@ -4,6 +4,8 @@ package import Wire
 /// What the network tells a node: who wants to connect, who came and went, and their messages.
 extension ClusterNode: PeerNetworkDelegate {
     package func peerWillConnect(_ peer: PeerIdentity, hello: PeerHello) -> String? {
+        // What a fenced node knows may be of an abandoned history, so it passes no judgement on disks.
+        guard fence == nil else { return "this node takes no part, because it is fenced" }
         let (refusal, isNew) = peerDisks.judge(hello)
         // Each shard writes it, so that none counts on the peer before it is on disk.
         if isNew { shards.broadcast { .fact(key: PeerDiskRegistry.key(hello.replica), value: hello.store) } }
@@ -19,7 +21,7 @@ extension ClusterNode: PeerNetworkDelegate {
 
     package func peerDidDisconnect(_ peer: PeerIdentity, because reason: PeerDisconnect) {
         gate.disconnected(peer)
-        if case .refused(let text) = reason { diskAcceptance.refused(text, by: peer.name) }
+        if case .refused(let text) = reason { wasRefused(text, by: peer.name) }
         shards.broadcast { .peerDown(peer.replica, died: reason == .reset) }
         watchers.tell(nil)
     }
@@ -30,6 +32,10 @@ extension ClusterNode: PeerNetworkDelegate {
     }
 
     package func peerDidRefuse(_ peer: PeerAddress, because reason: String) {
-        diskAcceptance.refused(reason, by: peer.name)
+        wasRefused(reason, by: peer.name)
+    }
+
+    package func reasonToRefuse(formerNode name: String) -> String? {
+        fence == nil ? peerDisks.judge(formerNode: name)?.text : nil
     }
 }

@@ -22,6 +22,9 @@ package final class ClusterNode: Sendable {
     /// Nil where the disk under the store is not known.
     package let space: SpaceMonitor?
     let gate = GroupGate()
+    /// Every call asks for this flag, and only then for the reason.
+    let isFenced = Atomic<Bool>(false)
+    let fenceReason = Mutex<String?>(nil)
 
     /// Takes over an initialised store. `machineFor` makes the state machine of each group found on disk and says who
     /// should lead it; `volume` is the disk that must not run full; `observer` hears what an operator wants to read;
@@ -38,6 +41,9 @@ package final class ClusterNode: Sendable {
         self.observer = observer
         do {
             peerDisks = PeerDiskRegistry(facts: try store.facts(withPrefix: PeerDiskRegistry.prefix))
+            let fence = try FenceFacts.reason(of: identity.replica, in: store)
+            fenceReason.withLock { $0 = fence }
+            isFenced.store(fence != nil, ordering: .releasing)
         } catch {
             throw .storage("\(error)")
         }
@@ -189,10 +195,10 @@ package final class ClusterNode: Sendable {
         return digest
     }
 
-    /// Goes on with a group whose majority is gone for good: commits this replica's whole log, in a term beyond
-    /// `term`, and makes it the only member. Returns the place where the new history begins.
-    package func forceSoleMember(of group: GroupID, after term: Term) async throws(ClusterError) -> LogPosition {
-        try await shards[group].ask { .forceSoleMember(group, after: term, $0) }
+    /// Goes on with a group whose majority is gone for good: commits this replica's whole log, and makes it the only
+    /// member. Returns the place where the new history begins.
+    package func forceSoleMember(of group: GroupID, _ start: HistoryStart) async throws(ClusterError) -> LogPosition {
+        try await shards[group].ask { .forceSoleMember(group, start, $0) }
     }
 
     // MARK: Reads

@@ -8,6 +8,7 @@ package final class DiskAcceptance: Sendable {
         var accepted: [ReplicaID] = []
         /// The last refusal of each peer, in the order of the first ones.
         var refusals: [(peer: String, reason: String)] = []
+        var lastFence: (peer: String, at: ContinuousClock.Instant)?
     }
 
     private let own: ReplicaID
@@ -22,15 +23,29 @@ package final class DiskAcceptance: Sendable {
         }
     }
 
-    func refused(_ reason: String, by peer: String) {
+    /// Returns the refusal, if it is about this node's disk.
+    @discardableResult
+    func refused(_ text: String, by peer: String) -> DiskRefusal? {
+        var reason = text
+        // A peer that lags knows this name only as that of a node which was removed.
+        if let refusal = DiskRefusal(text), case .removed(let number) = refusal.cause, number != own.node {
+            reason = PeerAddress.refusal(ofUnknown: refusal.node)
+        }
         state.withLock { state in
+            state.lastFence = DiskRefusal(reason)?.isFence == true ? (peer, .now) : state.lastFence
             if let place = state.refusals.firstIndex(where: { $0.peer == peer }) {
                 state.refusals[place].reason = reason
             } else {
                 state.refusals.append((peer, reason))
             }
         }
+        return DiskRefusal(reason)
     }
+
+    func forgetRefusals() { state.withLock { $0.refusals = [] } }
+
+    /// Who last told this node that it is fenced, and when.
+    package var lastFence: (peer: String, at: ContinuousClock.Instant)? { state.withLock { $0.lastFence } }
 
     /// Replicas that accepted this node since it started.
     package var accepted: [ReplicaID] { state.withLock { $0.accepted } }

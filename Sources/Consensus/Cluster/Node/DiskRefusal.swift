@@ -9,6 +9,10 @@ package struct DiskRefusal: Hashable, Sendable {
         case replaced
         /// The incarnation came with another disk before, and nobody here knows yet which is the right one.
         case doubtful
+        /// The disk is from before the federation was set up anew and restored.
+        case superseded
+        /// The node with this number has left the federation.
+        case removed(number: UInt16)
     }
 
     package var cause: Cause
@@ -23,7 +27,10 @@ package struct DiskRefusal: Hashable, Sendable {
     }
 
     /// Whether the incarnation came with another disk than it had.
-    package var isForOtherDisk: Bool { if case .fenced = cause { false } else { true } }
+    package var isForOtherDisk: Bool { !isFence }
+
+    /// Whether the federation goes on without the disk, so that its replicas must stop.
+    package var isFence: Bool { cause != .replaced && cause != .doubtful }
 
     /// As it is sent.
     package var text: String {
@@ -35,6 +42,8 @@ package struct DiskRefusal: Hashable, Sendable {
                 "replaced-disk: \(node) was seen with another disk; it may have lost acknowledged state and must rejoin"
             case .doubtful:
                 "replaced-disk: \(node) came with another disk before the directory here knows its seat"
+            case .superseded: "fenced: \(node) has a disk from before the federation was restored"
+            case .removed(let number): "fenced: \(node) was removed from the federation as number \(number)"
             }
         return offer.map { "\(reason) seat=\($0.text)" } ?? reason
     }
@@ -53,7 +62,10 @@ package struct DiskRefusal: Hashable, Sendable {
         if let incarnation = UInt16(words[2]), let newest = words.last.flatMap({ UInt16($0) }) {
             read = [DiskRefusal(.fenced(incarnation: incarnation, newest: newest), of: String(words[4]), offer: offer)]
         } else {
-            read = [Cause.replaced, .doubtful].map { DiskRefusal($0, of: String(words[1]), offer: offer) }
+            let removal = words.last.flatMap { UInt16($0) }.map { [Cause.removed(number: $0)] } ?? []
+            read = ([Cause.replaced, .doubtful, .superseded] + removal).map {
+                DiskRefusal($0, of: String(words[1]), offer: offer)
+            }
         }
         // The form is written down once, where it is made.
         guard let exact = read.first(where: { $0.text == text }) else { return nil }

@@ -20,6 +20,17 @@ package final class PeerDiskRegistry: Sendable {
         }
     }
 
+    /// What the registry asks the directory. Called from any thread.
+    package struct Directory: Sendable {
+        package var entry: @Sendable (_ number: UInt16) -> Entry?
+        /// Whether a store is from before the federation was set up anew.
+        package var isSuperseded: @Sendable (_ store: [UInt8]) -> Bool = { _ in false }
+        /// The number of the last removed node with this name.
+        package var removedNode: @Sendable (_ name: String) -> UInt16? = { _ in nil }
+
+        package init(entry: @escaping @Sendable (UInt16) -> Entry?) { self.entry = entry }
+    }
+
     private struct State {
         /// By replica: the store that was seen.
         var stores: [ReplicaID: [UInt8]]
@@ -27,7 +38,7 @@ package final class PeerDiskRegistry: Sendable {
         var incarnations: [UInt16: UInt16]
         /// Stores of incarnations that the directory here does not know yet.
         var early: [ReplicaID: [UInt8]] = [:]
-        var directory: @Sendable (UInt16) -> Entry? = { _ in nil }
+        var directory = Directory { _ in nil }
     }
 
     private let state: Mutex<State>
@@ -48,8 +59,14 @@ package final class PeerDiskRegistry: Sendable {
     package static func key(_ replica: ReplicaID) -> [UInt8] { prefix + [UInt8](bigEndian: replica.rawValue) }
 
     /// Lets the registry ask what the directory says of a node, by number. Called from any thread.
-    package func consult(_ directory: @escaping @Sendable (UInt16) -> Entry?) {
-        state.withLock { $0.directory = directory }
+    package func consult(_ entry: @escaping @Sendable (UInt16) -> Entry?) { consult(Directory(entry: entry)) }
+
+    /// As above, with all that the directory knows.
+    package func consult(_ directory: Directory) { state.withLock { $0.directory = directory } }
+
+    /// What a node is told that has no place in the federation under this name; nil if it never had one.
+    package func judge(formerNode name: String) -> DiskRefusal? {
+        state.withLock { $0.directory }.removedNode(name).map { DiskRefusal(.removed(number: $0), of: name) }
     }
 
     /// Nil when the peer may take part, else the reason to turn it away. `isNew` says that the fact must be written
@@ -58,14 +75,20 @@ package final class PeerDiskRegistry: Sendable {
         let node = hello.replica.node
         let incarnation = hello.replica.incarnation
         let directory = state.withLock { $0.directory }
-        let entry = directory(node)
+        let entry = directory.entry(node)
+        let isPresent = entry?.offer == RejoinOffer(incarnation: incarnation, store: hello.store)
+        if !isPresent, directory.isSuperseded(hello.store) { return (DiskRefusal(.superseded, of: hello.node), false) }
         return state.withLock { state in
             let known = state.stores[hello.replica]
             let given = entry?.offer.incarnation
             let offer = entry.flatMap { !$0.isTaken && $0.offer.incarnation > incarnation ? $0.offer : nil }
             let newest = max(state.incarnations[node] ?? 0, given ?? 0)
             if incarnation < newest {
-                let cause = DiskRefusal.Cause.fenced(incarnation: incarnation, newest: newest)
+                // A fence stops a node for good. Another disk than the one that was fenced is an empty one, or belongs
+                // to a federation that was set up anew, and then this node is the outdated one.
+                let isOtherDisk = known != nil && known != hello.store
+                let cause: DiskRefusal.Cause =
+                    isOtherDisk ? .replaced : .fenced(incarnation: incarnation, newest: newest)
                 return (DiskRefusal(cause, of: hello.node, offer: offer), false)
             }
             // A peer that this node has met is let in even where this node's directory lags behind.

@@ -15,6 +15,7 @@ package final class PublishedGroupStatus: Sendable {
     private let roleValue = Atomic<UInt8>(0)
     private let freshValue = Atomic<UInt64>(0)
     private let stoppedValue = Atomic<Bool>(false)
+    private let fencedValue = Atomic<Bool>(false)
 
     package init(group: GroupID) { self.group = group }
 
@@ -28,8 +29,10 @@ package final class PublishedGroupStatus: Sendable {
     /// Monotonic nanoseconds at which everything applied here was known to be everything acknowledged anywhere; 0 for
     /// never.
     package var freshAt: UInt64 { freshValue.load(ordering: .acquiring) }
-    /// Halted or quarantined: must not serve.
+    /// Halted, quarantined or fenced: must not serve.
     package var isStopped: Bool { stoppedValue.load(ordering: .relaxed) }
+    /// Stopped with its log and rows intact, so that a recovery can continue it.
+    package var isFenced: Bool { fencedValue.load(ordering: .relaxed) }
 
     func publish(leader: ReplicaID, term: Term, commit: LogIndex, last: LogIndex, isLeader: Bool) {
         leaderValue.store(leader.rawValue, ordering: .relaxed)
@@ -45,5 +48,10 @@ package final class PublishedGroupStatus: Sendable {
         if freshAt > freshValue.load(ordering: .relaxed) { freshValue.store(freshAt, ordering: .releasing) }
     }
 
-    func publishStopped() { stoppedValue.store(true, ordering: .relaxed) }
+    func publish(isStopped: Bool, isFenced: Bool) {
+        // A confirmation from before the stop says nothing of a history that begins anew.
+        if !isStopped { freshValue.store(0, ordering: .releasing) }
+        fencedValue.store(isFenced, ordering: .relaxed)
+        stoppedValue.store(isStopped, ordering: .relaxed)
+    }
 }

@@ -52,9 +52,10 @@ extension ShardCore {
         case .status(let completion):
             let statuses = statuses()
             effects.completions.append { completion(statuses) }
-        case .forceSoleMember(let id, let term, let completion):
-            let result = Result { () throws(ClusterError) in try forceSoleMember(of: id, after: term) }
+        case .forceSoleMember(let id, let start, let completion):
+            let result = Result { () throws(ClusterError) in try forceSoleMember(of: id, start) }
             effects.completions.append { completion(result) }
+        case .fence(let reason): fence(because: reason)
         case .inspect(let body): body(store)
         }
     }

@@ -38,6 +38,9 @@ extension ShardCore {
         if let reason = try store.fact(for: Self.quarantineKey(stored.group)) {
             stop(group, because: .quarantined(String(decoding: reason, as: UTF8.self)))
         }
+        if let reason = try FenceFacts.reason(of: stored.group, as: configuration.replica, in: store) {
+            stop(group, because: .fenced(reason))
+        }
     }
 
     /// Gives an empty replica the term and vote of the one that this node removed.
@@ -59,6 +62,10 @@ extension ShardCore {
     {
         if group(specification.group) != nil { throw .groupExists(specification.group) }
         do {
+            // A crash may have left the mark of a fenced replica that was removed.
+            if try store.fact(for: FenceFacts.key(specification.group)) != nil {
+                try store.setFact(nil, for: FenceFacts.key(specification.group))
+            }
             // A founder's replica would vote at once, so only an empty one may follow one that was removed.
             if specification.start == .zero { try store.removeTombstone(of: specification.group) }
             try store.createGroup(
@@ -85,9 +92,12 @@ extension ShardCore {
         groups.removeAll { $0.id == id }
         touched.remove(group)
         do {
-            try store.setFact(FormerReplica(group).encoded, for: FormerReplica.key(id))
+            // The votes of a former incarnation do not bind this one.
+            let isOwn = !group.isFenced || group.core.membership.contains(configuration.replica)
+            try store.setFact(isOwn ? FormerReplica(group).encoded : nil, for: FormerReplica.key(id))
             try store.removeGroup(id)
             try store.setFact(nil, for: Self.quarantineKey(id))
+            if group.isFenced { try store.setFact(nil, for: FenceFacts.key(id)) }
             return nil
         } catch {
             return .storage("\(error)")

@@ -122,11 +122,11 @@ package final class ShardCore<Outbox: ShardOutbox> {
         guard group.stopped == nil else { return }
         group.stopped = error
         group.touch()
-        group.published.publishStopped()
+        group.published.publish(isStopped: true, isFenced: group.isFenced)
         let waiting = group.drainWaiters()
         for proposal in waiting.proposals {
             // The other replicas of a group that leaves this node may still commit it.
-            let mayCommit = error == .noSuchGroup(group.id) && proposal.proposedAs != nil
+            let mayCommit = (error == .noSuchGroup(group.id) || group.isFenced) && proposal.proposedAs != nil
             complete(proposal.completion, .failure(mayCommit ? .outcomeUnknown : error))
         }
         for read in waiting.reads { complete(read.completion, .failure(error)) }

@@ -24,7 +24,9 @@ package enum ShardEvent {
     case read(GroupID, deadline: UInt64, ReadCompletion)
     case waitApplied(GroupID, LogIndex, deadline: UInt64, ReadCompletion)
     case transferLeadership(GroupID, to: ReplicaID?, @Sendable (ClusterError?) -> Void)
-    case forceSoleMember(GroupID, after: Term, @Sendable (Result<LogPosition, ClusterError>) -> Void)
+    case forceSoleMember(GroupID, HistoryStart, @Sendable (Result<LogPosition, ClusterError>) -> Void)
+    /// Stops every group for this reason, also after a restart.
+    case fence(String)
     case verifyDigests(GroupID, deadline: UInt64, ProposalCompletion)
     case snapshotSent(GroupID, to: ReplicaID, succeeded: Bool)
     case snapshotOffer(SnapshotOffer, @Sendable (Result<UInt64, ClusterError>) -> Void)

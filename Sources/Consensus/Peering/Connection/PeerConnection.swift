@@ -75,7 +75,9 @@ final class PeerConnection: @unchecked Sendable {
         guard let certificate = uri.flatMap(NodeIdentity.init(uri:)) else {
             return refuse(Refused(reason: .certificate, text: "the certificate must have exactly one name, a node's"))
         }
-        if let refused = engine.rules.check(certificate, dialed: dialed) { return refuse(refused) }
+        if let refused = engine.rules.check(certificate, dialed: dialed) {
+            return refuse(refused, node: certificate.name)
+        }
         self.certificate = certificate
         if dialed != nil { sendOpening() }
     }
@@ -159,6 +161,13 @@ final class PeerConnection: @unchecked Sendable {
         end(.closed, saying: .refusal(refused.text))
     }
 
+    /// A node that was removed is told so, since it may not know.
+    private func refuse(_ refused: Refused, node name: String) {
+        let isStranger = refused.reason == .unknownPeer || refused.reason == .replica
+        let text = isStranger ? engine.delegate?.reasonToRefuse(formerNode: name) : nil
+        refuse(Refused(reason: refused.reason, text: text ?? refused.text))
+    }
+
     private func finish(_ reason: PeerDisconnect, end: PipeEnd?) {
         let wasOpen = state == .open
         state = .ended
@@ -216,7 +225,9 @@ final class PeerConnection: @unchecked Sendable {
         if dialed != nil, purpose != self.purpose {
             return refuse(Refused(reason: .unexpectedFrame, text: "another purpose than the dialed one"))
         }
-        if let refused = engine.rules.check(hello, under: certificate) { return refuse(refused) }
+        if let refused = engine.rules.check(hello, under: certificate) {
+            return refuse(refused, node: certificate.name)
+        }
         let identity = PeerIdentity(name: certificate.name, region: certificate.region, replica: hello.replica)
         if let reason = engine.delegate?.peerWillConnect(identity, hello: hello) {
             return refuse(Refused(reason: .delegate, text: reason))

@@ -28,6 +28,7 @@ extension PeerEngine {
             return connection.refuse(Refused(reason: .removed, text: "no longer in the address book"))
         }
         if connection.dialed != nil { link.hasAnswered = true }
+        noteAsked(link)
         guard connection.purpose == .consensus else {
             if connection.dialed != nil { bulkOpened(link) }
             return
@@ -80,8 +81,34 @@ extension PeerEngine {
             if end == .connectRefused, link.hasAnswered, link.session != nil {
                 endSession(of: link, because: .reset, saying: .goodbye)
             }
+            link.failedDials += 1
+            if link.failedDials > link.address.alternatives.count { noteAsked(link) }
             link.tryNextAddress()
             redial(link)
+        }
+    }
+
+    private func noteAsked(_ link: PeerLink) {
+        guard !link.isAsked else { return }
+        link.isAsked = true
+        countUnaskedPeers()
+    }
+
+    func countUnaskedPeers() {
+        let count = links.values.count { !$0.isAsked }
+        meter.update { $0.unaskedPeers = count }
+    }
+
+    func reconsiderPeers() {
+        for connection in Array(connections.values) where connection.isOpen {
+            guard let identity = connection.identity, let hello = connection.hello,
+                let reason = delegate?.peerWillConnect(identity, hello: hello)
+            else { continue }
+            // The session goes first, so that the peer hears the reason and not a goodbye on its other connection.
+            if let link = link(of: connection), link.session?.identity == identity {
+                endSession(of: link, because: .closed, saying: .refusal(reason))
+            }
+            connection.refuse(Refused(reason: .delegate, text: reason))
         }
     }
 

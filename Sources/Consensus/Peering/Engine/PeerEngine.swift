@@ -102,6 +102,7 @@ final class PeerEngine: @unchecked Sendable {
             links[address.number] = link
             if isRunning { dial(link) }
         }
+        countUnaskedPeers()
     }
 
     /// A peer moved: what is open stays, the next dial goes to the new address.

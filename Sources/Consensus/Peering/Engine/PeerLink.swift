@@ -18,6 +18,9 @@ final class PeerLink {
     var redial: Scheduled<Void>?
     /// Whether this address has ever answered: a refused dial then means that the process is gone, not a wrong address.
     var hasAnswered = false
+    var failedDials = 0
+    /// Whether the peer has accepted or refused this node since the start, or was tried in vain at all its addresses.
+    var isAsked = false
 
     /// This node's bulk connection, dialed at the first call.
     var bulk: PeerConnection?

@@ -135,6 +135,23 @@ extension ApprovalGate {
             return ["attest that \(custodian) has no share of epoch key \(Hexadecimal.encode(checkValue))"]
         case .beginRestore(let backup) where table.placement()?.restoring != backup:
             return ["restore backup \(Self.quoted(backup)), with its policies and approvers"]
+        case .restoration(let step): return Self.describe(step, of: try KeyStateMachine.placement(of: &table))
+        default: return nil
+        }
+    }
+
+    private static func describe(_ step: RestoreStep, of record: PlacementRecord) -> [String]? {
+        switch step {
+        case .begin(let origin, _, _) where record.restoring != origin.backup:
+            return ["restore backup \(quoted(origin.backup)), with its policies and approvers"]
+        case .abandon where record.restoration?.origin.backup == "" && record.restoration?.stage != .discarding:
+            return ["remove all keys that the recovery has kept, and restore a later backup in their place"]
+        case .beginPartial(let partial):
+            let subject = partial.key.map { "key \($0)" } ?? "the keys of tenant \(partial.tenant)"
+            return [
+                "restore \(subject) from backup \(quoted(partial.backup))",
+                "missing keys return with their grants, and so do destroyed versions whose receipt is open",
+            ]
         default: return nil
         }
     }

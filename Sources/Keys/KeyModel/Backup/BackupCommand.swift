@@ -13,6 +13,13 @@ package enum BackupCommand: Hashable, Sendable {
     /// Items that are there already are left out, so that a restore can be repeated.
     case restore([BackupItem])
     case finishRestore
+
+    /// From feature level `safeRestores` on, as what follows. It takes the place of the three before it.
+    case restoration(RestoreStep)
+    /// As `completeBackup`, and says which backup it is.
+    case recordBackup(NewestBackup, issuedAt: Int64, interval: Int64)
+    /// What the command's principal found of their shares, by the check values of the epoch keys.
+    case reportShares(present: [[UInt8]], missing: [[UInt8]])
 }
 
 /// A row as a backup has it. What would be too large for one log entry is cut into several items.

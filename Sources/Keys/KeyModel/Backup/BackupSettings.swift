@@ -56,8 +56,22 @@ package struct BackupSettings: Hashable, Sendable {
     package var interval: Int64 = 0
     /// When the shares of the newest whole backup were issued, in milliseconds since 1970; zero for none.
     package var lastBackupAt: Int64 = 0
+    /// Nil until a backup is made at feature level `safeRestores`.
+    package var newest: NewestBackup?
 
     package init() {}
+}
+
+/// The whole backup that is furthest in the placement's history.
+package struct NewestBackup: Hashable, Sendable {
+    package var position: HistoryPosition
+    /// The check values of the epoch keys that open it. Their shares are never due.
+    package var epochKeys: [[UInt8]]
+
+    package init(position: HistoryPosition, epochKeys: [[UInt8]]) {
+        self.position = position
+        self.epochKeys = epochKeys
+    }
 }
 
 /// A custodian who was given a share, and their word that it is wiped.
@@ -67,6 +81,10 @@ package struct ShareWipe: Hashable, Sendable {
     package var confirmedAt: Int64?
     /// The operator who vouched for it; empty where the custodian spoke.
     package var attestedBy = ""
+    /// When the custodian last looked for the share since it was written, in milliseconds since 1970; zero for never.
+    package var checkedAt: Int64 = 0
+    /// Whether it was missing or damaged then.
+    package var isMissing = false
 
     package init(custodian: String) { self.custodian = custodian }
 }

@@ -50,6 +50,13 @@ package struct DirectoryCommand: Hashable, Sendable {
         case abandonNode(number: UInt16)
         /// A placement whose group is closed, or that has none (zero). Its rows go with the last wipe.
         case removePlacement(PlacementName, group: UInt64)
+
+        /// Decides who founds or recovers a group. From feature level `safeRestores` on, as what follows.
+        case claimGroup(GroupClaim)
+        /// Adds the revocations of a backup, and turns the stores away that nodes had then and have no longer.
+        case restoreFederation(revocations: [Revocation], lostStores: [[UInt8]])
+        /// Installs one policy of a backup into a directory that had none.
+        case restorePolicy(Policy, backup: String, isLast: Bool)
     }
 }
 

@@ -100,6 +100,8 @@ package struct KeyVersion: Hashable, Sendable {
     /// The end of imported material: it is refused from that date, and destroyed.
     package var expiry: Deadline?
     package var destruction: Destruction?
+    /// From feature level `safeRestores` on.
+    package var returned: VersionReturn?
 
     package init(
         number: KeyVersionNumber, state: KeyState, wrapped: WrappedKeyMaterial?, createdAt: Int64,

@@ -89,6 +89,17 @@ package struct EndpointOverride: Hashable, Sendable {
 
 /// A placement's group and who is in it.
 package struct DirectoryGroup: Hashable, Sendable {
+    /// The replica that may begin the group's history anew, beyond `term`.
+    package struct Founder: Hashable, Sendable {
+        package var replica: UInt64
+        package var term: UInt64
+
+        package init(replica: UInt64, term: UInt64) {
+            self.replica = replica
+            self.term = term
+        }
+    }
+
     /// From 2 on; group 1 is the directory itself.
     package let id: UInt64
     package let placement: PlacementName
@@ -100,6 +111,8 @@ package struct DirectoryGroup: Hashable, Sendable {
     package var previous: [UInt64] = []
     /// The nodes that hold it no longer, by number.
     package var departures: [Departure] = []
+    /// Of the last restore or recovery. From feature level `safeRestores` on.
+    package var founder: Founder?
 
     package init(id: UInt64, placement: PlacementName, replicas: [UInt64], version: UInt64 = 1) {
         self.id = id

@@ -27,7 +27,8 @@ extension Refusal.Reason {
             .duplicateFoundingNode, .invalidVoters, .malformedRevocationSubject, .malformedRevocationReason,
             .malformedNodeName, .nodeNumberZero, .storeIDLength, .nodeSealingKeyLength, .malformedNodeEndpoint,
             .malformedEndpoint, .announcedWithSealingKey, .newNodeIncarnation, .nodeRegionUnknown,
-            .nodeNameOrRegionChanged, .invalidPlacement, .replicaCountDiffers, .duplicateReplicaNode, .unknownReplica:
+            .nodeNameOrRegionChanged, .invalidPlacement, .replicaCountDiffers, .duplicateReplicaNode, .unknownReplica,
+            .malformedClaim:
             .invalidRequest
         case .upgradeNotFinished, .groupNotInitialized, .keyDisabled, .versionCannotActivate, .importedKeyCannotRotate,
             .endingKeyCannotRotate, .tenantEpochNotActive, .versionStillActive, .keyStateForbidsChange,
@@ -40,7 +41,7 @@ extension Refusal.Reason {
             .wipeNotRequested, .holderStillNeeded, .placementBeingRemoved, .placementHasKeys, .versionNotExportable,
             .exportObstructed, .exportWithoutApprovers, .rejectionIsFinal, .tooFewEligibleApprovers,
             .anotherRestoreUnfinished, .placementNotEmpty, .noRestoreUnderWay, .federationNotStarted, .nodeStillVotes,
-            .nodeStillInGroup:
+            .nodeStillInGroup, .restoreInAnotherStage, .restoreHasNewKeys, .recoveryAheadOfBackup, .claimantFenced:
             .invalidKeyState
         case .otherPlacement, .receiptFromNonHolder, .confirmationFromNonHolder, .holderRegionUnknown,
             .holderJurisdictionsDiffer, .regionOutsidePlacement, .placementJurisdictionsFixed,
@@ -52,21 +53,24 @@ extension Refusal.Reason {
             .noSuchPlacement, .noSuchGroup:
             .keyNotFound
         case .keyExists, .keyIDReused, .tenantKeyExists, .groupAlreadyInitialized, .holderDiffers, .auditKeysChanged,
-            .anotherFederationStarted, .nodeNumberTaken, .nodeNameTaken, .sealingKeyChanged, .groupDiffers:
+            .anotherFederationStarted, .nodeNumberTaken, .nodeNameTaken, .sealingKeyChanged, .groupDiffers,
+            .directoryHasPolicies:
             .alreadyExists
         case .keyGenerationChanged, .laterVersionIsPrimary, .tenantHasNoKey, .tenantKeyConflict, .epochPending,
             .epochOutOfSequence, .epochNotCurrent, .tenantKeyOutOfSequence, .tenantKeyRewrapped, .tenantKeyOutgoing,
             .holderNotAssigned, .holderStillAssigned, .assignmentOutdated, .placementVersionOutdated,
             .policyVersionChanged, .policyNotCreated, .custodiansOrEpochsChanged, .escrowClosed,
             .auditHeadOutOfSequence, .revocationsChanged, .incarnationHasAnotherStore, .incarnationOutOfSequence,
-            .placementHasAnotherGroup, .groupOutOfSequence, .groupChanged, .formerReplicaNotWiped:
+            .placementHasAnotherGroup, .groupOutOfSequence, .groupChanged, .formerReplicaNotWiped, .restoreTakenOver,
+            .partialRestoreNotBegun, .groupClaimed:
             .generationConflict
         case .tooManyVersions, .keyGenerationExhausted, .epochFull, .tooManyTenantKeys, .tooManyHolders,
             .tooManyPlacementPolicies, .tooManyDirectoryPolicies, .policyVersionExhausted, .tooManyGrants,
             .tooManyLimits, .tooManyApprovalRequests, .tooManyDestinations, .tooManyRegions, .tooManyRevocations,
             .tooManyNodes, .tooManyPlacements, .placementVersionExhausted, .tooManyGroups, .groupVersionExhausted:
             .quotaExceeded
-        case .tenantKeyReplaced, .placementBeingRestored, .epochChangedDuringRestore:
+        case .tenantKeyReplaced, .placementBeingRestored, .epochChangedDuringRestore, .placementAwaitsRedo,
+            .placementHeld, .placementBeingDiscarded:
             .stale
         case .keyHierarchyBroken, .rewrapOfAnotherKey, .restoredTenantKeysUnordered, .restoredKeysCollide,
             .restoredVersionInvalid:

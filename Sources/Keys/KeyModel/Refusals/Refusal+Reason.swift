@@ -248,6 +248,14 @@ extension Refusal {
         case restoredTenantKeysUnordered = 1506
         case restoredKeysCollide = 1507
         case restoredVersionInvalid = 1508
+        case restoreTakenOver = 1509
+        case restoreInAnotherStage = 1510
+        case placementAwaitsRedo = 1511
+        case placementHeld = 1512
+        case placementBeingDiscarded = 1513
+        case restoreHasNewKeys = 1514
+        case recoveryAheadOfBackup = 1515
+        case partialRestoreNotBegun = 1516
 
         // Audit heads
         case anchorFromNonHolder = 1600
@@ -270,6 +278,7 @@ extension Refusal {
         case malformedRevocationReason = 1710
         case revocationsChanged = 1711
         case tooManyRevocations = 1712
+        case directoryHasPolicies = 1713
 
         // The directory: nodes
         case noSuchNode = 1800
@@ -310,5 +319,8 @@ extension Refusal {
         case duplicateReplicaNode = 1914
         case unknownReplica = 1915
         case nodeOutsidePlacement = 1916
+        case malformedClaim = 1917
+        case claimantFenced = 1918
+        case groupClaimed = 1919
     }
 }

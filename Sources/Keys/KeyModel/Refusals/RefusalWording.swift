@@ -2,7 +2,41 @@
 enum RefusalWording {
     /// The sentences of reasons that have no released one, and those that replace a released one. `{0}` stands for the
     /// first argument.
-    static let templates: [Refusal.Reason: String] = [:]
+    static let templates: [Refusal.Reason: String] = [
+        .restoreTakenOver:
+            "another restore of this placement has begun meanwhile: let it finish, or repeat the command",
+        .restoreInAnotherStage:
+            "the restore is not in the stage for this step: `claviger doctor` names the next command",
+        .placementAwaitsRedo: """
+        placement {0} is closed until its lost disables and revocations are repeated: run `claviger \
+        placement open {0} --redo --audit FILE`
+        """,
+        .placementHeld: """
+        placement {0} is held after a restore or recovery, and serves operators only: an operator runs \
+        `claviger placement open {0}`
+        """,
+        .placementBeingDiscarded: """
+        the restore of placement {0} is being abandoned: if that has stopped, run `claviger restore {0} \
+        --abandon`
+        """,
+        .restoreHasNewKeys: """
+        placement {0} has keys that were made since it was restored, so it cannot be given up: open it, and \
+        add what is missing by `claviger restore --tenant`
+        """,
+        .recoveryAheadOfBackup: """
+        placement {0} was recovered from a node, and only a backup that is not behind that node may replace \
+        it
+        """,
+        .partialRestoreNotBegun:
+            "this restore of a key or tenant has expired, or another has begun: repeat the command",
+        .directoryHasPolicies: "the federation has policies already, so those of the backup are not installed",
+        .malformedClaim: "the claim of a group is malformed",
+        .claimantFenced: "this node is fenced, or holds placement {0} no longer: ask another holder",
+        .groupClaimed: """
+        node {1} has begun to restore or recover placement {0}: let it finish, or repeat the command at that \
+        node
+        """,
+    ]
 }
 
 extension Refusal {

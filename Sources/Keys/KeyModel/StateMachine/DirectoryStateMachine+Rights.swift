@@ -20,6 +20,7 @@ extension DirectoryStateMachine {
         }
         var next = record
         next.featureLevel = level
+        if level >= FeatureLevel.safeRestores, next.lineage == 0 { next.lineage = UInt64(max(1, record.clock)) }
         table.setCluster(next)
         return .accepted
     }

@@ -40,9 +40,7 @@ package enum DirectoryStateMachine {
         guard let record = table.cluster() else {
             throw Refusal(.federationNotStarted)
         }
-        if command.body.isReconfiguration {
-            try FeatureLevel.validate(FeatureLevel.reconfiguration, inForce: record.featureLevel)
-        }
+        if let level = command.body.featureLevel { try FeatureLevel.validate(level, inForce: record.featureLevel) }
         switch command.body {
         case .bootstrap: return .accepted
         case .registerNode(let node): return try register(node, in: &table)
@@ -67,6 +65,11 @@ package enum DirectoryStateMachine {
         case .confirmWipe(let id, let node, let version): return confirmWipe(of: id, at: node, version, in: &table)
         case .abandonNode(let number): return abandon(number, in: &table)
         case .removePlacement(let name, let id): return try removePlacement(name, group: id, in: &table)
+        case .claimGroup(let request): return try claim(request, record: record, in: &table)
+        case .restoreFederation(let revocations, let stores):
+            return try restore(revocations: revocations, lostStores: stores, record: record, in: &table)
+        case .restorePolicy(let policy, let backup, let isLast):
+            return try restore(policy, of: backup, isLast: isLast, record: record, in: &table)
         }
     }
 
@@ -155,11 +158,13 @@ package enum DirectoryStateMachine {
 }
 
 extension DirectoryCommand.Body {
-    fileprivate var isReconfiguration: Bool {
+    /// The level that the command requires; nil where it checks that itself or requires none.
+    fileprivate var featureLevel: UInt32? {
         switch self {
         case .announceNode, .assignEndpoints, .setVoters, .settleGroup, .confirmWipe, .abandonNode, .removePlacement:
-            true
-        default: false
+            FeatureLevel.reconfiguration
+        case .claimGroup, .restoreFederation, .restorePolicy: FeatureLevel.safeRestores
+        default: nil
         }
     }
 }

@@ -46,6 +46,13 @@ package struct ClusterRecord: Hashable, Sendable {
     package var voters: [UInt16] = []
     /// The certificates that nodes refuse, oldest first.
     package var revocations: [Revocation] = []
+    /// Tells this directory from that of the same federation set up anew: incarnations only rise within one lineage.
+    /// This and what follows from feature level `safeRestores` on.
+    package var lineage: UInt64 = 0
+    /// The ids of the stores that nodes had before the federation was set up anew, oldest first.
+    package var lostStores: [[UInt8]] = []
+    /// The backup whose policies are being installed; empty for none.
+    package var restoringPolicies = ""
 
     package init(
         cluster: [UInt8], operators: [String], nextGroup: UInt64 = 2, clock: Int64,

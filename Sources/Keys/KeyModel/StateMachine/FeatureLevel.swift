@@ -11,6 +11,8 @@ package enum FeatureLevel {
     package static let keyLifecycle: UInt32 = 4
     /// Idempotency records hold a refusal as a number with arguments, not as a sentence.
     package static let codedRefusals: UInt32 = 5
+    /// Claims of groups, restores that can be held, abandoned or partial, and custodians' reports on their shares.
+    package static let safeRestores = codedRefusals
     /// The newest behaviour which this program knows.
     package static let highest = codedRefusals
 

@@ -2,9 +2,10 @@ import Sovereignty
 
 extension KeyStateMachine {
     static func apply<Table: KeyTable>(
-        _ command: BackupCommand, by principal: String, now: Int64, in table: inout Table
+        _ command: BackupCommand, _ gate: ApprovalGate, now: Int64, in table: inout Table
     ) throws(Refusal) -> CommandOutcome {
         try check(command, in: &table)
+        let principal = gate.command.header.principal
         var settings = table.backupSettings()
         switch command {
         case .setCustodians(let custodians, let required):
@@ -35,6 +36,15 @@ extension KeyStateMachine {
         case .beginRestore(let backup): return try beginRestore(of: backup, in: &table)
         case .restore(let items): return try restore(items, in: &table)
         case .finishRestore: return try finishRestore(&table)
+        case .restoration(let step): return try apply(step, gate, now: now, in: &table)
+        case .recordBackup(let backup, let issuedAt, let interval):
+            if interval > 0 { settings.interval = interval }
+            guard settings.newest.map({ $0.position <= backup.position }) ?? true else { break }
+            settings.newest = backup
+            settings.lastBackupAt = max(0, min(issuedAt, now))
+        case .reportShares(let present, let missing):
+            for value in present { report(value, isMissing: false, by: principal, now: now, in: &table) }
+            for value in missing { report(value, isMissing: true, by: principal, now: now, in: &table) }
         }
         if settings != table.backupSettings() { table.setBackupSettings(settings) }
         return .accepted
@@ -77,9 +87,27 @@ extension KeyStateMachine {
             guard table.escrow(checkValue)?.shares.contains(where: { $0.custodian == custodian }) == true else {
                 throw Refusal(.noSuchShare)
             }
-        case .beginRestore(let backup): try checkRestorable(backup, in: &table)
-        case .restore, .finishRestore: break
+        case .beginRestore, .restore, .finishRestore:
+            // A node that has not seen the feature level rise must not join an attempt that it does not know.
+            guard table.placement()?.restoration == nil else { throw Refusal(.restoreTakenOver) }
+            if case .beginRestore(let backup) = command { try checkRestorable(backup, in: &table) }
+        case .restoration(let step): try check(step, in: &table)
+        case .recordBackup(_, let issuedAt, let interval):
+            try FeatureLevel.validate(FeatureLevel.safeRestores, inForce: table.featureLevel())
+            try check(.completeBackup(issuedAt: issuedAt, interval: interval), in: &table)
+        case .reportShares: try FeatureLevel.validate(FeatureLevel.safeRestores, inForce: table.featureLevel())
         }
+    }
+
+    private static func report<Table: KeyTable>(
+        _ checkValue: [UInt8], isMissing: Bool, by custodian: String, now: Int64, in table: inout Table
+    ) {
+        guard var escrow = table.escrow(checkValue),
+            let place = escrow.shares.firstIndex(where: { $0.custodian == custodian })
+        else { return }
+        escrow.shares[place].checkedAt = now
+        escrow.shares[place].isMissing = isMissing
+        table.put(escrow)
     }
 
     private static func check(_ custodians: [Custodian], required: UInt32) throws(Refusal) {

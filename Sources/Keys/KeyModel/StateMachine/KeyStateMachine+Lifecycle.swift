@@ -203,6 +203,8 @@ extension KeyVersion {
         }
         guard let reached else { return nil }
         next.state = reached
+        // Only a restore disables a version, and that must not make it forget a compromise.
+        if state == .suspended, compromisedAt != nil { next.state = reached.after(.compromise) ?? reached }
         return next
     }
 }

@@ -100,8 +100,8 @@ extension KeyStateMachine {
         }
         // Known regions stay as they are: their jurisdictions never change.
         let added = regions.filter { region in !present.regions.contains { NameRules.same($0.name, region.name) } }
-        var record = PlacementRecord(placement: present.placement, regions: present.regions + added)
-        (record.assignment, record.isClosed, record.restoring) = (assignment, present.isClosed, present.restoring)
+        var record = present.adopting(PlacementRecord(placement: present.placement, regions: present.regions + added))
+        record.assignment = assignment
         try check(record)
         table.setPlacement(record)
         return .accepted
@@ -120,10 +120,7 @@ extension KeyStateMachine {
         -> CommandOutcome
     {
         let present = try placement(of: &table)
-        var record = record
-        (record.assignment, record.isClosed, record.restoring) = (
-            present.assignment, present.isClosed, present.restoring
-        )
+        let record = present.adopting(record)
         if present == record { return .accepted }
         try check(record)
         guard record.placement.name == present.placement.name else {

@@ -4,15 +4,29 @@ import Sovereignty
 extension KeyStateMachine {
     /// While a restore is under way its rows are incomplete: a turnover would drop tenant keys whose versions have not
     /// come yet, and a new key could take a name of the backup.
-    static func checkNotRestoring<Table: KeyTable>(_ body: KeyCommand.Body, in table: inout Table) throws(Refusal) {
-        switch body {
+    static func checkNotRestoring<Table: KeyTable>(_ command: KeyCommand, in table: inout Table) throws(Refusal) {
+        switch command.body {
+        case .backup(.restoration(let step)) where !step.isPartial: return
         case .initialize, .admitHolder, .removeHolder, .updatePlacement, .assignReplicas, .raiseFeatureLevel,
             .beginEpoch, .recordReceipt, .activateEpoch, .retireEpoch, .access(.vote),
             .backup(.beginRestore), .backup(.restore), .backup(.finishRestore), .maintenance(.confirmRewrap),
             .maintenance(.confirmWipe), .maintenance(.confirmDeparture), .maintenance(.anchorAudit):
             return
         default:
-            if let refusal = table.placement()?.restoreRefusal { throw refusal }
+            guard let record = table.placement() else { return }
+            if let refusal = record.restoreRefusal { throw refusal }
+            if record.isHeld, command.isTimed { throw record.refusal(in: .held) }
+        }
+    }
+
+    /// Keeps a held restore from being abandoned once it has key material that is in no backup.
+    static func noteNewKeys<Table: KeyTable>(of body: KeyCommand.Body, in table: inout Table) {
+        switch body {
+        case .createKey, .rotateKey:
+            guard var record = table.placement(), record.restoration?.hasNewKeys == false else { return }
+            record.restoration?.hasNewKeys = true
+            table.setPlacement(record)
+        default: break
         }
     }
 
@@ -44,6 +58,7 @@ extension KeyStateMachine {
         var record = try placement(of: &table)
         guard !record.restoring.isEmpty else { return .accepted }
         record.restoring = ""
+        if table.featureLevel() >= FeatureLevel.safeRestores { record.generation &+= 1 }
         table.setPlacement(record)
         replaceEpochAndTenantKeys(in: &table)
         return .accepted
@@ -150,5 +165,27 @@ extension KeyStateMachine {
             key.versions.append(version)
         }
         if key != present, !key.versions.isEmpty { table.put(key) }
+    }
+}
+
+extension RestoreStep {
+    /// Whether the step is one of a restore into a running placement.
+    fileprivate var isPartial: Bool {
+        switch self {
+        case .beginPartial, .add, .finishPartial: true
+        default: false
+        }
+    }
+}
+
+extension KeyCommand {
+    /// Whether a node proposes the command because time has passed. A held placement takes none, since the write that
+    /// cancelled a destruction may be among the lost ones.
+    fileprivate var isTimed: Bool {
+        switch body {
+        case .maintenance(.tick), .maintenance(.destroyDue): true
+        case .rotateKey: header.principal.hasPrefix("node/")
+        default: false
+        }
     }
 }

@@ -58,12 +58,13 @@ package enum KeyStateMachine {
         of command: KeyCommand, _ gate: ApprovalGate, in table: inout Table, _ enforcement: PlacementEnforcement
     ) -> CommandOutcome {
         do {
-            try checkNotRestoring(command.body, in: &table)
+            try checkNotRestoring(command, in: &table)
             try checkGeneration(command, in: &table)
             let date = date(of: command.header, clock: gate.now, in: &table)
             let approval = try gate.admit(in: &table)
             let outcome = try dispatch(command.body, gate, now: date, in: &table, enforcement)
             if let approval { table.remove(approval) }
+            noteNewKeys(of: command.body, in: &table)
             return outcome
         } catch {
             return .rejected(.coded(error))
@@ -111,7 +112,7 @@ package enum KeyStateMachine {
         case .close: return try close(&table)
         case .lifecycle(let command): return try apply(command, now: now, in: &table)
         case .maintenance(let command): return try apply(command, gate, now: now, in: &table)
-        case .backup(let command): return try apply(command, by: gate.command.header.principal, now: now, in: &table)
+        case .backup(let command): return try apply(command, gate, now: now, in: &table)
         case .access(let command): return try apply(command, gate, in: &table)
         }
     }

@@ -37,6 +37,9 @@ package protocol KeyTable: AccessTable {
     mutating func put(_ key: Key)
     /// How many versions are wrapped under a tenant's key.
     mutating func versionCount(under number: TenantKeyNumber, of tenant: TenantName) -> Int
+    /// Removes at most `limit` rows of keys, tenants, usage, grants, limits and policies, and returns whether none is
+    /// left. Until then those that are left must not be read.
+    mutating func removeContents(limit: Int) -> Bool
 
     mutating func lifecycle() -> LifecycleRecord
     mutating func setLifecycle(_ record: LifecycleRecord)
@@ -46,6 +49,8 @@ package protocol KeyTable: AccessTable {
     mutating func backupSettings() -> BackupSettings
     mutating func setBackupSettings(_ settings: BackupSettings)
     mutating func escrow(_ checkValue: [UInt8]) -> EpochEscrow?
+    /// By check value.
+    mutating func escrows() -> [EpochEscrow]
     mutating func put(_ escrow: EpochEscrow)
     mutating func auditAnchor(of replica: UInt64) -> AuditAnchor?
     mutating func put(_ anchor: AuditAnchor)
@@ -81,10 +86,37 @@ package struct PlacementRecord: Hashable, Sendable {
     package var isClosed = false
     /// The backup that is being restored; empty for none.
     package var restoring = ""
+    /// Counts the restores. This and what follows from feature level `safeRestores` on.
+    package var generation: UInt64 = 0
+    /// Nil while the placement is open.
+    package var restoration: Restoration?
+    package var partialRestore: PartialRestore?
 
-    /// Why the placement serves nothing at present, or nil.
+    /// Why the placement serves nobody at present, or nil.
     package var restoreRefusal: Refusal? {
-        restoring.isEmpty ? nil : Refusal(.placementBeingRestored, .placement(placement.name))
+        guard let stage = restoration?.stage else { return restoring.isEmpty ? nil : refusal(in: .loading) }
+        return stage == .held ? nil : refusal(in: stage)
+    }
+
+    /// Whether the placement serves operators only.
+    package var isHeld: Bool { restoration?.stage == .held }
+
+    /// What a caller is told who is not served in this stage.
+    package func refusal(in stage: Restoration.Stage) -> Refusal {
+        switch stage {
+        case .loading: Refusal(.placementBeingRestored, .placement(placement.name))
+        case .redoing: Refusal(.placementAwaitsRedo, .placement(placement.name))
+        case .held: Refusal(.placementHeld, .placement(placement.name))
+        case .discarding: Refusal(.placementBeingDiscarded, .placement(placement.name))
+        }
+    }
+
+    /// This record with the rule and the regions of another.
+    func adopting(_ other: PlacementRecord) -> PlacementRecord {
+        var record = self
+        record.placement = other.placement
+        record.regions = other.regions
+        return record
     }
 
     package init(placement: Placement, regions: [Region]) {

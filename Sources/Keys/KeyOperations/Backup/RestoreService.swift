@@ -5,18 +5,19 @@ import Cluster
 package import KeyCrypto
 package import KeyModel
 import KeyReplication
-import Raft
 
 /// Restores backups into empty placements, and rehearses that. Shares come together here, inside the jurisdiction,
 /// and nowhere else.
 package final class RestoreService: Sendable {
     private let service: KeyService
     private let keys: NodeKeys
+    private let founder: GroupFounder
     private let sessions = Sessions<RestoreJob>()
 
     package init(service: KeyService, keys: NodeKeys) {
         self.service = service
         self.keys = keys
+        founder = GroupFounder(service: service)
     }
 
     /// Ends forgotten sessions until cancelled.
@@ -54,7 +55,7 @@ package final class RestoreService: Sendable {
             let epochKeys = try manifest.epochs.map { try key(of: $0, in: manifest, from: released) }
             _ = try BackupManifest(file: file, authenticatedBy: BackupCipher(epochKey: epochKeys[epochKeys.count - 1]))
             if !isRehearsal {
-                try await prepare(runtime, after: Term(manifest.term), in: context)
+                try await founder.prepare(runtime, for: manifest.position, in: context)
                 _ = try await service.change(
                     .backup(.beginRestore(backup: manifest.id)), at: runtime, [], context, &record)
             }
@@ -149,42 +150,9 @@ package final class RestoreService: Sendable {
         }
         return try EpochShare.combine(shares, to: epoch, of: manifest, at: keys)
     }
+}
 
-    /// Founds the group anew where all its replicas are empty, and waits until it works with all of them.
-    private func prepare(_ runtime: PlacementRuntime, after term: Term, in context: RequestContext) async throws {
-        try await service.cluster.confirm(DirectoryController.group)
-        let state = service.directory.state
-        try FeatureLevel.require(FeatureLevel.keyLifecycle, inForce: state.cluster?.featureLevel ?? 0)
-        if runtime.status.lastIndex == .zero, let group = state.group(runtime.group.rawValue) {
-            for replica in group.previous + group.replicas where replica != service.cluster.replica.rawValue {
-                guard let node = state.node(ReplicaID(replica).node), node.replica == replica, !node.isRemoved else {
-                    continue
-                }
-                guard let log = await LogReport.ask(ReplicaID(replica), about: runtime.group, from: service) else {
-                    throw KMSError(
-                        .invalidKeyState,
-                        "node \(node.name) does not say that its replica is empty: start it, and if it has lost "
-                            + "its disk run `claviger node rejoin \(node.name)`")
-                }
-                guard log.last == .zero else {
-                    throw KMSError(
-                        .invalidKeyState,
-                        "node \(node.name) still has placement \(runtime.name): see `claviger placement recover`")
-                }
-            }
-            _ = try await service.cluster.forceSoleMember(of: runtime.group, after: term)
-        }
-        while !isReady(runtime) {
-            guard context.remaining > .seconds(1) else {
-                throw KMSError(.noLeader, "placement \(runtime.name) does not work with all its holders yet")
-            }
-            try await Task.sleep(for: .milliseconds(50))
-        }
-    }
-
-    private func isReady(_ runtime: PlacementRuntime) -> Bool {
-        runtime.view.featureLevel >= FeatureLevel.keyLifecycle
-            && runtime.view.epochStatus.current.flatMap { try? service.materials.epochKey($0, at: runtime) } != nil
-            && service.directory.state.group(runtime.group.rawValue)?.isSettled == true
-    }
+extension BackupManifest {
+    /// Backups of format 1 do not say how many restores came before them.
+    var position: HistoryPosition { HistoryPosition(generation: generation ?? 0, term: term, index: index) }
 }

@@ -1,8 +1,10 @@
 import Cluster
-import KeyModel
+package import KeyModel
+import KeyReplication
 package import Peering
 package import Raft
 import Storage
+import Synchronization
 
 extension PeerService {
     /// Asks a node for the `LogReport` of a group.
@@ -15,19 +17,33 @@ package struct LogReport: Hashable, Sendable {
     package let commit: LogIndex
     package let term: Term
     package let isLeader: Bool
+    /// Whether the replica has stopped and waits for a recovery. Older programs say neither this nor what follows.
+    package var isFenced = false
+    /// Whether the node is about to found the group.
+    var isFounding = false
+    /// Counts the restores in the replica's history.
+    package var generation: UInt64 = 0
+
+    package var position: HistoryPosition {
+        HistoryPosition(generation: generation, term: last.term.rawValue, index: last.index.rawValue)
+    }
 
     /// Nil where the replica does not answer, is not there, or has stopped.
     static func ask(_ replica: ReplicaID, about group: GroupID, from service: KeyService) async -> LogReport? {
         let cluster = service.cluster
-        if replica == cluster.replica { return await own(group, cluster) }
+        if replica == cluster.replica { return await own(group, at: service) }
         let body = PeerBodyWriter(numbers: [group.rawValue]).bytes
         guard let bytes = try? await cluster.network.call(.logReport, on: replica, body: body, timeout: .seconds(2)),
             var reader = try? PeerBodyReader(bytes),
             let numbers = try? (0..<5).map({ _ in try reader.number() }), numbers.allSatisfy({ $0 < 1 << 60 })
         else { return nil }
-        return LogReport(
+        var report = LogReport(
             last: LogPosition(term: Term(numbers[0]), index: LogIndex(numbers[1])), commit: LogIndex(numbers[2]),
             term: Term(numbers[3]), isLeader: numbers[4] != 0)
+        report.isFenced = (try? reader.number()) ?? 0 != 0
+        report.isFounding = (try? reader.number()) ?? 0 != 0
+        report.generation = (try? reader.number()) ?? 0
+        return report
     }
 
     static func serve(at service: KeyService) {
@@ -35,23 +51,31 @@ package struct LogReport: Hashable, Sendable {
             var reader = try PeerBodyReader(body)
             let group = GroupID(try reader.number())
             try reader.finish()
-            guard let cluster = service?.cluster, let report = await own(group, cluster) else {
+            guard let service, let report = await own(group, at: service) else {
                 throw KMSError(.stale, "this node has no working replica of the group")
             }
             return PeerBodyWriter(numbers: [
                 report.last.term.rawValue, report.last.index.rawValue, report.commit.rawValue, report.term.rawValue,
-                report.isLeader ? 1 : 0,
+                report.isLeader ? 1 : 0, report.isFenced ? 1 : 0, report.isFounding ? 1 : 0, report.generation,
             ]).bytes
         }
     }
 
-    private static func own(_ group: GroupID, _ cluster: ClusterNode) async -> LogReport? {
-        guard let status = cluster.publishedStatus(of: group), !status.isStopped else { return nil }
-        return await cluster.inspect(group) { store in
+    static func own(_ group: GroupID, at service: KeyService) async -> LogReport? {
+        guard let status = service.cluster.publishedStatus(of: group), !status.isStopped || status.isFenced else {
+            return nil
+        }
+        // The flag is read before the log, so that a founding which ends in between is seen in one of them.
+        let isFounding = service.founding.withLock { $0.contains(group) }
+        var report = await service.cluster.inspect(group) { store -> LogReport? in
             guard let log = try? store.log(of: group), let term = try? log.term(at: log.lastIndex) else { return nil }
             return LogReport(
                 last: LogPosition(term: term, index: log.lastIndex), commit: status.commit, term: status.term,
-                isLeader: status.isLeader)
+                isLeader: status.isLeader && !status.isStopped)
         }
+        report?.isFenced = status.isFenced
+        report?.isFounding = isFounding
+        report?.generation = service.placements.all.first { $0.group == group }?.view.placement?.generation ?? 0
+        return report
     }
 }

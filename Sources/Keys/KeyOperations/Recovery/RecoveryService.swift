@@ -71,7 +71,7 @@ package final class RecoveryService: Sendable {
             let voters = await federation.members().voters
             let term = plan.survivors.map(\.log.term).max() ?? best.log.term
             do throws(ClusterError) {
-                _ = try await service.cluster.forceSoleMember(of: group, after: term)
+                _ = try await service.cluster.forceSoleMember(of: group, HistoryStart(after: term))
             } catch {
                 throw KeyService.kmsError(error, wasProposed: false)
             }

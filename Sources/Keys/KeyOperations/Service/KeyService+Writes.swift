@@ -150,7 +150,7 @@ extension KeyService {
 
     static func kmsError(_ error: ClusterError, wasProposed: Bool) -> KMSError {
         switch error {
-        case .noSuchGroup, .halted, .quarantined:
+        case .noSuchGroup, .halted, .quarantined, .fenced:
             KMSError(wasProposed ? .outcomeUnknown : .noLeader, "this node does not serve the group now", cause: error)
         case .outcomeUnknown: KMSError(.outcomeUnknown, "the outcome of the write is not known", cause: error)
         case .tooLarge: KMSError(.invalidRequest, "the request is too large", cause: error)

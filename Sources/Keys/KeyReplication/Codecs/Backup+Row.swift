@@ -13,6 +13,10 @@ extension BackupCommand {
         case 6: self = .beginRestore(backup: row.name)
         case 7: self = .restore(try row.items.map(BackupItem.init(_:)))
         case 8: self = .finishRestore
+        case 9: self = .restoration(try RestoreStep(row.step))
+        case 10: self = .recordBackup(NewestBackup(row.backup), issuedAt: row.issuedAt, interval: row.interval)
+        case 11:
+            self = .reportShares(present: row.present.map { [UInt8]($0) }, missing: row.missing.map { [UInt8]($0) })
         default: throw CodecError("a backup command is of a kind that is not known here")
         }
     }
@@ -31,6 +35,18 @@ extension BackupCommand {
         case .beginRestore(let backup): (row.kind, row.name) = (6, backup)
         case .restore(let items): (row.kind, row.items) = (7, items.map(\.proto))
         case .finishRestore: row.kind = 8
+        case .restoration(let step):
+            row.kind = 9
+            row.step = step.proto
+        case .recordBackup(let backup, let time, let interval):
+            row.kind = 10
+            row.backup = backup.proto
+            row.issuedAt = time
+            row.interval = interval
+        case .reportShares(let present, let missing):
+            row.kind = 11
+            row.present = present.map { Data($0) }
+            row.missing = missing.map { Data($0) }
         }
         return row
     }
@@ -94,6 +110,7 @@ extension BackupSettings: StoredRow {
                 location: $0.location, jurisdictions: $0.jurisdictions, signedBy: $0.signedBy, signedAt: $0.signedAt)
         }
         (interval, lastBackupAt) = (try time(proto.interval), try time(proto.lastBackupAt))
+        if proto.hasNewest { newest = NewestBackup(proto.newest) }
     }
 
     package var proto: ProtoBackupSettingsRow {
@@ -106,6 +123,7 @@ extension BackupSettings: StoredRow {
             }
         }
         (row.interval, row.lastBackupAt) = (interval, lastBackupAt)
+        if let newest { row.newest = newest.proto }
         return row
     }
 }
@@ -119,6 +137,8 @@ extension EpochEscrow: StoredRow {
             var share = ShareWipe(custodian: row.custodian)
             if row.hasConfirmedAt { share.confirmedAt = try time(row.confirmedAt) }
             share.attestedBy = row.attestedBy
+            share.checkedAt = try time(row.checkedAt)
+            share.isMissing = row.missing
             return share
         }
     }
@@ -131,6 +151,8 @@ extension EpochEscrow: StoredRow {
             .with {
                 ($0.custodian, $0.attestedBy) = (share.custodian, share.attestedBy)
                 if let confirmedAt = share.confirmedAt { $0.confirmedAt = confirmedAt }
+                $0.checkedAt = share.checkedAt
+                $0.missing = share.isMissing
             }
         }
         return row

@@ -58,6 +58,7 @@ extension DirectoryGroup: StoredRow {
             replicas: proto.replicas, version: proto.version)
         previous = proto.previous
         departures = try proto.departures.map(Departure.init(_:))
+        if proto.founder != 0 { founder = Founder(replica: proto.founder, term: proto.foundingTerm) }
     }
 
     package var proto: ProtoGroupRow {
@@ -68,6 +69,8 @@ extension DirectoryGroup: StoredRow {
         row.version = version
         row.previous = previous
         row.departures = departures.map(\.proto)
+        row.founder = founder?.replica ?? 0
+        row.foundingTerm = founder?.term ?? 0
         return row
     }
 }
@@ -78,9 +81,10 @@ extension ClusterRecord: StoredRow {
             cluster: [UInt8](proto.cluster), operators: proto.operators, nextGroup: proto.nextGroup, clock: proto.clock,
             featureLevel: max(proto.featureLevel, FeatureLevel.first))
         voters = try proto.voters.map(nodeNumber)
-        revocations = proto.revocations.map {
-            Revocation(subject: $0.subject, reason: $0.reason, revokedAt: $0.revokedAt)
-        }
+        revocations = proto.revocations.map(Revocation.init(_:))
+        lineage = proto.lineage
+        lostStores = proto.lostStores.map { [UInt8]($0) }
+        restoringPolicies = proto.restoringPolicies
     }
 
     package var proto: ProtoClusterRow {
@@ -90,9 +94,10 @@ extension ClusterRecord: StoredRow {
         row.nextGroup = nextGroup
         row.clock = clock
         row.voters = voters.map(UInt32.init)
-        row.revocations = revocations.map { entry in
-            .with { ($0.subject, $0.reason, $0.revokedAt) = (entry.subject, entry.reason, entry.revokedAt) }
-        }
+        row.revocations = revocations.map(\.proto)
+        row.lineage = lineage
+        row.lostStores = lostStores.map { Data($0) }
+        row.restoringPolicies = restoringPolicies
         // The first level is not written: programs that know no other read these rows too.
         if featureLevel != FeatureLevel.first { row.featureLevel = featureLevel }
         return row

@@ -56,6 +56,12 @@ extension DirectoryCommand.Body {
         case .abandonNode(let number): self = .abandonNode(number: try nodeNumber(number))
         case .removePlacement(let row):
             self = .removePlacement(try legal(row.name, PlacementName.init(_:)), group: row.group)
+        case .claimGroup(let row): self = .claimGroup(try GroupClaim(row))
+        case .restoreFederation(let row):
+            self = .restoreFederation(
+                revocations: row.revocations.map(Revocation.init(_:)), lostStores: row.lostStores.map { [UInt8]($0) })
+        case .restorePolicy(let row):
+            self = .restorePolicy(try Policy(row.policy), backup: row.backup, isLast: row.last)
         }
     }
 
@@ -94,6 +100,18 @@ extension DirectoryCommand.Body {
         case .abandonNode(let number): return .abandonNode(UInt32(number))
         case .removePlacement(let name, let group):
             return .removePlacement(.with { ($0.name, $0.group) = (name.rawValue, group) })
+        case .claimGroup(let claim): return .claimGroup(claim.proto)
+        case .restoreFederation(let revocations, let stores):
+            var row = ProtoDirectoryCommandRow.RestoreFederation()
+            row.revocations = revocations.map(\.proto)
+            row.lostStores = stores.map { Data($0) }
+            return .restoreFederation(row)
+        case .restorePolicy(let policy, let backup, let isLast):
+            var row = ProtoDirectoryCommandRow.RestorePolicy()
+            row.policy = policy.proto
+            row.backup = backup
+            row.last = isLast
+            return .restorePolicy(row)
         }
     }
 }

@@ -45,6 +45,8 @@ extension KeyVersion {
         if proto.hasCompromisedAt { compromisedAt = proto.compromisedAt }
         if proto.hasExpiry { expiry = Deadline(date: proto.expiry.date, elapsed: proto.expiry.elapsed) }
         if proto.hasDestruction { destruction = try Destruction(proto.destruction) }
+        guard proto.hasReturned else { return }
+        returned = VersionReturn(destroyedAt: proto.returned.destroyedAt, restoredAt: proto.returned.restoredAt)
     }
 
     var proto: ProtoKeyVersionRow {
@@ -58,6 +60,10 @@ extension KeyVersion {
         if let compromisedAt { row.compromisedAt = compromisedAt }
         if let expiry { (row.expiry.date, row.expiry.elapsed) = (expiry.date, expiry.elapsed) }
         if let destruction { row.destruction = destruction.proto }
+        if let returned {
+            row.returned.destroyedAt = returned.destroyedAt
+            row.returned.restoredAt = returned.restoredAt
+        }
         return row
     }
 }

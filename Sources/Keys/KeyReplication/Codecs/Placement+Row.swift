@@ -51,6 +51,9 @@ extension PlacementRecord: StoredRow {
         self.init(placement: try Placement(proto.placement), regions: try proto.regions.map(Region.init(_:)))
         if proto.hasAssignment { assignment = ReplicaAssignment(proto.assignment) }
         (isClosed, restoring) = (proto.closed, proto.restoring)
+        generation = proto.generation
+        if proto.hasRestoration { restoration = try Restoration(proto.restoration) }
+        if proto.hasPartialRestore { partialRestore = try PartialRestore(proto.partialRestore) }
     }
 
     package var proto: ProtoPlacementRecordRow {
@@ -59,6 +62,9 @@ extension PlacementRecord: StoredRow {
         row.regions = regions.map(\.proto)
         if let assignment { row.assignment = assignment.proto }
         (row.closed, row.restoring) = (isClosed, restoring)
+        row.generation = generation
+        if let restoration { row.restoration = restoration.proto }
+        if let partialRestore { row.partialRestore = partialRestore.proto }
         return row
     }
 }

@@ -65,6 +65,7 @@ extension FieldReader {
         version.compromisedAt = optionalInt64(7)
         version.expiry = message(8) { Deadline(date: $0.int64(1), elapsed: $0.int64(2)) }
         version.destruction = message(9) { $0.destruction() }
+        version.returned = message(10) { VersionReturn(destroyedAt: $0.int64(1), restoredAt: $0.int64(2)) }
         return version
     }
 
@@ -164,7 +165,15 @@ extension FieldWriter {
                 $0.put(2, expiry.elapsed)
             }
         }
-        guard let destruction = version.destruction else { return }
+        if let destruction = version.destruction { write(destruction) }
+        guard let returned = version.returned else { return }
+        message(10) {
+            $0.put(1, returned.destroyedAt)
+            $0.put(2, returned.restoredAt)
+        }
+    }
+
+    private mutating func write(_ destruction: Destruction) {
         message(9) {
             $0.put(1, destruction.unusableSince)
             $0.put(2, destruction.dueElapsed)

@@ -85,43 +85,164 @@ package nonisolated struct ProtoAssignmentRow: Sendable {
   package init() {}
 }
 
-package nonisolated struct ProtoPlacementRecordRow: Sendable {
+package nonisolated struct ProtoPlacementRecordRow: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   package var placement: ProtoPlacementRow {
-    get {_placement ?? ProtoPlacementRow()}
-    set {_placement = newValue}
+    get {_storage._placement ?? ProtoPlacementRow()}
+    set {_uniqueStorage()._placement = newValue}
   }
   /// Returns true if `placement` has been explicitly set.
-  package var hasPlacement: Bool {self._placement != nil}
+  package var hasPlacement: Bool {_storage._placement != nil}
   /// Clears the value of `placement`. Subsequent reads from it will return its default value.
-  package mutating func clearPlacement() {self._placement = nil}
+  package mutating func clearPlacement() {_uniqueStorage()._placement = nil}
 
-  package var regions: [ProtoRegionRow] = []
+  package var regions: [ProtoRegionRow] {
+    get {_storage._regions}
+    set {_uniqueStorage()._regions = newValue}
+  }
 
   /// From feature level 3 on.
   package var assignment: ProtoAssignmentRow {
-    get {_assignment ?? ProtoAssignmentRow()}
-    set {_assignment = newValue}
+    get {_storage._assignment ?? ProtoAssignmentRow()}
+    set {_uniqueStorage()._assignment = newValue}
   }
   /// Returns true if `assignment` has been explicitly set.
-  package var hasAssignment: Bool {self._assignment != nil}
+  package var hasAssignment: Bool {_storage._assignment != nil}
   /// Clears the value of `assignment`. Subsequent reads from it will return its default value.
-  package mutating func clearAssignment() {self._assignment = nil}
+  package mutating func clearAssignment() {_uniqueStorage()._assignment = nil}
 
-  package var closed: Bool = false
+  package var closed: Bool {
+    get {_storage._closed}
+    set {_uniqueStorage()._closed = newValue}
+  }
 
   /// from feature level 4 on
-  package var restoring: String = String()
+  package var restoring: String {
+    get {_storage._restoring}
+    set {_uniqueStorage()._restoring = newValue}
+  }
+
+  /// From feature level 5 on.
+  package var generation: UInt64 {
+    get {_storage._generation}
+    set {_uniqueStorage()._generation = newValue}
+  }
+
+  package var restoration: ProtoRestorationRow {
+    get {_storage._restoration ?? ProtoRestorationRow()}
+    set {_uniqueStorage()._restoration = newValue}
+  }
+  /// Returns true if `restoration` has been explicitly set.
+  package var hasRestoration: Bool {_storage._restoration != nil}
+  /// Clears the value of `restoration`. Subsequent reads from it will return its default value.
+  package mutating func clearRestoration() {_uniqueStorage()._restoration = nil}
+
+  package var partialRestore: ProtoPartialRestoreRow {
+    get {_storage._partialRestore ?? ProtoPartialRestoreRow()}
+    set {_uniqueStorage()._partialRestore = newValue}
+  }
+  /// Returns true if `partialRestore` has been explicitly set.
+  package var hasPartialRestore: Bool {_storage._partialRestore != nil}
+  /// Clears the value of `partialRestore`. Subsequent reads from it will return its default value.
+  package mutating func clearPartialRestore() {_uniqueStorage()._partialRestore = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _placement: ProtoPlacementRow? = nil
-  fileprivate var _assignment: ProtoAssignmentRow? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct ProtoOriginRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var backup: String = String()
+
+  package var group: UInt64 = 0
+
+  package var position: ProtoHistoryPositionRow {
+    get {_position ?? ProtoHistoryPositionRow()}
+    set {_position = newValue}
+  }
+  /// Returns true if `position` has been explicitly set.
+  package var hasPosition: Bool {self._position != nil}
+  /// Clears the value of `position`. Subsequent reads from it will return its default value.
+  package mutating func clearPosition() {self._position = nil}
+
+  package var time: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _position: ProtoHistoryPositionRow? = nil
+}
+
+package nonisolated struct ProtoRestorationRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// 1 loading, 2 redoing, 3 held, 4 discarding
+  package var stage: UInt32 = 0
+
+  package var origin: ProtoOriginRow {
+    get {_origin ?? ProtoOriginRow()}
+    set {_origin = newValue}
+  }
+  /// Returns true if `origin` has been explicitly set.
+  package var hasOrigin: Bool {self._origin != nil}
+  /// Clears the value of `origin`. Subsequent reads from it will return its default value.
+  package mutating func clearOrigin() {self._origin = nil}
+
+  package var attempt: UInt64 = 0
+
+  package var entries: UInt64 = 0
+
+  package var holds: Bool = false
+
+  package var newKeys: Bool = false
+
+  package var formerApprovers: ProtoApproverSetRow {
+    get {_formerApprovers ?? ProtoApproverSetRow()}
+    set {_formerApprovers = newValue}
+  }
+  /// Returns true if `formerApprovers` has been explicitly set.
+  package var hasFormerApprovers: Bool {self._formerApprovers != nil}
+  /// Clears the value of `formerApprovers`. Subsequent reads from it will return its default value.
+  package mutating func clearFormerApprovers() {self._formerApprovers = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _origin: ProtoOriginRow? = nil
+  fileprivate var _formerApprovers: ProtoApproverSetRow? = nil
+}
+
+package nonisolated struct ProtoPartialRestoreRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var backup: String = String()
+
+  package var tenant: String = String()
+
+  package var key: String = String()
+
+  package var requester: String = String()
+
+  package var grantedAt: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct ProtoHolderRow: Sendable {
@@ -412,11 +533,35 @@ package nonisolated struct ProtoKeyVersionRow: @unchecked Sendable {
   /// Clears the value of `destruction`. Subsequent reads from it will return its default value.
   package mutating func clearDestruction() {_uniqueStorage()._destruction = nil}
 
+  /// from feature level 5 on
+  package var returned: ProtoReturnRow {
+    get {_storage._returned ?? ProtoReturnRow()}
+    set {_uniqueStorage()._returned = newValue}
+  }
+  /// Returns true if `returned` has been explicitly set.
+  package var hasReturned: Bool {_storage._returned != nil}
+  /// Clears the value of `returned`. Subsequent reads from it will return its default value.
+  package mutating func clearReturned() {_uniqueStorage()._returned = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct ProtoReturnRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var destroyedAt: Int64 = 0
+
+  package var restoredAt: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct ProtoTagRow: Sendable {
@@ -1535,36 +1680,249 @@ package nonisolated struct ProtoBackupItemRow: Sendable {
 }
 
 /// Each kind sets the fields that it needs.
-package nonisolated struct ProtoBackupCommandRow: Sendable {
+package nonisolated struct ProtoBackupCommandRow: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// 1 set custodians, 2 set a destination, 3 issue shares, 4 complete a backup, 5 confirm a wipe, 6 begin a restore,
-  /// 7 restore items, 8 finish
-  package var kind: UInt32 = 0
+  /// 7 restore items, 8 finish; from feature level 5 on: 9 a step of a restore, 10 record a backup, 11 report shares
+  package var kind: UInt32 {
+    get {_storage._kind}
+    set {_uniqueStorage()._kind = newValue}
+  }
 
   /// of a location, a custodian or a backup
-  package var name: String = String()
+  package var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
   /// jurisdictions or custodians
-  package var words: [String] = []
+  package var words: [String] {
+    get {_storage._words}
+    set {_uniqueStorage()._words = newValue}
+  }
 
-  package var custodians: [ProtoCustodianRow] = []
+  package var custodians: [ProtoCustodianRow] {
+    get {_storage._custodians}
+    set {_uniqueStorage()._custodians = newValue}
+  }
 
-  package var threshold: UInt32 = 0
+  package var threshold: UInt32 {
+    get {_storage._threshold}
+    set {_uniqueStorage()._threshold = newValue}
+  }
 
-  package var epochs: [UInt32] = []
+  package var epochs: [UInt32] {
+    get {_storage._epochs}
+    set {_uniqueStorage()._epochs = newValue}
+  }
 
-  package var locations: [String] = []
+  package var locations: [String] {
+    get {_storage._locations}
+    set {_uniqueStorage()._locations = newValue}
+  }
 
-  package var interval: Int64 = 0
+  package var interval: Int64 {
+    get {_storage._interval}
+    set {_uniqueStorage()._interval = newValue}
+  }
 
-  package var checkValue: Data = Data()
+  package var checkValue: Data {
+    get {_storage._checkValue}
+    set {_uniqueStorage()._checkValue = newValue}
+  }
 
-  package var items: [ProtoBackupItemRow] = []
+  package var items: [ProtoBackupItemRow] {
+    get {_storage._items}
+    set {_uniqueStorage()._items = newValue}
+  }
 
-  package var issuedAt: Int64 = 0
+  package var issuedAt: Int64 {
+    get {_storage._issuedAt}
+    set {_uniqueStorage()._issuedAt = newValue}
+  }
+
+  package var step: ProtoRestoreStepRow {
+    get {_storage._step ?? ProtoRestoreStepRow()}
+    set {_uniqueStorage()._step = newValue}
+  }
+  /// Returns true if `step` has been explicitly set.
+  package var hasStep: Bool {_storage._step != nil}
+  /// Clears the value of `step`. Subsequent reads from it will return its default value.
+  package mutating func clearStep() {_uniqueStorage()._step = nil}
+
+  package var backup: ProtoNewestBackupRow {
+    get {_storage._backup ?? ProtoNewestBackupRow()}
+    set {_uniqueStorage()._backup = newValue}
+  }
+  /// Returns true if `backup` has been explicitly set.
+  package var hasBackup: Bool {_storage._backup != nil}
+  /// Clears the value of `backup`. Subsequent reads from it will return its default value.
+  package mutating func clearBackup() {_uniqueStorage()._backup = nil}
+
+  package var present: [Data] {
+    get {_storage._present}
+    set {_uniqueStorage()._present = newValue}
+  }
+
+  package var missing: [Data] {
+    get {_storage._missing}
+    set {_uniqueStorage()._missing = newValue}
+  }
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct ProtoRepeatedChangeRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// 1 disable a key, 2 change versions, 3 revoke a grant
+  package var kind: UInt32 = 0
+
+  package var key: Data = Data()
+
+  package var version: UInt32 {
+    get {_version ?? 0}
+    set {_version = newValue}
+  }
+  /// Returns true if `version` has been explicitly set.
+  package var hasVersion: Bool {self._version != nil}
+  /// Clears the value of `version`. Subsequent reads from it will return its default value.
+  package mutating func clearVersion() {self._version = nil}
+
+  /// 1 deactivated, 2 compromised, 3 scheduled for destruction, 4 destroyed
+  package var change: UInt32 = 0
+
+  package var at: Int64 = 0
+
+  package var grant: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _version: UInt32? = nil
+}
+
+/// Each kind sets the fields that it needs.
+package nonisolated struct ProtoRestoreStepRow: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// 1 begin, 2 load, 3 finish, 4 close, 5 redo, 6 finish the redo, 7 open, 8 abandon, 9 discard, 10 begin a partial
+  /// restore, 11 add a key, 12 finish a partial restore
+  package var kind: UInt32 {
+    get {_storage._kind}
+    set {_uniqueStorage()._kind = newValue}
+  }
+
+  package var attempt: UInt64 {
+    get {_storage._attempt}
+    set {_uniqueStorage()._attempt = newValue}
+  }
+
+  package var origin: ProtoOriginRow {
+    get {_storage._origin ?? ProtoOriginRow()}
+    set {_uniqueStorage()._origin = newValue}
+  }
+  /// Returns true if `origin` has been explicitly set.
+  package var hasOrigin: Bool {_storage._origin != nil}
+  /// Clears the value of `origin`. Subsequent reads from it will return its default value.
+  package mutating func clearOrigin() {_uniqueStorage()._origin = nil}
+
+  package var generation: UInt64 {
+    get {_storage._generation}
+    set {_uniqueStorage()._generation = newValue}
+  }
+
+  package var items: [ProtoBackupItemRow] {
+    get {_storage._items}
+    set {_uniqueStorage()._items = newValue}
+  }
+
+  package var redoes: Bool {
+    get {_storage._redoes}
+    set {_uniqueStorage()._redoes = newValue}
+  }
+
+  package var holds: Bool {
+    get {_storage._holds}
+    set {_uniqueStorage()._holds = newValue}
+  }
+
+  package var changes: [ProtoRepeatedChangeRow] {
+    get {_storage._changes}
+    set {_uniqueStorage()._changes = newValue}
+  }
+
+  package var replacement: ProtoHistoryPositionRow {
+    get {_storage._replacement ?? ProtoHistoryPositionRow()}
+    set {_uniqueStorage()._replacement = newValue}
+  }
+  /// Returns true if `replacement` has been explicitly set.
+  package var hasReplacement: Bool {_storage._replacement != nil}
+  /// Clears the value of `replacement`. Subsequent reads from it will return its default value.
+  package mutating func clearReplacement() {_uniqueStorage()._replacement = nil}
+
+  package var partial: ProtoPartialRestoreRow {
+    get {_storage._partial ?? ProtoPartialRestoreRow()}
+    set {_uniqueStorage()._partial = newValue}
+  }
+  /// Returns true if `partial` has been explicitly set.
+  package var hasPartial: Bool {_storage._partial != nil}
+  /// Clears the value of `partial`. Subsequent reads from it will return its default value.
+  package mutating func clearPartial() {_uniqueStorage()._partial = nil}
+
+  package var key: ProtoKeyRow {
+    get {_storage._key ?? ProtoKeyRow()}
+    set {_uniqueStorage()._key = newValue}
+  }
+  /// Returns true if `key` has been explicitly set.
+  package var hasKey: Bool {_storage._key != nil}
+  /// Clears the value of `key`. Subsequent reads from it will return its default value.
+  package mutating func clearKey() {_uniqueStorage()._key = nil}
+
+  package var grants: [ProtoGrantRow] {
+    get {_storage._grants}
+    set {_uniqueStorage()._grants = newValue}
+  }
+
+  package var backup: String {
+    get {_storage._backup}
+    set {_uniqueStorage()._backup = newValue}
+  }
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// What a backup of format 2 has of the directory.
+package nonisolated struct ProtoFederationImageRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var lineage: UInt64 = 0
+
+  package var revocations: [ProtoRevocationRow] = []
+
+  package var policies: [ProtoPolicyRow] = []
+
+  package var stores: [Data] = []
+
+  package var topology: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1670,6 +2028,11 @@ package nonisolated struct ProtoGroupRow: Sendable {
 
   package var departures: [ProtoDepartureRow] = []
 
+  /// From feature level 5 on.
+  package var founder: UInt64 = 0
+
+  package var foundingTerm: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1712,6 +2075,13 @@ package nonisolated struct ProtoClusterRow: Sendable {
 
   /// from feature level 3 on
   package var revocations: [ProtoRevocationRow] = []
+
+  /// From feature level 5 on.
+  package var lineage: UInt64 = 0
+
+  package var lostStores: [Data] = []
+
+  package var restoringPolicies: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1907,6 +2277,31 @@ package nonisolated struct ProtoDirectoryCommandRow: @unchecked Sendable {
     set {_uniqueStorage()._body = .unrevoke(newValue)}
   }
 
+  /// From feature level 5 on.
+  package var claimGroup: ProtoDirectoryCommandRow.ClaimGroup {
+    get {
+      if case .claimGroup(let v)? = _storage._body {return v}
+      return ProtoDirectoryCommandRow.ClaimGroup()
+    }
+    set {_uniqueStorage()._body = .claimGroup(newValue)}
+  }
+
+  package var restoreFederation: ProtoDirectoryCommandRow.RestoreFederation {
+    get {
+      if case .restoreFederation(let v)? = _storage._body {return v}
+      return ProtoDirectoryCommandRow.RestoreFederation()
+    }
+    set {_uniqueStorage()._body = .restoreFederation(newValue)}
+  }
+
+  package var restorePolicy: ProtoDirectoryCommandRow.RestorePolicy {
+    get {
+      if case .restorePolicy(let v)? = _storage._body {return v}
+      return ProtoDirectoryCommandRow.RestorePolicy()
+    }
+    set {_uniqueStorage()._body = .restorePolicy(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -1933,6 +2328,10 @@ package nonisolated struct ProtoDirectoryCommandRow: @unchecked Sendable {
     case removePlacement(ProtoDirectoryCommandRow.RemovePlacement)
     case revoke(ProtoDirectoryCommandRow.Revoke)
     case unrevoke(String)
+    /// From feature level 5 on.
+    case claimGroup(ProtoDirectoryCommandRow.ClaimGroup)
+    case restoreFederation(ProtoDirectoryCommandRow.RestoreFederation)
+    case restorePolicy(ProtoDirectoryCommandRow.RestorePolicy)
 
   }
 
@@ -2061,6 +2460,110 @@ package nonisolated struct ProtoDirectoryCommandRow: @unchecked Sendable {
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
     package init() {}
+  }
+
+  package nonisolated struct ClaimGroup: @unchecked Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var group: UInt64 {
+      get {_storage._group}
+      set {_uniqueStorage()._group = newValue}
+    }
+
+    package var replica: UInt64 {
+      get {_storage._replica}
+      set {_uniqueStorage()._replica = newValue}
+    }
+
+    package var lastTerm: UInt64 {
+      get {_storage._lastTerm}
+      set {_uniqueStorage()._lastTerm = newValue}
+    }
+
+    package var highestTerm: UInt64 {
+      get {_storage._highestTerm}
+      set {_uniqueStorage()._highestTerm = newValue}
+    }
+
+    package var lost: [ProtoDirectoryCommandRow.ClaimGroup.Lost] {
+      get {_storage._lost}
+      set {_uniqueStorage()._lost = newValue}
+    }
+
+    package var revocations: [ProtoRevocationRow] {
+      get {_storage._revocations}
+      set {_uniqueStorage()._revocations = newValue}
+    }
+
+    package var reinstated: ProtoNodeRow {
+      get {_storage._reinstated ?? ProtoNodeRow()}
+      set {_uniqueStorage()._reinstated = newValue}
+    }
+    /// Returns true if `reinstated` has been explicitly set.
+    package var hasReinstated: Bool {_storage._reinstated != nil}
+    /// Clears the value of `reinstated`. Subsequent reads from it will return its default value.
+    package mutating func clearReinstated() {_uniqueStorage()._reinstated = nil}
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package nonisolated struct Lost: Sendable {
+      // SwiftProtobuf.Message conformance is added in an extension below. See the
+      // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+      // methods supported on all messages.
+
+      package var replica: UInt64 = 0
+
+      package var nextStore: Data = Data()
+
+      package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+      package init() {}
+    }
+
+    package init() {}
+
+    fileprivate var _storage = _StorageClass.defaultInstance
+  }
+
+  package nonisolated struct RestoreFederation: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var revocations: [ProtoRevocationRow] = []
+
+    package var lostStores: [Data] = []
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package nonisolated struct RestorePolicy: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var policy: ProtoPolicyRow {
+      get {_policy ?? ProtoPolicyRow()}
+      set {_policy = newValue}
+    }
+    /// Returns true if `policy` has been explicitly set.
+    package var hasPolicy: Bool {self._policy != nil}
+    /// Clears the value of `policy`. Subsequent reads from it will return its default value.
+    package mutating func clearPolicy() {self._policy = nil}
+
+    package var backup: String = String()
+
+    package var last: Bool = false
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _policy: ProtoPolicyRow? = nil
   }
 
   package nonisolated struct SetOperators: Sendable {
@@ -2231,7 +2734,126 @@ nonisolated extension ProtoAssignmentRow: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PlacementRecordRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}regions\0\u{1}assignment\0\u{1}closed\0\u{1}restoring\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}regions\0\u{1}assignment\0\u{1}closed\0\u{1}restoring\0\u{1}generation\0\u{1}restoration\0\u{3}partial_restore\0")
+
+  fileprivate class _StorageClass {
+    var _placement: ProtoPlacementRow? = nil
+    var _regions: [ProtoRegionRow] = []
+    var _assignment: ProtoAssignmentRow? = nil
+    var _closed: Bool = false
+    var _restoring: String = String()
+    var _generation: UInt64 = 0
+    var _restoration: ProtoRestorationRow? = nil
+    var _partialRestore: ProtoPartialRestoreRow? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _placement = source._placement
+      _regions = source._regions
+      _assignment = source._assignment
+      _closed = source._closed
+      _restoring = source._restoring
+      _generation = source._generation
+      _restoration = source._restoration
+      _partialRestore = source._partialRestore
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._placement) }()
+        case 2: try { try decoder.decodeRepeatedMessageField(value: &_storage._regions) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._assignment) }()
+        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._closed) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._restoring) }()
+        case 6: try { try decoder.decodeSingularUInt64Field(value: &_storage._generation) }()
+        case 7: try { try decoder.decodeSingularMessageField(value: &_storage._restoration) }()
+        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._partialRestore) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._placement {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if !_storage._regions.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._regions, fieldNumber: 2)
+      }
+      try { if let v = _storage._assignment {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      if _storage._closed != false {
+        try visitor.visitSingularBoolField(value: _storage._closed, fieldNumber: 4)
+      }
+      if !_storage._restoring.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._restoring, fieldNumber: 5)
+      }
+      if _storage._generation != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._generation, fieldNumber: 6)
+      }
+      try { if let v = _storage._restoration {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      } }()
+      try { if let v = _storage._partialRestore {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoPlacementRecordRow, rhs: ProtoPlacementRecordRow) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._placement != rhs_storage._placement {return false}
+        if _storage._regions != rhs_storage._regions {return false}
+        if _storage._assignment != rhs_storage._assignment {return false}
+        if _storage._closed != rhs_storage._closed {return false}
+        if _storage._restoring != rhs_storage._restoring {return false}
+        if _storage._generation != rhs_storage._generation {return false}
+        if _storage._restoration != rhs_storage._restoration {return false}
+        if _storage._partialRestore != rhs_storage._partialRestore {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoOriginRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".OriginRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}backup\0\u{1}group\0\u{1}position\0\u{1}time\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2239,11 +2861,10 @@ nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProto
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._placement) }()
-      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.regions) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._assignment) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.closed) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.restoring) }()
+      case 1: try { try decoder.decodeSingularStringField(value: &self.backup) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.group) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._position) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.time) }()
       default: break
       }
     }
@@ -2254,30 +2875,140 @@ nonisolated extension ProtoPlacementRecordRow: SwiftProtobuf.Message, SwiftProto
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._placement {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if !self.regions.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.regions, fieldNumber: 2)
+    if !self.backup.isEmpty {
+      try visitor.visitSingularStringField(value: self.backup, fieldNumber: 1)
     }
-    try { if let v = self._assignment {
+    if self.group != 0 {
+      try visitor.visitSingularUInt64Field(value: self.group, fieldNumber: 2)
+    }
+    try { if let v = self._position {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     } }()
-    if self.closed != false {
-      try visitor.visitSingularBoolField(value: self.closed, fieldNumber: 4)
-    }
-    if !self.restoring.isEmpty {
-      try visitor.visitSingularStringField(value: self.restoring, fieldNumber: 5)
+    if self.time != 0 {
+      try visitor.visitSingularInt64Field(value: self.time, fieldNumber: 4)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: ProtoPlacementRecordRow, rhs: ProtoPlacementRecordRow) -> Bool {
-    if lhs._placement != rhs._placement {return false}
-    if lhs.regions != rhs.regions {return false}
-    if lhs._assignment != rhs._assignment {return false}
-    if lhs.closed != rhs.closed {return false}
-    if lhs.restoring != rhs.restoring {return false}
+  package static func ==(lhs: ProtoOriginRow, rhs: ProtoOriginRow) -> Bool {
+    if lhs.backup != rhs.backup {return false}
+    if lhs.group != rhs.group {return false}
+    if lhs._position != rhs._position {return false}
+    if lhs.time != rhs.time {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoRestorationRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RestorationRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stage\0\u{1}origin\0\u{1}attempt\0\u{1}entries\0\u{1}holds\0\u{3}new_keys\0\u{3}former_approvers\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.stage) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._origin) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.attempt) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.entries) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.holds) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.newKeys) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._formerApprovers) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.stage != 0 {
+      try visitor.visitSingularUInt32Field(value: self.stage, fieldNumber: 1)
+    }
+    try { if let v = self._origin {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.attempt != 0 {
+      try visitor.visitSingularUInt64Field(value: self.attempt, fieldNumber: 3)
+    }
+    if self.entries != 0 {
+      try visitor.visitSingularUInt64Field(value: self.entries, fieldNumber: 4)
+    }
+    if self.holds != false {
+      try visitor.visitSingularBoolField(value: self.holds, fieldNumber: 5)
+    }
+    if self.newKeys != false {
+      try visitor.visitSingularBoolField(value: self.newKeys, fieldNumber: 6)
+    }
+    try { if let v = self._formerApprovers {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoRestorationRow, rhs: ProtoRestorationRow) -> Bool {
+    if lhs.stage != rhs.stage {return false}
+    if lhs._origin != rhs._origin {return false}
+    if lhs.attempt != rhs.attempt {return false}
+    if lhs.entries != rhs.entries {return false}
+    if lhs.holds != rhs.holds {return false}
+    if lhs.newKeys != rhs.newKeys {return false}
+    if lhs._formerApprovers != rhs._formerApprovers {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoPartialRestoreRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".PartialRestoreRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}backup\0\u{1}tenant\0\u{1}key\0\u{1}requester\0\u{3}granted_at\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.backup) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.tenant) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.key) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.requester) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.grantedAt) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.backup.isEmpty {
+      try visitor.visitSingularStringField(value: self.backup, fieldNumber: 1)
+    }
+    if !self.tenant.isEmpty {
+      try visitor.visitSingularStringField(value: self.tenant, fieldNumber: 2)
+    }
+    if !self.key.isEmpty {
+      try visitor.visitSingularStringField(value: self.key, fieldNumber: 3)
+    }
+    if !self.requester.isEmpty {
+      try visitor.visitSingularStringField(value: self.requester, fieldNumber: 4)
+    }
+    if self.grantedAt != 0 {
+      try visitor.visitSingularInt64Field(value: self.grantedAt, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoPartialRestoreRow, rhs: ProtoPartialRestoreRow) -> Bool {
+    if lhs.backup != rhs.backup {return false}
+    if lhs.tenant != rhs.tenant {return false}
+    if lhs.key != rhs.key {return false}
+    if lhs.requester != rhs.requester {return false}
+    if lhs.grantedAt != rhs.grantedAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2693,7 +3424,7 @@ nonisolated extension ProtoKeyStateRow: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyVersionRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}state\0\u{1}wrapped\0\u{3}created_at\0\u{3}activated_at\0\u{3}deactivated_at\0\u{3}compromised_at\0\u{1}expiry\0\u{1}destruction\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}state\0\u{1}wrapped\0\u{3}created_at\0\u{3}activated_at\0\u{3}deactivated_at\0\u{3}compromised_at\0\u{1}expiry\0\u{1}destruction\0\u{1}returned\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -2705,6 +3436,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
     var _compromisedAt: Int64? = nil
     var _expiry: ProtoDeadlineRow? = nil
     var _destruction: ProtoDestructionRow? = nil
+    var _returned: ProtoReturnRow? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2724,6 +3456,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
       _compromisedAt = source._compromisedAt
       _expiry = source._expiry
       _destruction = source._destruction
+      _returned = source._returned
     }
   }
 
@@ -2751,6 +3484,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
         case 7: try { try decoder.decodeSingularInt64Field(value: &_storage._compromisedAt) }()
         case 8: try { try decoder.decodeSingularMessageField(value: &_storage._expiry) }()
         case 9: try { try decoder.decodeSingularMessageField(value: &_storage._destruction) }()
+        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._returned) }()
         default: break
         }
       }
@@ -2790,6 +3524,9 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
       try { if let v = _storage._destruction {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
       } }()
+      try { if let v = _storage._returned {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2808,10 +3545,46 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._compromisedAt != rhs_storage._compromisedAt {return false}
         if _storage._expiry != rhs_storage._expiry {return false}
         if _storage._destruction != rhs_storage._destruction {return false}
+        if _storage._returned != rhs_storage._returned {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoReturnRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ReturnRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}destroyed_at\0\u{3}restored_at\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.destroyedAt) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.restoredAt) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.destroyedAt != 0 {
+      try visitor.visitSingularInt64Field(value: self.destroyedAt, fieldNumber: 1)
+    }
+    if self.restoredAt != 0 {
+      try visitor.visitSingularInt64Field(value: self.restoredAt, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoReturnRow, rhs: ProtoReturnRow) -> Bool {
+    if lhs.destroyedAt != rhs.destroyedAt {return false}
+    if lhs.restoredAt != rhs.restoredAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4835,7 +5608,175 @@ nonisolated extension ProtoBackupItemRow: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0\u{1}words\0\u{1}custodians\0\u{1}threshold\0\u{1}epochs\0\u{1}locations\0\u{1}interval\0\u{3}check_value\0\u{1}items\0\u{3}issued_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0\u{1}words\0\u{1}custodians\0\u{1}threshold\0\u{1}epochs\0\u{1}locations\0\u{1}interval\0\u{3}check_value\0\u{1}items\0\u{3}issued_at\0\u{1}step\0\u{1}backup\0\u{1}present\0\u{1}missing\0")
+
+  fileprivate class _StorageClass {
+    var _kind: UInt32 = 0
+    var _name: String = String()
+    var _words: [String] = []
+    var _custodians: [ProtoCustodianRow] = []
+    var _threshold: UInt32 = 0
+    var _epochs: [UInt32] = []
+    var _locations: [String] = []
+    var _interval: Int64 = 0
+    var _checkValue: Data = Data()
+    var _items: [ProtoBackupItemRow] = []
+    var _issuedAt: Int64 = 0
+    var _step: ProtoRestoreStepRow? = nil
+    var _backup: ProtoNewestBackupRow? = nil
+    var _present: [Data] = []
+    var _missing: [Data] = []
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _kind = source._kind
+      _name = source._name
+      _words = source._words
+      _custodians = source._custodians
+      _threshold = source._threshold
+      _epochs = source._epochs
+      _locations = source._locations
+      _interval = source._interval
+      _checkValue = source._checkValue
+      _items = source._items
+      _issuedAt = source._issuedAt
+      _step = source._step
+      _backup = source._backup
+      _present = source._present
+      _missing = source._missing
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt32Field(value: &_storage._kind) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 3: try { try decoder.decodeRepeatedStringField(value: &_storage._words) }()
+        case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._custodians) }()
+        case 5: try { try decoder.decodeSingularUInt32Field(value: &_storage._threshold) }()
+        case 6: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._epochs) }()
+        case 7: try { try decoder.decodeRepeatedStringField(value: &_storage._locations) }()
+        case 8: try { try decoder.decodeSingularInt64Field(value: &_storage._interval) }()
+        case 9: try { try decoder.decodeSingularBytesField(value: &_storage._checkValue) }()
+        case 10: try { try decoder.decodeRepeatedMessageField(value: &_storage._items) }()
+        case 11: try { try decoder.decodeSingularInt64Field(value: &_storage._issuedAt) }()
+        case 12: try { try decoder.decodeSingularMessageField(value: &_storage._step) }()
+        case 13: try { try decoder.decodeSingularMessageField(value: &_storage._backup) }()
+        case 14: try { try decoder.decodeRepeatedBytesField(value: &_storage._present) }()
+        case 15: try { try decoder.decodeRepeatedBytesField(value: &_storage._missing) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._kind != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._kind, fieldNumber: 1)
+      }
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 2)
+      }
+      if !_storage._words.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._words, fieldNumber: 3)
+      }
+      if !_storage._custodians.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._custodians, fieldNumber: 4)
+      }
+      if _storage._threshold != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._threshold, fieldNumber: 5)
+      }
+      if !_storage._epochs.isEmpty {
+        try visitor.visitPackedUInt32Field(value: _storage._epochs, fieldNumber: 6)
+      }
+      if !_storage._locations.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._locations, fieldNumber: 7)
+      }
+      if _storage._interval != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._interval, fieldNumber: 8)
+      }
+      if !_storage._checkValue.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._checkValue, fieldNumber: 9)
+      }
+      if !_storage._items.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._items, fieldNumber: 10)
+      }
+      if _storage._issuedAt != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._issuedAt, fieldNumber: 11)
+      }
+      try { if let v = _storage._step {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      } }()
+      try { if let v = _storage._backup {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+      } }()
+      if !_storage._present.isEmpty {
+        try visitor.visitRepeatedBytesField(value: _storage._present, fieldNumber: 14)
+      }
+      if !_storage._missing.isEmpty {
+        try visitor.visitRepeatedBytesField(value: _storage._missing, fieldNumber: 15)
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoBackupCommandRow, rhs: ProtoBackupCommandRow) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._kind != rhs_storage._kind {return false}
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._words != rhs_storage._words {return false}
+        if _storage._custodians != rhs_storage._custodians {return false}
+        if _storage._threshold != rhs_storage._threshold {return false}
+        if _storage._epochs != rhs_storage._epochs {return false}
+        if _storage._locations != rhs_storage._locations {return false}
+        if _storage._interval != rhs_storage._interval {return false}
+        if _storage._checkValue != rhs_storage._checkValue {return false}
+        if _storage._items != rhs_storage._items {return false}
+        if _storage._issuedAt != rhs_storage._issuedAt {return false}
+        if _storage._step != rhs_storage._step {return false}
+        if _storage._backup != rhs_storage._backup {return false}
+        if _storage._present != rhs_storage._present {return false}
+        if _storage._missing != rhs_storage._missing {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RepeatedChangeRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}key\0\u{1}version\0\u{1}change\0\u{1}at\0\u{1}grant\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4844,70 +5785,253 @@ nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobu
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt32Field(value: &self.kind) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 3: try { try decoder.decodeRepeatedStringField(value: &self.words) }()
-      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.custodians) }()
-      case 5: try { try decoder.decodeSingularUInt32Field(value: &self.threshold) }()
-      case 6: try { try decoder.decodeRepeatedUInt32Field(value: &self.epochs) }()
-      case 7: try { try decoder.decodeRepeatedStringField(value: &self.locations) }()
-      case 8: try { try decoder.decodeSingularInt64Field(value: &self.interval) }()
-      case 9: try { try decoder.decodeSingularBytesField(value: &self.checkValue) }()
-      case 10: try { try decoder.decodeRepeatedMessageField(value: &self.items) }()
-      case 11: try { try decoder.decodeSingularInt64Field(value: &self.issuedAt) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.key) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self._version) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.change) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.at) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.grant) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.kind != 0 {
       try visitor.visitSingularUInt32Field(value: self.kind, fieldNumber: 1)
     }
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    if !self.key.isEmpty {
+      try visitor.visitSingularBytesField(value: self.key, fieldNumber: 2)
     }
-    if !self.words.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.words, fieldNumber: 3)
+    try { if let v = self._version {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 3)
+    } }()
+    if self.change != 0 {
+      try visitor.visitSingularUInt32Field(value: self.change, fieldNumber: 4)
     }
-    if !self.custodians.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.custodians, fieldNumber: 4)
+    if self.at != 0 {
+      try visitor.visitSingularInt64Field(value: self.at, fieldNumber: 5)
     }
-    if self.threshold != 0 {
-      try visitor.visitSingularUInt32Field(value: self.threshold, fieldNumber: 5)
-    }
-    if !self.epochs.isEmpty {
-      try visitor.visitPackedUInt32Field(value: self.epochs, fieldNumber: 6)
-    }
-    if !self.locations.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.locations, fieldNumber: 7)
-    }
-    if self.interval != 0 {
-      try visitor.visitSingularInt64Field(value: self.interval, fieldNumber: 8)
-    }
-    if !self.checkValue.isEmpty {
-      try visitor.visitSingularBytesField(value: self.checkValue, fieldNumber: 9)
-    }
-    if !self.items.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.items, fieldNumber: 10)
-    }
-    if self.issuedAt != 0 {
-      try visitor.visitSingularInt64Field(value: self.issuedAt, fieldNumber: 11)
+    if !self.grant.isEmpty {
+      try visitor.visitSingularStringField(value: self.grant, fieldNumber: 6)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: ProtoBackupCommandRow, rhs: ProtoBackupCommandRow) -> Bool {
+  package static func ==(lhs: ProtoRepeatedChangeRow, rhs: ProtoRepeatedChangeRow) -> Bool {
     if lhs.kind != rhs.kind {return false}
-    if lhs.name != rhs.name {return false}
-    if lhs.words != rhs.words {return false}
-    if lhs.custodians != rhs.custodians {return false}
-    if lhs.threshold != rhs.threshold {return false}
-    if lhs.epochs != rhs.epochs {return false}
-    if lhs.locations != rhs.locations {return false}
-    if lhs.interval != rhs.interval {return false}
-    if lhs.checkValue != rhs.checkValue {return false}
-    if lhs.items != rhs.items {return false}
-    if lhs.issuedAt != rhs.issuedAt {return false}
+    if lhs.key != rhs.key {return false}
+    if lhs._version != rhs._version {return false}
+    if lhs.change != rhs.change {return false}
+    if lhs.at != rhs.at {return false}
+    if lhs.grant != rhs.grant {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RestoreStepRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}attempt\0\u{1}origin\0\u{1}generation\0\u{1}items\0\u{1}redoes\0\u{1}holds\0\u{1}changes\0\u{1}replacement\0\u{1}partial\0\u{1}key\0\u{1}grants\0\u{1}backup\0")
+
+  fileprivate class _StorageClass {
+    var _kind: UInt32 = 0
+    var _attempt: UInt64 = 0
+    var _origin: ProtoOriginRow? = nil
+    var _generation: UInt64 = 0
+    var _items: [ProtoBackupItemRow] = []
+    var _redoes: Bool = false
+    var _holds: Bool = false
+    var _changes: [ProtoRepeatedChangeRow] = []
+    var _replacement: ProtoHistoryPositionRow? = nil
+    var _partial: ProtoPartialRestoreRow? = nil
+    var _key: ProtoKeyRow? = nil
+    var _grants: [ProtoGrantRow] = []
+    var _backup: String = String()
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _kind = source._kind
+      _attempt = source._attempt
+      _origin = source._origin
+      _generation = source._generation
+      _items = source._items
+      _redoes = source._redoes
+      _holds = source._holds
+      _changes = source._changes
+      _replacement = source._replacement
+      _partial = source._partial
+      _key = source._key
+      _grants = source._grants
+      _backup = source._backup
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt32Field(value: &_storage._kind) }()
+        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._attempt) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._origin) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._generation) }()
+        case 5: try { try decoder.decodeRepeatedMessageField(value: &_storage._items) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._redoes) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._holds) }()
+        case 8: try { try decoder.decodeRepeatedMessageField(value: &_storage._changes) }()
+        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._replacement) }()
+        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._partial) }()
+        case 11: try { try decoder.decodeSingularMessageField(value: &_storage._key) }()
+        case 12: try { try decoder.decodeRepeatedMessageField(value: &_storage._grants) }()
+        case 13: try { try decoder.decodeSingularStringField(value: &_storage._backup) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._kind != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._kind, fieldNumber: 1)
+      }
+      if _storage._attempt != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._attempt, fieldNumber: 2)
+      }
+      try { if let v = _storage._origin {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      if _storage._generation != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._generation, fieldNumber: 4)
+      }
+      if !_storage._items.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._items, fieldNumber: 5)
+      }
+      if _storage._redoes != false {
+        try visitor.visitSingularBoolField(value: _storage._redoes, fieldNumber: 6)
+      }
+      if _storage._holds != false {
+        try visitor.visitSingularBoolField(value: _storage._holds, fieldNumber: 7)
+      }
+      if !_storage._changes.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._changes, fieldNumber: 8)
+      }
+      try { if let v = _storage._replacement {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      } }()
+      try { if let v = _storage._partial {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      } }()
+      try { if let v = _storage._key {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      } }()
+      if !_storage._grants.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._grants, fieldNumber: 12)
+      }
+      if !_storage._backup.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._backup, fieldNumber: 13)
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoRestoreStepRow, rhs: ProtoRestoreStepRow) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._kind != rhs_storage._kind {return false}
+        if _storage._attempt != rhs_storage._attempt {return false}
+        if _storage._origin != rhs_storage._origin {return false}
+        if _storage._generation != rhs_storage._generation {return false}
+        if _storage._items != rhs_storage._items {return false}
+        if _storage._redoes != rhs_storage._redoes {return false}
+        if _storage._holds != rhs_storage._holds {return false}
+        if _storage._changes != rhs_storage._changes {return false}
+        if _storage._replacement != rhs_storage._replacement {return false}
+        if _storage._partial != rhs_storage._partial {return false}
+        if _storage._key != rhs_storage._key {return false}
+        if _storage._grants != rhs_storage._grants {return false}
+        if _storage._backup != rhs_storage._backup {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoFederationImageRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FederationImageRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}lineage\0\u{1}revocations\0\u{1}policies\0\u{1}stores\0\u{1}topology\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.lineage) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.revocations) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.policies) }()
+      case 4: try { try decoder.decodeRepeatedBytesField(value: &self.stores) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.topology) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.lineage != 0 {
+      try visitor.visitSingularUInt64Field(value: self.lineage, fieldNumber: 1)
+    }
+    if !self.revocations.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.revocations, fieldNumber: 2)
+    }
+    if !self.policies.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.policies, fieldNumber: 3)
+    }
+    if !self.stores.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.stores, fieldNumber: 4)
+    }
+    if !self.topology.isEmpty {
+      try visitor.visitSingularStringField(value: self.topology, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoFederationImageRow, rhs: ProtoFederationImageRow) -> Bool {
+    if lhs.lineage != rhs.lineage {return false}
+    if lhs.revocations != rhs.revocations {return false}
+    if lhs.policies != rhs.policies {return false}
+    if lhs.stores != rhs.stores {return false}
+    if lhs.topology != rhs.topology {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -5074,7 +6198,7 @@ nonisolated extension ProtoDepartureRow: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension ProtoGroupRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GroupRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}replicas\0\u{1}version\0\u{1}previous\0\u{1}departures\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}replicas\0\u{1}version\0\u{1}previous\0\u{1}departures\0\u{1}founder\0\u{3}founding_term\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5088,6 +6212,8 @@ nonisolated extension ProtoGroupRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.version) }()
       case 5: try { try decoder.decodeRepeatedUInt64Field(value: &self.previous) }()
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.departures) }()
+      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.founder) }()
+      case 8: try { try decoder.decodeSingularUInt64Field(value: &self.foundingTerm) }()
       default: break
       }
     }
@@ -5112,6 +6238,12 @@ nonisolated extension ProtoGroupRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if !self.departures.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.departures, fieldNumber: 6)
     }
+    if self.founder != 0 {
+      try visitor.visitSingularUInt64Field(value: self.founder, fieldNumber: 7)
+    }
+    if self.foundingTerm != 0 {
+      try visitor.visitSingularUInt64Field(value: self.foundingTerm, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -5122,6 +6254,8 @@ nonisolated extension ProtoGroupRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.version != rhs.version {return false}
     if lhs.previous != rhs.previous {return false}
     if lhs.departures != rhs.departures {return false}
+    if lhs.founder != rhs.founder {return false}
+    if lhs.foundingTerm != rhs.foundingTerm {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -5169,7 +6303,7 @@ nonisolated extension ProtoRevocationRow: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ClusterRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}operators\0\u{3}next_group\0\u{1}clock\0\u{3}feature_level\0\u{1}voters\0\u{2}\"revocations\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}operators\0\u{3}next_group\0\u{1}clock\0\u{3}feature_level\0\u{1}voters\0\u{2}\"revocations\0\u{1}lineage\0\u{3}lost_stores\0\u{3}restoring_policies\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5184,6 +6318,9 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.featureLevel) }()
       case 6: try { try decoder.decodeRepeatedUInt32Field(value: &self.voters) }()
       case 40: try { try decoder.decodeRepeatedMessageField(value: &self.revocations) }()
+      case 41: try { try decoder.decodeSingularUInt64Field(value: &self.lineage) }()
+      case 42: try { try decoder.decodeRepeatedBytesField(value: &self.lostStores) }()
+      case 43: try { try decoder.decodeSingularStringField(value: &self.restoringPolicies) }()
       default: break
       }
     }
@@ -5211,6 +6348,15 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if !self.revocations.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.revocations, fieldNumber: 40)
     }
+    if self.lineage != 0 {
+      try visitor.visitSingularUInt64Field(value: self.lineage, fieldNumber: 41)
+    }
+    if !self.lostStores.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.lostStores, fieldNumber: 42)
+    }
+    if !self.restoringPolicies.isEmpty {
+      try visitor.visitSingularStringField(value: self.restoringPolicies, fieldNumber: 43)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -5222,6 +6368,9 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
     if lhs.featureLevel != rhs.featureLevel {return false}
     if lhs.voters != rhs.voters {return false}
     if lhs.revocations != rhs.revocations {return false}
+    if lhs.lineage != rhs.lineage {return false}
+    if lhs.lostStores != rhs.lostStores {return false}
+    if lhs.restoringPolicies != rhs.restoringPolicies {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -5229,7 +6378,7 @@ nonisolated extension ProtoClusterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension ProtoDirectoryCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DirectoryCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}bootstrap\0\u{3}register_node\0\u{3}renew_node\0\u{3}put_region\0\u{3}put_placement\0\u{3}put_group\0\u{3}set_group_replicas\0\u{3}remove_node\0\u{3}raise_feature_level\0\u{3}set_operators\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}announce_node\0\u{3}assign_endpoints\0\u{3}set_voters\0\u{3}settle_group\0\u{3}confirm_wipe\0\u{3}abandon_node\0\u{3}remove_placement\0\u{2}\u{14}revoke\0\u{1}unrevoke\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}bootstrap\0\u{3}register_node\0\u{3}renew_node\0\u{3}put_region\0\u{3}put_placement\0\u{3}put_group\0\u{3}set_group_replicas\0\u{3}remove_node\0\u{3}raise_feature_level\0\u{3}set_operators\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}announce_node\0\u{3}assign_endpoints\0\u{3}set_voters\0\u{3}settle_group\0\u{3}confirm_wipe\0\u{3}abandon_node\0\u{3}remove_placement\0\u{2}\u{14}revoke\0\u{1}unrevoke\0\u{3}claim_group\0\u{3}restore_federation\0\u{3}restore_policy\0")
 
   fileprivate class _StorageClass {
     var _header: ProtoHeaderRow? = nil
@@ -5513,6 +6662,45 @@ nonisolated extension ProtoDirectoryCommandRow: SwiftProtobuf.Message, SwiftProt
             _storage._body = .unrevoke(v)
           }
         }()
+        case 42: try {
+          var v: ProtoDirectoryCommandRow.ClaimGroup?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .claimGroup(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .claimGroup(v)
+          }
+        }()
+        case 43: try {
+          var v: ProtoDirectoryCommandRow.RestoreFederation?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .restoreFederation(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .restoreFederation(v)
+          }
+        }()
+        case 44: try {
+          var v: ProtoDirectoryCommandRow.RestorePolicy?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .restorePolicy(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .restorePolicy(v)
+          }
+        }()
         default: break
         }
       }
@@ -5612,6 +6800,18 @@ nonisolated extension ProtoDirectoryCommandRow: SwiftProtobuf.Message, SwiftProt
       case .unrevoke?: try {
         guard case .unrevoke(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularStringField(value: v, fieldNumber: 41)
+      }()
+      case .claimGroup?: try {
+        guard case .claimGroup(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 42)
+      }()
+      case .restoreFederation?: try {
+        guard case .restoreFederation(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 43)
+      }()
+      case .restorePolicy?: try {
+        guard case .restorePolicy(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 44)
       }()
       case nil: break
       }
@@ -5929,6 +7129,232 @@ nonisolated extension ProtoDirectoryCommandRow.Revoke: SwiftProtobuf.Message, Sw
     if lhs.subject != rhs.subject {return false}
     if lhs.reason != rhs.reason {return false}
     if lhs.after != rhs.after {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoDirectoryCommandRow.ClaimGroup: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoDirectoryCommandRow.protoMessageName + ".ClaimGroup"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}group\0\u{1}replica\0\u{3}last_term\0\u{3}highest_term\0\u{1}lost\0\u{1}revocations\0\u{1}reinstated\0")
+
+  fileprivate class _StorageClass {
+    var _group: UInt64 = 0
+    var _replica: UInt64 = 0
+    var _lastTerm: UInt64 = 0
+    var _highestTerm: UInt64 = 0
+    var _lost: [ProtoDirectoryCommandRow.ClaimGroup.Lost] = []
+    var _revocations: [ProtoRevocationRow] = []
+    var _reinstated: ProtoNodeRow? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _group = source._group
+      _replica = source._replica
+      _lastTerm = source._lastTerm
+      _highestTerm = source._highestTerm
+      _lost = source._lost
+      _revocations = source._revocations
+      _reinstated = source._reinstated
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._group) }()
+        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._replica) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastTerm) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._highestTerm) }()
+        case 5: try { try decoder.decodeRepeatedMessageField(value: &_storage._lost) }()
+        case 6: try { try decoder.decodeRepeatedMessageField(value: &_storage._revocations) }()
+        case 7: try { try decoder.decodeSingularMessageField(value: &_storage._reinstated) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._group != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._group, fieldNumber: 1)
+      }
+      if _storage._replica != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._replica, fieldNumber: 2)
+      }
+      if _storage._lastTerm != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._lastTerm, fieldNumber: 3)
+      }
+      if _storage._highestTerm != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._highestTerm, fieldNumber: 4)
+      }
+      if !_storage._lost.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._lost, fieldNumber: 5)
+      }
+      if !_storage._revocations.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._revocations, fieldNumber: 6)
+      }
+      try { if let v = _storage._reinstated {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoDirectoryCommandRow.ClaimGroup, rhs: ProtoDirectoryCommandRow.ClaimGroup) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._group != rhs_storage._group {return false}
+        if _storage._replica != rhs_storage._replica {return false}
+        if _storage._lastTerm != rhs_storage._lastTerm {return false}
+        if _storage._highestTerm != rhs_storage._highestTerm {return false}
+        if _storage._lost != rhs_storage._lost {return false}
+        if _storage._revocations != rhs_storage._revocations {return false}
+        if _storage._reinstated != rhs_storage._reinstated {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoDirectoryCommandRow.ClaimGroup.Lost: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoDirectoryCommandRow.ClaimGroup.protoMessageName + ".Lost"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}replica\0\u{3}next_store\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.replica) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.nextStore) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.replica != 0 {
+      try visitor.visitSingularUInt64Field(value: self.replica, fieldNumber: 1)
+    }
+    if !self.nextStore.isEmpty {
+      try visitor.visitSingularBytesField(value: self.nextStore, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoDirectoryCommandRow.ClaimGroup.Lost, rhs: ProtoDirectoryCommandRow.ClaimGroup.Lost) -> Bool {
+    if lhs.replica != rhs.replica {return false}
+    if lhs.nextStore != rhs.nextStore {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoDirectoryCommandRow.RestoreFederation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoDirectoryCommandRow.protoMessageName + ".RestoreFederation"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}revocations\0\u{3}lost_stores\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.revocations) }()
+      case 2: try { try decoder.decodeRepeatedBytesField(value: &self.lostStores) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.revocations.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.revocations, fieldNumber: 1)
+    }
+    if !self.lostStores.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.lostStores, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoDirectoryCommandRow.RestoreFederation, rhs: ProtoDirectoryCommandRow.RestoreFederation) -> Bool {
+    if lhs.revocations != rhs.revocations {return false}
+    if lhs.lostStores != rhs.lostStores {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoDirectoryCommandRow.RestorePolicy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoDirectoryCommandRow.protoMessageName + ".RestorePolicy"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}policy\0\u{1}backup\0\u{1}last\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._policy) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.backup) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.last) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._policy {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.backup.isEmpty {
+      try visitor.visitSingularStringField(value: self.backup, fieldNumber: 2)
+    }
+    if self.last != false {
+      try visitor.visitSingularBoolField(value: self.last, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoDirectoryCommandRow.RestorePolicy, rhs: ProtoDirectoryCommandRow.RestorePolicy) -> Bool {
+    if lhs._policy != rhs._policy {return false}
+    if lhs.backup != rhs.backup {return false}
+    if lhs.last != rhs.last {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

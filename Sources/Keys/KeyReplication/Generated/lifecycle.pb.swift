@@ -328,6 +328,47 @@ package nonisolated struct ProtoCustodianRow: Sendable {
   package init() {}
 }
 
+/// From feature level 5 on, as the next one.
+package nonisolated struct ProtoHistoryPositionRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var generation: UInt64 = 0
+
+  package var term: UInt64 = 0
+
+  package var index: UInt64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct ProtoNewestBackupRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var position: ProtoHistoryPositionRow {
+    get {_position ?? ProtoHistoryPositionRow()}
+    set {_position = newValue}
+  }
+  /// Returns true if `position` has been explicitly set.
+  package var hasPosition: Bool {self._position != nil}
+  /// Clears the value of `position`. Subsequent reads from it will return its default value.
+  package mutating func clearPosition() {self._position = nil}
+
+  /// check values
+  package var epochKeys: [Data] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _position: ProtoHistoryPositionRow? = nil
+}
+
 package nonisolated struct ProtoBackupSettingsRow: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -342,6 +383,16 @@ package nonisolated struct ProtoBackupSettingsRow: Sendable {
   package var interval: Int64 = 0
 
   package var lastBackupAt: Int64 = 0
+
+  /// from feature level 5 on
+  package var newest: ProtoNewestBackupRow {
+    get {_newest ?? ProtoNewestBackupRow()}
+    set {_newest = newValue}
+  }
+  /// Returns true if `newest` has been explicitly set.
+  package var hasNewest: Bool {self._newest != nil}
+  /// Clears the value of `newest`. Subsequent reads from it will return its default value.
+  package mutating func clearNewest() {self._newest = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -364,6 +415,8 @@ package nonisolated struct ProtoBackupSettingsRow: Sendable {
   }
 
   package init() {}
+
+  fileprivate var _newest: ProtoNewestBackupRow? = nil
 }
 
 package nonisolated struct ProtoEscrowRow: Sendable {
@@ -406,6 +459,11 @@ package nonisolated struct ProtoEscrowRow: Sendable {
     package mutating func clearConfirmedAt() {self._confirmedAt = nil}
 
     package var attestedBy: String = String()
+
+    /// From feature level 5 on.
+    package var checkedAt: Int64 = 0
+
+    package var missing: Bool = false
 
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1032,9 +1090,88 @@ nonisolated extension ProtoCustodianRow: SwiftProtobuf.Message, SwiftProtobuf._M
   }
 }
 
+nonisolated extension ProtoHistoryPositionRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".HistoryPositionRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}generation\0\u{1}term\0\u{1}index\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.term) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.index) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.generation != 0 {
+      try visitor.visitSingularUInt64Field(value: self.generation, fieldNumber: 1)
+    }
+    if self.term != 0 {
+      try visitor.visitSingularUInt64Field(value: self.term, fieldNumber: 2)
+    }
+    if self.index != 0 {
+      try visitor.visitSingularUInt64Field(value: self.index, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoHistoryPositionRow, rhs: ProtoHistoryPositionRow) -> Bool {
+    if lhs.generation != rhs.generation {return false}
+    if lhs.term != rhs.term {return false}
+    if lhs.index != rhs.index {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoNewestBackupRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".NewestBackupRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}position\0\u{3}epoch_keys\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._position) }()
+      case 2: try { try decoder.decodeRepeatedBytesField(value: &self.epochKeys) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._position {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.epochKeys.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.epochKeys, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoNewestBackupRow, rhs: ProtoNewestBackupRow) -> Bool {
+    if lhs._position != rhs._position {return false}
+    if lhs.epochKeys != rhs.epochKeys {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension ProtoBackupSettingsRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupSettingsRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}custodians\0\u{1}threshold\0\u{1}destinations\0\u{1}interval\0\u{3}last_backup_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}custodians\0\u{1}threshold\0\u{1}destinations\0\u{1}interval\0\u{3}last_backup_at\0\u{1}newest\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1047,12 +1184,17 @@ nonisolated extension ProtoBackupSettingsRow: SwiftProtobuf.Message, SwiftProtob
       case 3: try { try decoder.decodeRepeatedMessageField(value: &self.destinations) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.interval) }()
       case 5: try { try decoder.decodeSingularInt64Field(value: &self.lastBackupAt) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._newest) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.custodians.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.custodians, fieldNumber: 1)
     }
@@ -1068,6 +1210,9 @@ nonisolated extension ProtoBackupSettingsRow: SwiftProtobuf.Message, SwiftProtob
     if self.lastBackupAt != 0 {
       try visitor.visitSingularInt64Field(value: self.lastBackupAt, fieldNumber: 5)
     }
+    try { if let v = self._newest {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1077,6 +1222,7 @@ nonisolated extension ProtoBackupSettingsRow: SwiftProtobuf.Message, SwiftProtob
     if lhs.destinations != rhs.destinations {return false}
     if lhs.interval != rhs.interval {return false}
     if lhs.lastBackupAt != rhs.lastBackupAt {return false}
+    if lhs._newest != rhs._newest {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1194,7 +1340,7 @@ nonisolated extension ProtoEscrowRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ProtoEscrowRow.Share: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = ProtoEscrowRow.protoMessageName + ".Share"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}custodian\0\u{3}confirmed_at\0\u{3}attested_by\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}custodian\0\u{3}confirmed_at\0\u{3}attested_by\0\u{3}checked_at\0\u{1}missing\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1205,6 +1351,8 @@ nonisolated extension ProtoEscrowRow.Share: SwiftProtobuf.Message, SwiftProtobuf
       case 1: try { try decoder.decodeSingularStringField(value: &self.custodian) }()
       case 2: try { try decoder.decodeSingularInt64Field(value: &self._confirmedAt) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.attestedBy) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.checkedAt) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.missing) }()
       default: break
       }
     }
@@ -1224,6 +1372,12 @@ nonisolated extension ProtoEscrowRow.Share: SwiftProtobuf.Message, SwiftProtobuf
     if !self.attestedBy.isEmpty {
       try visitor.visitSingularStringField(value: self.attestedBy, fieldNumber: 3)
     }
+    if self.checkedAt != 0 {
+      try visitor.visitSingularInt64Field(value: self.checkedAt, fieldNumber: 4)
+    }
+    if self.missing != false {
+      try visitor.visitSingularBoolField(value: self.missing, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1231,6 +1385,8 @@ nonisolated extension ProtoEscrowRow.Share: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.custodian != rhs.custodian {return false}
     if lhs._confirmedAt != rhs._confirmedAt {return false}
     if lhs.attestedBy != rhs.attestedBy {return false}
+    if lhs.checkedAt != rhs.checkedAt {return false}
+    if lhs.missing != rhs.missing {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

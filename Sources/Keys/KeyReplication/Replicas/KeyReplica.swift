@@ -87,7 +87,7 @@ package final class KeyReplica: ReplicatedStateMachine {
     }
 
     package func didCommit(_ changes: TableChanges, at position: LogPosition) {
-        view.update(changes, decoded: cache.keys, at: position)
+        view.update(changes, decoded: cache.keys, dropsContents: cache.hasDroppedContents, at: position)
         cache.committed()
         observer?.didApply(exchange(&self.changes, with: []), through: position.index, featureLevel: view.featureLevel)
     }

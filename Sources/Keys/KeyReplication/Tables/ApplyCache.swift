@@ -24,30 +24,45 @@ final class ApplyCache {
     private var names: [KeyName: KeyID] = [:]
     /// Kinds of rarely changed rows that were changed since the last commit: these are read from the transaction.
     private var changed: [RowKey.Kind] = []
+    /// Whether keys, tenants and usage were removed since the last commit, so that those of the view count no longer.
+    private(set) var hasDroppedContents = false
 
     init(view: KeyView) { self.view = view }
 
-    func key(_ id: KeyID) -> Key? { (keys[id] ?? checked(view.key(id)))?.key }
+    /// The committed keys, tenants and usage.
+    private var contents: KeyView? { hasDroppedContents ? nil : view }
+
+    func dropContents() {
+        hasDroppedContents = true
+        keys = [:]
+        names = [:]
+        tenants = [:]
+        usage = [:]
+    }
+
+    func tenant(_ name: TenantName) -> Tenant? { tenants[name] ?? contents?.tenant(name) }
+
+    func key(_ id: KeyID) -> Key? { (keys[id] ?? checked(contents?.key(id)))?.key }
 
     func key(named name: KeyName) -> Key? {
-        guard let committed = checked(view.key(named: name)) else { return names[name].flatMap { keys[$0] }?.key }
+        guard let committed = checked(contents?.key(named: name)) else { return names[name].flatMap { keys[$0] }?.key }
         return (keys[committed.key.id] ?? committed).key
     }
 
     /// Gives back what the key was before; nil for a new one.
     func put(_ entry: KeyEntry) -> KeyEntry? {
-        let old = keys.updateValue(entry, forKey: entry.key.id) ?? checked(view.key(entry.key.id))
+        let old = keys.updateValue(entry, forKey: entry.key.id) ?? checked(contents?.key(entry.key.id))
         if old == nil { names[entry.key.name] = entry.key.id }
         return old
     }
 
-    func usage(of key: KeyID) -> KeyUsage? { usage[key] ?? checked(view.usage(of: key)) }
+    func usage(of key: KeyID) -> KeyUsage? { usage[key] ?? checked(contents?.usage(of: key)) }
     func put(_ row: KeyUsage) { usage[row.key] = row }
 
     func versionCount(under number: TenantKeyNumber, of tenant: TenantName) -> Int {
         let count = { (entry: KeyEntry?) in entry?.key.versions.count { $0.tenantKey == number } ?? 0 }
-        return keys.values.reduce(view.versionCount(under: number, of: tenant)) { sum, entry in
-            entry.key.tenant == tenant ? sum + count(entry) - count(checked(view.key(entry.key.id))) : sum
+        return keys.values.reduce(contents?.versionCount(under: number, of: tenant) ?? 0) { sum, entry in
+            entry.key.tenant == tenant ? sum + count(entry) - count(checked(contents?.key(entry.key.id))) : sum
         }
     }
 
@@ -66,6 +81,7 @@ final class ApplyCache {
         names.removeAll(keepingCapacity: true)
         (tenants, epochs, usage) = ([:], [:], [:])
         changed.removeAll(keepingCapacity: true)
+        hasDroppedContents = false
         damage = damage ?? view.damage
     }
 

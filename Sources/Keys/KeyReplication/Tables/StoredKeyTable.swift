@@ -70,7 +70,7 @@ struct StoredKeyTable: KeyTable {
 
     // MARK: Tenants and keys
 
-    mutating func tenant(_ name: TenantName) -> Tenant? { cache.tenants[name] ?? cache.view.tenant(name) }
+    mutating func tenant(_ name: TenantName) -> Tenant? { cache.tenant(name) }
     mutating func put(_ tenant: Tenant) {
         cache.tenants[tenant.name] = tenant
         rows.put(tenant, inBucket: RowKey.digest(.tenants, tenant.name.rawValue.utf8)) { $0.name == tenant.name }
@@ -100,6 +100,18 @@ struct StoredKeyTable: KeyTable {
         cache.versionCount(under: number, of: tenant)
     }
 
+    mutating func removeContents(limit: Int) -> Bool {
+        cache.dropContents()
+        var room = limit
+        for kind in [RowKey.Kind.key, .keyNames, .tenants, .usage, .grants, .limits, .limitCount, .policies] {
+            let found = rows.transaction.rows(withPrefix: [kind.rawValue], limit: room)
+            for row in found { rows.delete(row.key) }
+            room -= found.count
+            if room <= 0 { return false }
+        }
+        return true
+    }
+
     // MARK: Lifecycle
 
     mutating func lifecycle() -> LifecycleRecord {
@@ -127,6 +139,7 @@ struct StoredKeyTable: KeyTable {
         rows.put(settings, at: RowKey.single(.backupSettings))
     }
     mutating func escrow(_ checkValue: [UInt8]) -> EpochEscrow? { rows.row(RowKey.id(.escrow, checkValue)) }
+    mutating func escrows() -> [EpochEscrow] { rows.rows(.escrow) }
     mutating func put(_ escrow: EpochEscrow) { rows.put(escrow, at: RowKey.id(.escrow, escrow.checkValue)) }
 
     // MARK: Policies

@@ -159,8 +159,12 @@ package final class KeyView: Sendable {
     // MARK: - Following
 
     /// Takes over what a commit changed. `decoded` has the keys among it that the caller knows decoded already.
-    package func update(_ changes: TableChanges, decoded: [KeyID: KeyEntry] = [:], at position: LogPosition) {
+    /// With `dropsContents` all keys, tenants and usage go first.
+    package func update(
+        _ changes: TableChanges, decoded: [KeyID: KeyEntry] = [:], dropsContents: Bool = false, at position: LogPosition
+    ) {
         state.withLock { state in
+            if dropsContents { state.dropContents() }
             for write in changes.writes { state.take(write.key, write.value, decoded: decoded) }
             state.finish(at: position)
         }

@@ -51,6 +51,13 @@ struct KeyViewState: Sendable {
 
     // MARK: - Following
 
+    /// The indexes cannot remove single keys, and only an abandoned restore removes any.
+    mutating func dropContents() {
+        keys = KeyIndex()
+        usage = RowsByID()
+        tenants = [:]
+    }
+
     mutating func take(_ key: [UInt8], _ value: [UInt8]?, decoded: [KeyID: KeyEntry] = [:]) {
         guard let first = key.first, let kind = RowKey.Kind(rawValue: first) else {
             damage = damage ?? "a row of an unknown kind was written"

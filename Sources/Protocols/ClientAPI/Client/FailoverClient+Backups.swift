@@ -2,14 +2,21 @@ import FoundationEssentials
 package import NIOCore
 package import SwiftProtobuf
 
-/// The methods of the backup service.
-package enum BackupMethod: String, CaseIterable, Sendable {
+/// A method that works through a whole placement, at one node.
+package protocol PlacementMethod: CaseIterable, RawRepresentable<String>, Sendable {
+    var path: String { get }
+}
+
+extension PlacementMethod {
+    /// As the proto file and the metrics have it.
+    package var name: String { rawValue.prefix(1).uppercased() + rawValue.dropFirst() }
+}
+
+/// The methods that set backups up and make them.
+package enum BackupMethod: String, PlacementMethod {
     case describeBackups, setCustodians, setDestination, confirmShareWipe
     case beginBackup, readChunk, finishBackup
-    case getReleaseKey, beginRestore, writeChunk, finishRestore
-    case recover
 
-    package var name: String { rawValue.prefix(1).uppercased() + rawValue.dropFirst() }
     package var path: String { "/claviger.v1.BackupService/" + name }
 }
 
@@ -24,13 +31,20 @@ extension FailoverClient {
         return try await send(method.path, request, toKey: placement + "/", isWrite: true, timeout: nil)
     }
 
-    /// Calls one node, or any holder of a placement. These calls work through a whole placement, so an attempt may
-    /// take most of `timeout`.
+    /// Calls one node, or any holder of a placement.
     package func call<Response: Message>(
         _ method: BackupMethod, _ request: some Message, node: String?, placement: String, timeout: TimeAmount
     ) async throws(ClientError) -> Response {
+        try await callHolder(method, request, node: node, placement: placement, timeout: timeout)
+    }
+
+    /// These calls work through a whole placement, so an attempt may take most of `timeout`.
+    func callHolder<Response: Message>(
+        _ method: some PlacementMethod, _ request: some Message, node: String?, placement: String,
+        mayHedge: Bool = false, timeout: TimeAmount
+    ) async throws(ClientError) -> Response {
         try await send(
             method.path, request, route: node.map { .node($0) } ?? .holders(placement: placement, isWrite: true),
-            mayHedge: method == .getReleaseKey, timeout: timeout, extraTime: .nanoseconds(timeout.nanoseconds / 2))
+            mayHedge: mayHedge, timeout: timeout, extraTime: .nanoseconds(timeout.nanoseconds / 2))
     }
 }

@@ -221,6 +221,14 @@ package nonisolated struct Claviger_V1_Group: Sendable {
   /// Why the group stopped on the answering node; empty while it works.
   package var stopped: String = String()
 
+  /// The replica has stopped with its log intact, so that a recovery can continue it.
+  package var isFenced: Bool = false
+
+  /// Where the log of the answering node ends.
+  package var lastTerm: UInt64 = 0
+
+  package var lastIndex: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -243,6 +251,9 @@ package nonisolated struct Claviger_V1_DescribeFederationResponse: Sendable {
 
   /// Name of the node that answered.
   package var answeredBy: String = String()
+
+  /// Incarnations only rise while this stays the same. Zero below feature level 5.
+  package var lineage: UInt64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -521,6 +532,12 @@ package nonisolated struct Claviger_V1_NodeStatusResponse: @unchecked Sendable {
     set {_uniqueStorage()._certificateEnds = newValue}
   }
 
+  /// Why the node is fenced and refuses all calls but this one; empty for a node in service.
+  package var fence: String {
+    get {_storage._fence}
+    set {_uniqueStorage()._fence = newValue}
+  }
+
   /// Absent from version 0.1.
   package var host: Claviger_V1_Host {
     get {_storage._host ?? Claviger_V1_Host()}
@@ -576,6 +593,10 @@ package nonisolated struct Claviger_V1_RejoinNodeRequest: Sendable {
   package var node: String = String()
 
   package var idempotencyKey: Data = Data()
+
+  /// A fenced node comes back with its disk. Each of its replicas stays stopped until a recovery continues it, and is
+  /// removed where the placement works without it.
+  package var keepStores: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -956,7 +977,7 @@ nonisolated extension Claviger_V1_Replica: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Group"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}leader\0\u{1}term\0\u{1}commit\0\u{1}applied\0\u{1}replicas\0\u{3}freshness_milliseconds\0\u{3}feature_level\0\u{1}stopped\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}leader\0\u{1}term\0\u{1}commit\0\u{1}applied\0\u{1}replicas\0\u{3}freshness_milliseconds\0\u{3}feature_level\0\u{1}stopped\0\u{3}is_fenced\0\u{3}last_term\0\u{3}last_index\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -974,6 +995,9 @@ nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._M
       case 8: try { try decoder.decodeSingularUInt64Field(value: &self.freshnessMilliseconds) }()
       case 9: try { try decoder.decodeSingularUInt32Field(value: &self.featureLevel) }()
       case 10: try { try decoder.decodeSingularStringField(value: &self.stopped) }()
+      case 11: try { try decoder.decodeSingularBoolField(value: &self.isFenced) }()
+      case 12: try { try decoder.decodeSingularUInt64Field(value: &self.lastTerm) }()
+      case 13: try { try decoder.decodeSingularUInt64Field(value: &self.lastIndex) }()
       default: break
       }
     }
@@ -1010,6 +1034,15 @@ nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._M
     if !self.stopped.isEmpty {
       try visitor.visitSingularStringField(value: self.stopped, fieldNumber: 10)
     }
+    if self.isFenced != false {
+      try visitor.visitSingularBoolField(value: self.isFenced, fieldNumber: 11)
+    }
+    if self.lastTerm != 0 {
+      try visitor.visitSingularUInt64Field(value: self.lastTerm, fieldNumber: 12)
+    }
+    if self.lastIndex != 0 {
+      try visitor.visitSingularUInt64Field(value: self.lastIndex, fieldNumber: 13)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1024,6 +1057,9 @@ nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.freshnessMilliseconds != rhs.freshnessMilliseconds {return false}
     if lhs.featureLevel != rhs.featureLevel {return false}
     if lhs.stopped != rhs.stopped {return false}
+    if lhs.isFenced != rhs.isFenced {return false}
+    if lhs.lastTerm != rhs.lastTerm {return false}
+    if lhs.lastIndex != rhs.lastIndex {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1031,7 +1067,7 @@ nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Claviger_V1_DescribeFederationResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DescribeFederationResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_id\0\u{1}regions\0\u{1}nodes\0\u{1}placements\0\u{1}groups\0\u{3}answered_by\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_id\0\u{1}regions\0\u{1}nodes\0\u{1}placements\0\u{1}groups\0\u{3}answered_by\0\u{1}lineage\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1045,6 +1081,7 @@ nonisolated extension Claviger_V1_DescribeFederationResponse: SwiftProtobuf.Mess
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.placements) }()
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.groups) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.answeredBy) }()
+      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.lineage) }()
       default: break
       }
     }
@@ -1069,6 +1106,9 @@ nonisolated extension Claviger_V1_DescribeFederationResponse: SwiftProtobuf.Mess
     if !self.answeredBy.isEmpty {
       try visitor.visitSingularStringField(value: self.answeredBy, fieldNumber: 6)
     }
+    if self.lineage != 0 {
+      try visitor.visitSingularUInt64Field(value: self.lineage, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1079,6 +1119,7 @@ nonisolated extension Claviger_V1_DescribeFederationResponse: SwiftProtobuf.Mess
     if lhs.placements != rhs.placements {return false}
     if lhs.groups != rhs.groups {return false}
     if lhs.answeredBy != rhs.answeredBy {return false}
+    if lhs.lineage != rhs.lineage {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1488,7 +1529,7 @@ nonisolated extension Claviger_V1_Host: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatusResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}region\0\u{1}version\0\u{3}is_sealed\0\u{3}is_draining\0\u{1}started\0\u{1}groups\0\u{3}isolated_seconds\0\u{3}highest_feature_level\0\u{3}certificate_ends\0\u{2}2host\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}region\0\u{1}version\0\u{3}is_sealed\0\u{3}is_draining\0\u{1}started\0\u{1}groups\0\u{3}isolated_seconds\0\u{3}highest_feature_level\0\u{3}certificate_ends\0\u{1}fence\0\u{2}1host\0")
 
   fileprivate class _StorageClass {
     var _node: String = String()
@@ -1501,6 +1542,7 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
     var _isolatedSeconds: UInt32 = 0
     var _highestFeatureLevel: UInt32 = 0
     var _certificateEnds: Int64 = 0
+    var _fence: String = String()
     var _host: Claviger_V1_Host? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -1522,6 +1564,7 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
       _isolatedSeconds = source._isolatedSeconds
       _highestFeatureLevel = source._highestFeatureLevel
       _certificateEnds = source._certificateEnds
+      _fence = source._fence
       _host = source._host
     }
   }
@@ -1551,6 +1594,7 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
         case 8: try { try decoder.decodeSingularUInt32Field(value: &_storage._isolatedSeconds) }()
         case 9: try { try decoder.decodeSingularUInt32Field(value: &_storage._highestFeatureLevel) }()
         case 10: try { try decoder.decodeSingularInt64Field(value: &_storage._certificateEnds) }()
+        case 11: try { try decoder.decodeSingularStringField(value: &_storage._fence) }()
         case 60: try { try decoder.decodeSingularMessageField(value: &_storage._host) }()
         default: break
         }
@@ -1594,6 +1638,9 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
       if _storage._certificateEnds != 0 {
         try visitor.visitSingularInt64Field(value: _storage._certificateEnds, fieldNumber: 10)
       }
+      if !_storage._fence.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._fence, fieldNumber: 11)
+      }
       try { if let v = _storage._host {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 60)
       } }()
@@ -1616,6 +1663,7 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
         if _storage._isolatedSeconds != rhs_storage._isolatedSeconds {return false}
         if _storage._highestFeatureLevel != rhs_storage._highestFeatureLevel {return false}
         if _storage._certificateEnds != rhs_storage._certificateEnds {return false}
+        if _storage._fence != rhs_storage._fence {return false}
         if _storage._host != rhs_storage._host {return false}
         return true
       }
@@ -1703,7 +1751,7 @@ nonisolated extension Claviger_V1_DrainNodeRequest: SwiftProtobuf.Message, Swift
 
 nonisolated extension Claviger_V1_RejoinNodeRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RejoinNodeRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{3}idempotency_key\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{3}idempotency_key\0\u{3}keep_stores\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1713,6 +1761,7 @@ nonisolated extension Claviger_V1_RejoinNodeRequest: SwiftProtobuf.Message, Swif
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.node) }()
       case 2: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.keepStores) }()
       default: break
       }
     }
@@ -1725,12 +1774,16 @@ nonisolated extension Claviger_V1_RejoinNodeRequest: SwiftProtobuf.Message, Swif
     if !self.idempotencyKey.isEmpty {
       try visitor.visitSingularBytesField(value: self.idempotencyKey, fieldNumber: 2)
     }
+    if self.keepStores != false {
+      try visitor.visitSingularBoolField(value: self.keepStores, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_RejoinNodeRequest, rhs: Claviger_V1_RejoinNodeRequest) -> Bool {
     if lhs.node != rhs.node {return false}
     if lhs.idempotencyKey != rhs.idempotencyKey {return false}
+    if lhs.keepStores != rhs.keepStores {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

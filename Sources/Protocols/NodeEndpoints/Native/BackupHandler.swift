@@ -3,27 +3,19 @@ import FoundationEssentials
 import KeyModel
 package import KeyOperations
 package import NIOCore
-import Raft
 import SwiftProtobuf
 package import UnaryGRPC
 
-/// Serves backups, restores and recoveries, with one task per call.
+/// Serves backups and their settings, with one task per call.
 package struct BackupHandler: AsyncUnaryService {
     package let methods = BackupMethod.allCases.map(\.path)
     private let service: KeyService
     private let backups: BackupService
-    private let restores: RestoreService
-    private let recovery: RecoveryService
     private let metrics: OperationMetrics
 
-    package init(
-        service: KeyService, backups: BackupService, restores: RestoreService, recovery: RecoveryService,
-        metrics: OperationMetrics
-    ) {
+    package init(service: KeyService, backups: BackupService, metrics: OperationMetrics) {
         self.service = service
         self.backups = backups
-        self.restores = restores
-        self.recovery = recovery
         self.metrics = metrics
     }
 
@@ -58,32 +50,6 @@ package struct BackupHandler: AsyncUnaryService {
             let request: Claviger_V1_FinishBackupRequest = try decode(call)
             try await backups.finish(Array(request.session), interval: request.intervalMs, in: context)
             return Claviger_V1_ChunkResponse()
-        case .getReleaseKey:
-            let key = try restores.releaseKey(for: (decode(call) as Claviger_V1_BackupSettingsRequest).placement)
-            return Claviger_V1_ReleaseKey.with { $0.publicKey = Data(key) }
-        case .beginRestore:
-            let request: Claviger_V1_BeginRestoreRequest = try decode(call)
-            let session = try await restores.begin(
-                Array(request.manifest), shares: request.shares.map(Array.init), isRehearsal: request.rehearsal,
-                in: context)
-            return Claviger_V1_BackupSession.with { ($0.session, $0.node) = (Data(session), service.node) }
-        case .writeChunk:
-            let request: Claviger_V1_ChunkRequest = try decode(call)
-            try await restores.take(
-                Array(request.chunk), as: Int(request.number), of: Array(request.session), in: context)
-            return Claviger_V1_ChunkResponse()
-        case .finishRestore:
-            let request: Claviger_V1_FinishBackupRequest = try decode(call)
-            let opened = try await restores.finish(Array(request.session), in: context)
-            return Claviger_V1_RestoreResult.with { $0.versionsOpened = UInt64(opened) }
-        case .recover:
-            let request: Claviger_V1_RecoverRequest = try decode(call)
-            let votes = request.approvals.map {
-                ApprovalVote(publicKey: Array($0.publicKey), approves: true, signature: Array($0.signature))
-            }
-            return try await recovery.recover(
-                request.placement, from: request.hasFromIndex ? request.fromIndex : nil, approvals: votes, in: context
-            ).message
         }
     }
 
@@ -129,21 +95,6 @@ extension BackupStatus {
                 ($0.epoch, $0.checkValue) = (escrow.epoch.rawValue, Data(escrow.checkValue))
                 ($0.lastBackup, $0.wipeAfter) = (escrow.lastBackupAt, escrow.wipeAfter)
                 $0.heldBy = escrow.shares.filter { $0.confirmedAt == nil }.map(\.custodian)
-            }
-        }
-        return message
-    }
-}
-
-extension RecoveryPlan {
-    fileprivate var message: Claviger_V1_RecoverResponse {
-        var message = Claviger_V1_RecoverResponse()
-        (message.group, message.lost, message.confirmed, message.done) = (group, lost, confirmedAt, isDone)
-        (message.request, message.threshold, message.approvedBy) = (request, required, approvedBy)
-        message.survivors = survivors.map { node, log in
-            .with {
-                ($0.node, $0.commit) = (node, log.commit.rawValue)
-                ($0.lastTerm, $0.lastIndex) = (log.last.term.rawValue, log.last.index.rawValue)
             }
         }
         return message

@@ -248,6 +248,14 @@ enum PinnedRefusals {
         1506 restoredTenantKeysUnordered() corruption | the keys of a tenant are not in order
         1507 restoredKeysCollide() corruption | two keys of the backup have one name or id
         1508 restoredVersionInvalid(id) corruption | a version of key ab00 is out of order, or has no tenant key
+        1509 restoreTakenOver() generationConflict
+        1510 restoreInAnotherStage() invalidKeyState
+        1511 placementAwaitsRedo(placement) stale
+        1512 placementHeld(placement) stale
+        1513 placementBeingDiscarded(placement) stale
+        1514 restoreHasNewKeys(placement) invalidKeyState
+        1515 recoveryAheadOfBackup(placement) invalidKeyState
+        1516 partialRestoreNotBegun() generationConflict
         1600 anchorFromNonHolder() sovereigntyViolation | only holders anchor
         1601 malformedAuditHead() invalidRequest | a part of the audit head is missing or too long
         1602 auditKeysChanged() alreadyExists | the signing keys of a holder never change
@@ -269,6 +277,7 @@ enum PinnedRefusals {
         1711 revocationsChanged() generationConflict | somebody else has changed the list meanwhile; try again
         1712 tooManyRevocations(count) quotaExceeded | the list has 10 entries; take off those whose certificates have \
         ended
+        1713 directoryHasPolicies() alreadyExists
         1800 noSuchNode(number) keyNotFound | there is no node 10
         1801 malformedNodeName() invalidRequest | a node and its region need names
         1802 nodeNumberZero(name) invalidRequest | node n0: number and incarnation begin at 1
@@ -307,5 +316,8 @@ enum PinnedRefusals {
         1914 duplicateReplicaNode(number) invalidRequest | node 10 is named twice
         1915 unknownReplica(number) invalidRequest | replica 10 is no node of this cluster, or a fenced incarnation
         1916 nodeOutsidePlacement(name,placement) sovereigntyViolation | node n0 is outside placement p1
+        1917 malformedClaim() invalidRequest
+        1918 claimantFenced(placement) invalidKeyState
+        1919 groupClaimed(placement,name) generationConflict
         """
 }

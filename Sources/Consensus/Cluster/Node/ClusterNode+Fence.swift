@@ -1,0 +1,68 @@
+import Peering
+import Raft
+import Storage
+import Synchronization
+
+/// A node that was given up by a recovery, a rejoin or a removal may hold a history that has been abandoned. Together
+/// with others like it, it could form a majority, so it stops as soon as it learns of that.
+extension ClusterNode {
+    /// Why this node takes no part any more; nil for a node in service.
+    package var fence: String? {
+        guard isFenced.load(ordering: .acquiring) else { return nil }
+        return fenceReason.withLock { $0 }
+    }
+
+    /// Stops every group, now and after each restart, and ends all connections. The stores are kept.
+    package func enterFence(because reason: String) {
+        // An empty disk has nothing to stop, and may be offered the next incarnation.
+        guard !publishedStatuses.isEmpty else { return }
+        let isNew = fenceReason.withLock { present in
+            defer { present = present ?? reason }
+            return present == nil
+        }
+        guard isNew else { return }
+        isFenced.store(true, ordering: .releasing)
+        shards.broadcast { .fence(reason) }
+        network.reconsiderPeers()
+        watchers.tell(nil)
+    }
+
+    /// Lets the node take part again. Its replicas stay fenced, each until a recovery continues it.
+    package func liftFence() async throws(ClusterError) {
+        let replica = replica
+        var failure: StorageError?
+        let groups = publishedStatuses.filter(\.isFenced).map(\.group)
+        for group in groups where failure == nil {
+            failure = await write(at: group) { store throws(StorageError) in try FenceFacts.setAside(group, in: store) }
+        }
+        if failure == nil {
+            failure = await write(at: GroupID(1)) { store throws(StorageError) in
+                try store.setFact(nil, for: FenceFacts.key(replica))
+            }
+        }
+        if let failure { throw .storage("\(failure)") }
+        diskAcceptance.forgetRefusals()
+        isFenced.store(false, ordering: .releasing)
+        fenceReason.withLock { $0 = nil }
+        watchers.tell(nil)
+    }
+
+    /// Takes in what a peer gave as its reason to turn this node away.
+    func wasRefused(_ text: String, by peer: String) {
+        guard let refusal = diskAcceptance.refused(text, by: peer), refusal.isFence else { return }
+        enterFence(because: DiskRefusal(refusal.cause, of: refusal.node).text)
+    }
+
+    private func write(
+        at group: GroupID, _ body: @escaping @Sendable (any NodeStore) throws(StorageError) -> Void
+    ) async -> StorageError? {
+        await inspect(group) { store in
+            do throws(StorageError) {
+                try body(store)
+                return nil
+            } catch {
+                return error
+            }
+        }
+    }
+}

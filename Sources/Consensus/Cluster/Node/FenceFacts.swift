@@ -1,0 +1,34 @@
+import Bytes
+package import Raft
+package import Storage
+
+/// What a store remembers of being fenced.
+///
+/// A fence is on an incarnation, and stops all its groups. When the node goes on nevertheless, as its next incarnation
+/// or as the last node left, each replica that it had stays fenced by a fact of its own, until a recovery continues it
+/// or the group is found to work without it.
+package enum FenceFacts {
+    static func key(_ replica: ReplicaID) -> [UInt8] {
+        Array("fenced/node/".utf8) + [UInt8](bigEndian: replica.rawValue)
+    }
+    static func key(_ group: GroupID) -> [UInt8] { Array("fenced/group/".utf8) + [UInt8](bigEndian: group.rawValue) }
+
+    /// Why the incarnation is fenced, or nil.
+    package static func reason(of replica: ReplicaID, in store: any NodeStore) throws(StorageError) -> String? {
+        try store.fact(for: key(replica)).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    /// Why the store's replica of a group must take no part, or nil.
+    static func reason(of group: GroupID, as replica: ReplicaID, in store: any NodeStore) throws(StorageError)
+        -> String?
+    {
+        if let reason = try reason(of: replica, in: store) { return reason }
+        return try store.fact(for: key(group)).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    /// Keeps the store's replica of a group fenced, whatever becomes of the incarnation.
+    package static func setAside(_ group: GroupID, in store: any NodeStore) throws(StorageError) {
+        try store.setFact(
+            Array("it is from before the node was fenced, and is kept for a recovery".utf8), for: key(group))
+    }
+}

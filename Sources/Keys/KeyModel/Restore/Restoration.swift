@@ -1,0 +1,100 @@
+/// A restore or a recovery after which the placement has not opened yet. From feature level `safeRestores` on.
+package struct Restoration: Hashable, Sendable {
+    /// What the placement waits for. The numbers are in rows.
+    package enum Stage: UInt32, Hashable, Sendable {
+        /// The rows of a backup are coming in.
+        case loading = 1
+        /// All rows are there, and the disables and revocations since are being repeated. Nobody is served.
+        case redoing = 2
+        /// Only operators are served, until one of them opens the placement.
+        case held = 3
+        /// The rows are being removed.
+        case discarding = 4
+    }
+
+    /// The state that the placement has gone back to.
+    package struct Origin: Hashable, Sendable {
+        /// Empty for a recovery.
+        package var backup: String
+        /// The id that the group had, by which audit records name it.
+        package var group: UInt64
+        package var position: HistoryPosition
+        /// Every write that was acknowledged before is in that state. Milliseconds since 1970; zero if not known.
+        package var time: Int64
+
+        package init(backup: String, group: UInt64, position: HistoryPosition, time: Int64) {
+            self.backup = backup
+            self.group = group
+            self.position = position
+            self.time = time
+        }
+    }
+
+    /// What happens between the last row and the first caller.
+    package struct Opening: Hashable, Sendable {
+        package var redoes: Bool
+        package var holds: Bool
+
+        package init(redoes: Bool = false, holds: Bool = false) {
+            self.redoes = redoes
+            self.holds = holds
+        }
+
+        /// Nil if the placement opens at once.
+        package var firstStage: Stage? { redoes ? .redoing : holds ? .held : nil }
+    }
+
+    package var stage: Stage
+    package var origin: Origin
+    /// The log index of the entry that began it. Steps name it, so that two attempts never mix.
+    package var attempt: UInt64
+    /// Counts the entries with rows, which shows whether an attempt is still running.
+    package var entries: UInt64 = 0
+    /// Whether the stage `held` follows the stage `redoing`.
+    package var holds = false
+    /// Whether an operator has made a key or a version, which no backup has.
+    package var hasNewKeys = false
+    /// The approvers from before, who are in force again when the rows are discarded.
+    package var formerApprovers = ApproverSet()
+
+    package init(_ stage: Stage, origin: Origin, attempt: UInt64) {
+        self.stage = stage
+        self.origin = origin
+        self.attempt = attempt
+    }
+}
+
+/// The permission to add one tenant or one key of a backup to a running placement.
+package struct PartialRestore: Hashable, Sendable {
+    package var backup: String
+    package var tenant: TenantName
+    /// Nil for all keys of the tenant.
+    package var key: KeyName?
+    /// Who got the approval. Set by the state machine.
+    package var requester = ""
+    /// When it was given, in milliseconds since 1970. Set by the state machine.
+    package var grantedAt: Int64 = 0
+
+    /// How long the permission lasts, in milliseconds.
+    package static let lifetime = Milliseconds.hour
+
+    package init(backup: String, tenant: TenantName, key: KeyName?) {
+        self.backup = backup
+        self.tenant = tenant
+        self.key = key
+    }
+
+    /// Whether the key is among those that are restored.
+    package func covers(_ name: KeyName) -> Bool { name.tenant == tenant && name == key ?? name }
+}
+
+/// The note on a version that was destroyed, and that a restore has brought back. Times are milliseconds since 1970.
+package struct VersionReturn: Hashable, Sendable {
+    package var destroyedAt: Int64
+    package var restoredAt: Int64
+
+    package init(destroyedAt: Int64, restoredAt: Int64) {
+        self.destroyedAt = destroyedAt
+        self.restoredAt = restoredAt
+    }
+}

@@ -1,0 +1,44 @@
+/// One entry of a restore or a recovery. From feature level `safeRestores` on.
+package enum RestoreStep: Hashable, Sendable {
+    /// Closes an empty placement to all but the rows of a backup, or takes an interrupted restore of the same backup
+    /// over. `generation` is the least one that the placement has afterwards. `after` is the attempt that the proposer
+    /// saw, or zero.
+    case begin(Restoration.Origin, generation: UInt64, after: UInt64)
+    /// Items that are there already are left out, so that a restore can be repeated.
+    case load([BackupItem], attempt: UInt64)
+    case finish(Restoration.Opening, attempt: UInt64)
+    /// The first entry of a recovered group, where the placement is not to open at once.
+    case close(Restoration.Origin, Restoration.Opening)
+    /// Changes of keys, versions and grants that are not there are left out.
+    case redo([RepeatedChange], attempt: UInt64)
+    case finishRedo(attempt: UInt64)
+    /// Ends the stage `held`.
+    case open(attempt: UInt64)
+    /// Gives the rows up. Those of a recovery go only for a `replacement` that is not behind them.
+    case abandon(attempt: UInt64, replacement: HistoryPosition?)
+    /// Removes some rows of an abandoned attempt. With the last one the placement is empty and open.
+    case discard
+
+    case beginPartial(PartialRestore)
+    /// A key with a run of its versions, which are wrapped under the tenant's newest key. The grants count only for a
+    /// key that is missing.
+    case add(Key, grants: [Grant], backup: String)
+    case finishPartial(backup: String)
+}
+
+/// A change that a restore or a recovery has undone and that is made again. None gives a right or destroys anything.
+package enum RepeatedChange: Hashable, Sendable {
+    /// What had happened to a version. The numbers are in rows.
+    package enum VersionChange: UInt32, Hashable, Sendable {
+        case deactivated = 1
+        case compromised = 2
+        /// The version is disabled now, as is a destroyed one.
+        case scheduledForDestruction = 3
+        case destroyed = 4
+    }
+
+    case disableKey(KeyID)
+    /// Of one version, or of all. `at` is when it had happened, in milliseconds since 1970.
+    case changeVersion(KeyID, KeyVersionNumber?, VersionChange, at: Int64)
+    case revokeGrant(KeyID, id: String)
+}

@@ -1,0 +1,167 @@
+import Raft
+import Sovereignty
+
+/// A replica's request to go on with a group alone: to found it for a restore, or to recover it.
+package struct GroupClaim: Hashable, Sendable {
+    /// A voter that is given up, with the id that the store of its next incarnation gets.
+    package struct LostReplica: Hashable, Sendable {
+        package var replica: UInt64
+        package var nextStore: [UInt8]
+
+        package init(replica: UInt64, nextStore: [UInt8]) {
+            self.replica = replica
+            self.nextStore = nextStore
+        }
+    }
+
+    /// The id of the directory's own group.
+    package static let directory: UInt64 = 1
+
+    package var group: UInt64
+    package var replica: UInt64
+    /// The term of the last entry in the claimant's log; zero for an empty one.
+    package var lastTerm: UInt64
+    /// The new history begins beyond this term.
+    package var highestTerm: UInt64
+    /// They are fenced by the same entry, so that two survivors cannot fence each other.
+    package var lost: [LostReplica] = []
+    /// Of the directory only: revocations that were lost and are made again.
+    package var revocations: [Revocation] = []
+    /// Of the directory only: the claimant, where it had been fenced and nothing else is left.
+    package var reinstated: DirectoryNode?
+
+    package init(group: UInt64, replica: UInt64, lastTerm: UInt64, highestTerm: UInt64) {
+        self.group = group
+        self.replica = replica
+        self.lastTerm = lastTerm
+        self.highestTerm = highestTerm
+    }
+}
+
+/// The directory's part in restores and recoveries. From feature level `safeRestores` on.
+extension DirectoryStateMachine {
+    /// Terms between two claims of a group, so that elections in an abandoned history never reach the next one.
+    static let claimTermGap: UInt64 = 1000
+    /// The most stores that are remembered as lost; the oldest goes first.
+    static let mostLostStores = 1024
+
+    static func claim<Table: DirectoryTable>(
+        _ claim: GroupClaim, record: ClusterRecord, in table: inout Table
+    ) throws(Refusal) -> DirectoryOutcome {
+        guard claim.highestTerm < 1 << 60, claim.lost.allSatisfy({ $0.nextStore.count == 16 }),
+            !claim.lost.contains(where: { ReplicaID($0.replica).sharesNode(with: ReplicaID(claim.replica)) })
+        else { throw Refusal(.malformedClaim) }
+        guard claim.group != GroupClaim.directory else { return try claimDirectory(claim, record: record, in: &table) }
+        guard var group = table.group(claim.group) else { throw Refusal(.noSuchGroup, .number(claim.group)) }
+        guard isInService(claim.replica, in: &table), (group.replicas + group.previous).contains(claim.replica) else {
+            throw Refusal(.claimantFenced, .placement(group.placement))
+        }
+        if let rival = rival(of: claim, in: group, table: &table) {
+            throw Refusal(.groupClaimed, .placement(group.placement), .name(rival.name))
+        }
+        let term = max(claim.highestTerm, group.founder?.term ?? 0) + claimTermGap
+        group.founder = DirectoryGroup.Founder(replica: claim.replica, term: term)
+        table.put(group)
+        fence(claim.lost, in: &table)
+        return .group(table.group(claim.group) ?? group)
+    }
+
+    /// The node that claimed the group before, unless it is gone or the claimant's log continues its history.
+    private static func rival<Table: DirectoryTable>(
+        of claim: GroupClaim, in group: DirectoryGroup, table: inout Table
+    ) -> DirectoryNode? {
+        guard let founder = group.founder, founder.replica != claim.replica, claim.lastTerm < founder.term,
+            isInService(founder.replica, in: &table), group.involves(ReplicaID(founder.replica).node),
+            !claim.lost.contains(where: { $0.replica == founder.replica })
+        else { return nil }
+        return table.node(ReplicaID(founder.replica).node)
+    }
+
+    /// This is the first entry of a recovered directory. Nothing can refuse it any more, so it judges no rival.
+    private static func claimDirectory<Table: DirectoryTable>(
+        _ claim: GroupClaim, record: ClusterRecord, in table: inout Table
+    ) throws(Refusal) -> DirectoryOutcome {
+        if let problem = claim.reinstated?.problem { throw problem }
+        var next = record
+        next.revocations = try record.revocations(adding: claim.revocations)
+        if let node = claim.reinstated {
+            table.put(node)
+            // Clients compare incarnations within one lineage, and those of this one have gone back.
+            next.lineage = max(record.lineage &+ 1, UInt64(clamping: record.clock))
+        }
+        table.setCluster(next)
+        fence(claim.lost, in: &table)
+        return .accepted
+    }
+
+    private static func isInService<Table: DirectoryTable>(_ replica: UInt64, in table: inout Table) -> Bool {
+        table.node(ReplicaID(replica).node).map { !$0.isRemoved && $0.replica == replica } ?? false
+    }
+
+    /// Gives the nodes their next incarnation, and puts the present incarnations into all groups.
+    private static func fence<Table: DirectoryTable>(_ lost: [GroupClaim.LostReplica], in table: inout Table) {
+        for one in lost {
+            guard isInService(one.replica, in: &table), var node = table.node(ReplicaID(one.replica).node),
+                node.incarnation < .max
+            else { continue }
+            node.incarnation += 1
+            node.storeID = one.nextStore
+            node.sealingKey = []
+            table.put(node)
+        }
+        for var group in table.groups() {
+            let present = group.replicas.map { table.node(ReplicaID($0).node)?.replica ?? $0 }.sorted()
+            guard present != group.replicas, group.version < .max else { continue }
+            if group.isSettled { group.previous = group.replicas }
+            group.replicas = present
+            group.version += 1
+            table.put(group)
+        }
+    }
+
+    static func restore<Table: DirectoryTable>(
+        revocations: [Revocation], lostStores: [[UInt8]], record: ClusterRecord, in table: inout Table
+    ) throws(Refusal) -> DirectoryOutcome {
+        var next = record
+        next.revocations = try record.revocations(adding: revocations)
+        var known = Set(record.lostStores + table.nodes().map(\.storeID))
+        next.lostStores += lostStores.filter { $0.count == 16 && known.insert($0).inserted }
+        next.lostStores = next.lostStores.suffix(mostLostStores)
+        table.setCluster(next)
+        return .accepted
+    }
+
+    static func restore<Table: DirectoryTable>(
+        _ policy: Policy, of backup: String, isLast: Bool, record: ClusterRecord, in table: inout Table
+    ) throws(Refusal) -> DirectoryOutcome {
+        guard NameRules.isPrintable(backup, 1...64) else { throw Refusal(.malformedBackupName) }
+        let isThere = table.policy(named: policy.name)?.statements == policy.statements
+        guard table.policies().isEmpty || record.restoringPolicies == backup else {
+            guard isThere else { throw Refusal(.directoryHasPolicies) }
+            return .accepted
+        }
+        if table.policy(named: policy.name) == nil {
+            var first = policy
+            first.version = 0
+            _ = try put(first, record: record, in: &table)
+        }
+        var next = record
+        next.restoringPolicies = isLast ? "" : backup
+        table.setCluster(next)
+        return .accepted
+    }
+}
+
+extension ClusterRecord {
+    /// The list with those of `others` that it lacks. None is removed.
+    package func revocations(adding others: [Revocation]) throws(Refusal) -> [Revocation] {
+        var list = revocations
+        var subjects = Set(list.map { Array($0.subject.utf8) })
+        for entry in others {
+            try Revocation.validate(subject: entry.subject, reason: entry.reason)
+            if subjects.insert(Array(entry.subject.utf8)).inserted { list.append(entry) }
+        }
+        guard list.count <= Revocation.most else { throw Refusal(.tooManyRevocations, .count(Revocation.most)) }
+        return list
+    }
+}

@@ -1,0 +1,96 @@
+/// Adds keys and versions of a backup to a running placement. Nothing that is there is changed or removed.
+extension KeyStateMachine {
+    static func add<Table: KeyTable>(
+        _ part: Key, grants: [Grant], of backup: String, by principal: String, now: Int64, in table: inout Table
+    ) throws(Refusal) -> CommandOutcome {
+        let record = try placement(of: &table)
+        guard let permission = record.partialRestore, permission.backup == backup, permission.requester == principal,
+            permission.covers(part.name), now - permission.grantedAt < PartialRestore.lifetime
+        else { throw Refusal(.partialRestoreNotBegun) }
+        guard part.placement == record.placement.name else {
+            throw Refusal(.otherPlacement, .placement(record.placement.name))
+        }
+        guard !record.isClosed else { throw Refusal(.placementBeingRemoved, .placement(part.placement)) }
+        let present = table.key(part.id)
+        guard present?.id == table.key(named: part.name)?.id else { throw Refusal(.keyExists, .key(part.name)) }
+        var key = present ?? part
+        key.versions = present?.versions ?? []
+        for version in part.versions {
+            if let wrapped = version.wrapped { try check(wrapped, of: key.algorithm, tenant: key.tenant, in: &table) }
+            try add(version, to: &key, now: now, in: &table)
+        }
+        guard !key.versions.isEmpty, key != present else { return .accepted }
+        if present == nil, !grants.isEmpty { table.setGrants(Array(grants.prefix(Grant.most)), on: key.id) }
+        _ = try update(&key, in: &table)
+        return .accepted
+    }
+
+    private static func add<Table: KeyTable>(
+        _ version: KeyVersion, to key: inout Key, now: Int64, in table: inout Table
+    ) throws(Refusal) {
+        guard let place = key.position(of: version.number) else {
+            guard version.number.rawValue == key.versions.count + 1, key.versions.count < Key.mostVersions,
+                (version.wrapped == nil) == (version.state == .destroyed), let epoch = table.epochStatus().current
+            else { throw Refusal(.restoredVersionInvalid, .id(key.id.bytes)) }
+            key.versions.append(version.appended(to: key, under: epoch))
+            return
+        }
+        let present = key.versions[place]
+        guard let destruction = present.destruction else { return }
+        let receipt = Self.receipt(of: present, destruction, in: &table)
+        guard present.comparison(with: version, receipt: receipt, now: now) == .returns else { return }
+        key.versions[place].wrapped = version.wrapped
+        key.versions[place].destruction = nil
+        key.versions[place].returned = VersionReturn(
+            destroyedAt: destruction.destroyedAt ?? 0, restoredAt: now)
+        let protected = version.number == key.primary && destruction.wasActive
+        key.versions[place].state = present.compromisedAt != nil ? .compromised : protected ? .active : .deactivated
+    }
+
+    private static func receipt<Table: KeyTable>(
+        of version: KeyVersion, _ destruction: Destruction, in table: inout Table
+    ) -> DestructionReceipt {
+        var receipt = DestructionReceipt(
+            destruction, epoch: table.epoch(destruction.lastEpoch), holders: table.holders(),
+            formerHolders: table.lifecycle().formerHolders)
+        for escrow in table.escrows() where escrow.mayOpen(version) { receipt.add(escrow) }
+        return receipt
+    }
+}
+
+extension KeyVersion {
+    /// What a partial restore does with a version that both the placement and the backup have.
+    package enum Comparison: Hashable, Sendable {
+        /// The placement has the material, or the backup lacks it too.
+        case same
+        /// It was destroyed, and the backup brings it back.
+        case returns
+        /// The number was given to other material after a restore or a recovery.
+        case differs
+        /// Its receipt is complete, or its imported material has expired.
+        case goneForGood
+    }
+
+    /// Compares this version of a running placement with that of a backup. `now` is in milliseconds since 1970.
+    package func comparison(with saved: KeyVersion, receipt: DestructionReceipt?, now: Int64) -> Comparison {
+        guard createdAt == saved.createdAt else { return .differs }
+        guard state == .destroyed, saved.wrapped != nil else { return .same }
+        let hasExpired = expiry.map { now >= $0.date } ?? false
+        return hasExpired || receipt?.goneFromBackups != nil ? .goneForGood : .returns
+    }
+
+    /// This version of a backup as the next one of a key.
+    fileprivate func appended(to key: Key, under epoch: EpochNumber) -> KeyVersion {
+        var version = self
+        switch state {
+        case .destroyed: version.destruction?.lastEpoch = epoch
+        case .pendingDestruction:
+            // Its deadline may have passed, and it would be destroyed before anybody could cancel that.
+            version.state = .suspended
+            version.destruction = nil
+        case .active where number != key.primary, .preActive: version.state = .deactivated
+        default: break
+        }
+        return version
+    }
+}

@@ -1,0 +1,209 @@
+import Sovereignty
+
+/// The stages between the beginning of a restore or a recovery and the opening of the placement.
+extension KeyStateMachine {
+    /// The most rows that one entry removes.
+    static let discardedRows = 4096
+
+    static func apply<Table: KeyTable>(
+        _ step: RestoreStep, _ gate: ApprovalGate, now: Int64, in table: inout Table
+    ) throws(Refusal) -> CommandOutcome {
+        let principal = gate.command.header.principal
+        switch step {
+        case .begin(let origin, let generation, _):
+            try begin(origin, generation: generation, attempt: gate.index, in: &table)
+        case .load(let items, _):
+            try change(&table) { $0.restoration?.entries &+= 1 }
+            return try restore(items, in: &table)
+        case .finish(let opening, _):
+            try change(&table) { record in
+                record.restoring = ""
+                record.restoration?.holds = opening.holds
+                record.enter(opening.firstStage)
+            }
+            replaceEpochAndTenantKeys(in: &table)
+        case .close(let origin, let opening): try close(at: origin, opening, attempt: gate.index, in: &table)
+        case .redo(let changes, _):
+            for change in changes { try redo(change, now: now, in: &table) }
+        case .finishRedo: try change(&table) { $0.enter($0.restoration?.holds == true ? .held : nil) }
+        case .open: try change(&table) { $0.enter(nil) }
+        case .abandon: try abandon(attempt: gate.index, in: &table)
+        case .discard: try discard(&table)
+        case .beginPartial(var partial):
+            partial.requester = principal
+            partial.grantedAt = now
+            try change(&table) { $0.partialRestore = partial }
+        case .add(let key, let grants, let backup):
+            return try add(key, grants: grants, of: backup, by: principal, now: now, in: &table)
+        case .finishPartial(let backup):
+            let partial = table.placement()?.partialRestore
+            guard partial?.backup == backup, partial?.requester == principal else { break }
+            try change(&table) { $0.partialRestore = nil }
+        }
+        return .accepted
+    }
+
+    /// Refuses a step that does not follow from the present stage.
+    static func check<Table: KeyTable>(_ step: RestoreStep, in table: inout Table) throws(Refusal) {
+        try FeatureLevel.validate(FeatureLevel.safeRestores, inForce: table.featureLevel())
+        let record = try placement(of: &table)
+        switch step {
+        case .begin(let origin, _, let attempt):
+            guard record.restoration?.attempt ?? 0 == attempt else { throw Refusal(.restoreTakenOver) }
+            if let restoration = record.restoration, restoration.stage != .loading {
+                throw record.refusal(in: restoration.stage)
+            }
+            try checkRestorable(origin.backup, in: &table)
+        case .load(_, let attempt), .finish(_, let attempt): try record.require(.loading, of: attempt)
+        case .redo(_, let attempt), .finishRedo(let attempt): try record.require(.redoing, of: attempt)
+        case .open(let attempt): try record.require(.held, of: attempt)
+        case .abandon(let attempt, let replacement): try record.checkAbandonable(attempt, for: replacement)
+        case .beginPartial(let partial):
+            guard NameRules.isPrintable(partial.backup, 1...64) else { throw Refusal(.malformedBackupName) }
+            guard partial.key.map({ $0.placement == record.placement.name && partial.covers($0) }) ?? true else {
+                throw Refusal(.otherPlacement, .placement(record.placement.name))
+            }
+        case .close, .discard, .add, .finishPartial: break
+        }
+    }
+
+    private static func change<Table: KeyTable>(
+        _ table: inout Table, _ body: (inout PlacementRecord) -> Void
+    ) throws(Refusal) {
+        var record = try placement(of: &table)
+        body(&record)
+        table.setPlacement(record)
+    }
+
+    private static func begin<Table: KeyTable>(
+        _ origin: Restoration.Origin, generation: UInt64, attempt: UInt64, in table: inout Table
+    ) throws(Refusal) {
+        var restoration = Restoration(.loading, origin: origin, attempt: attempt)
+        restoration.formerApprovers = table.placement()?.restoration?.formerApprovers ?? table.approvers()
+        _ = try beginRestore(of: origin.backup, in: &table)
+        try change(&table) { record in
+            record.restoration = restoration
+            let highest = max(record.generation, origin.position.generation)
+            record.generation = max(generation, highest == .max ? highest : highest + 1)
+        }
+    }
+
+    /// A placement that was closed before it lost its majority stays in its stage, which is the stricter one.
+    private static func close<Table: KeyTable>(
+        at origin: Restoration.Origin, _ opening: Restoration.Opening, attempt: UInt64, in table: inout Table
+    ) throws(Refusal) {
+        let present = try placement(of: &table)
+        guard let stage = opening.firstStage, present.restoreRefusal == nil else { return }
+        var restoration = present.restoration ?? Restoration(stage, origin: origin, attempt: attempt)
+        if present.restoration == nil { restoration.formerApprovers = table.approvers() }
+        restoration.stage = stage
+        restoration.holds = opening.holds || present.restoration != nil
+        try change(&table) { $0.restoration = restoration }
+    }
+
+    private static func abandon<Table: KeyTable>(attempt: UInt64, in table: inout Table) throws(Refusal) {
+        let present = try placement(of: &table)
+        // A restore that began below this feature level has left only the name of its backup.
+        let unknown = HistoryPosition(generation: 0, term: 0, index: 0)
+        let origin = Restoration.Origin(backup: present.restoring, group: 0, position: unknown, time: 0)
+        var restoration = present.restoration ?? Restoration(.discarding, origin: origin, attempt: attempt)
+        if present.restoration == nil { restoration.formerApprovers = table.approvers() }
+        restoration.stage = .discarding
+        try change(&table) { record in
+            record.restoration = restoration
+            record.partialRestore = nil
+        }
+        try discard(&table)
+    }
+
+    /// Shares and former holders stay on record, since giving up a restore wipes none of them.
+    private static func discard<Table: KeyTable>(_ table: inout Table) throws(Refusal) {
+        guard let restoration = table.placement()?.restoration, restoration.stage == .discarding else { return }
+        guard table.removeContents(limit: discardedRows) else { return }
+        for var epoch in table.openEpochs() where epoch.tenantKeys > 0 {
+            epoch.tenantKeys = 0
+            table.put(epoch)
+        }
+        for request in table.approvalRequests() where restoration.formerApprovers != table.approvers() {
+            table.remove(request)
+        }
+        table.setApprovers(restoration.formerApprovers)
+        table.setBackupSettings(BackupSettings())
+        try change(&table) { record in
+            record.restoring = ""
+            record.restoration = nil
+        }
+        // Old files keep the removed rows, and the epoch key opens them.
+        replaceEpochAndTenantKeys(in: &table)
+    }
+
+    private static func redo<Table: KeyTable>(_ change: RepeatedChange, now: Int64, in table: inout Table)
+        throws(Refusal)
+    {
+        switch change {
+        case .disableKey(let id):
+            guard var key = table.key(id), key.isEnabled else { return }
+            key.isEnabled = false
+            _ = try update(&key, in: &table)
+        case .changeVersion(let id, let number, let change, let time):
+            guard var key = table.key(id) else { return }
+            let before = key.versions
+            for place in before.indices where before[place].number == number ?? before[place].number {
+                key.versions[place].redo(change, madeAt: min(max(time, 0), Milliseconds.latest), now: now)
+            }
+            if key.versions != before { _ = try update(&key, in: &table) }
+        case .revokeGrant(let id, let grant):
+            let grants = table.grants(on: id)
+            guard grants.contains(where: { NameRules.same($0.id, grant) }) else { return }
+            table.setGrants(grants.filter { !NameRules.same($0.id, grant) }, on: id)
+        }
+    }
+}
+
+extension KeyVersion {
+    fileprivate mutating func redo(_ change: RepeatedChange.VersionChange, madeAt time: Int64, now: Int64) {
+        guard state != .destroyed else { return }
+        switch change {
+        case .deactivated:
+            // A disabled version must not open again by this.
+            guard state != .suspended, let next = state.after(.deactivate) else { return }
+            state = next
+            deactivatedAt = time
+        case .compromised:
+            compromisedAt = compromisedAt ?? time
+            if state != .suspended { state = state.after(.compromise) ?? state }
+        case .scheduledForDestruction, .destroyed:
+            if !state.isEnding { state = .suspended }
+            if change == .destroyed { returned = VersionReturn(destroyedAt: time, restoredAt: now) }
+        }
+    }
+}
+
+extension PlacementRecord {
+    /// Nil opens the placement.
+    fileprivate mutating func enter(_ stage: Restoration.Stage?) {
+        guard let stage else {
+            restoration = nil
+            return
+        }
+        restoration?.stage = stage
+    }
+
+    fileprivate func require(_ stage: Restoration.Stage, of attempt: UInt64) throws(Refusal) {
+        guard let restoration else { throw Refusal(.noRestoreUnderWay) }
+        guard restoration.attempt == attempt else { throw Refusal(.restoreTakenOver) }
+        guard restoration.stage == stage else { throw Refusal(.restoreInAnotherStage) }
+    }
+
+    /// Throws unless the rows can be given up without losing a key that no backup has.
+    package func checkAbandonable(_ attempt: UInt64, for replacement: HistoryPosition?) throws(Refusal) {
+        guard restoration != nil || !restoring.isEmpty else { throw Refusal(.noRestoreUnderWay) }
+        guard restoration?.attempt ?? 0 == attempt else { throw Refusal(.restoreTakenOver) }
+        guard let restoration, restoration.stage != .discarding else { return }
+        guard !restoration.hasNewKeys else { throw Refusal(.restoreHasNewKeys, .placement(placement.name)) }
+        let isReplacedWhole = replacement.map { $0 >= restoration.origin.position } ?? false
+        guard !restoration.origin.backup.isEmpty || isReplacedWhole else {
+            throw Refusal(.recoveryAheadOfBackup, .placement(placement.name))
+        }
+    }
+}

@@ -1,0 +1,154 @@
+import Cluster
+import KeyModel
+import KeyReplication
+import Raft
+import Synchronization
+
+/// Gives a restore a working group. Where all replicas are empty, one of them begins the history anew, and the
+/// directory decides which.
+struct GroupFounder: Sendable {
+    let service: KeyService
+
+    /// Makes every check that `prepare` makes, and changes nothing.
+    func check(_ runtime: PlacementRuntime, for backup: HistoryPosition) async throws(KMSError) {
+        let state = try await confirmedDirectory()
+        guard runtime.status.lastIndex == .zero else { return try await checkWorking(runtime, for: backup) }
+        try await checkOthersAreEmpty(runtime, for: backup)
+        guard let founder = state.group(runtime.group.rawValue)?.founder, founder.replica != own,
+            let rival = state.node(replica: founder.replica), replicas(of: runtime).contains(founder.replica)
+        else { return }
+        throw KMSError(Refusal(.groupClaimed, .placement(runtime.name), .name(rival.name)))
+    }
+
+    /// Founds the group anew where all its replicas are empty, and waits until it works with all of them.
+    func prepare(
+        _ runtime: PlacementRuntime, for backup: HistoryPosition, in context: RequestContext
+    ) async throws(KMSError) {
+        try await check(runtime, for: backup)
+        if runtime.status.lastIndex == .zero { try await found(runtime, for: backup, in: context) }
+        while !isReady(runtime) {
+            guard context.remaining > .seconds(1), !Task.isCancelled else {
+                throw KMSError(.noLeader, "placement \(runtime.name) does not work with all its holders yet")
+            }
+            try? await Task.sleep(for: .milliseconds(50))
+        }
+    }
+
+    private var own: UInt64 { service.cluster.replica.rawValue }
+
+    private func confirmedDirectory() async throws(KMSError) -> DirectoryState {
+        try await service.confirmDirectoryForRecovery()
+        let state = service.directory.state
+        try FeatureLevel.require(FeatureLevel.keyLifecycle, inForce: state.cluster?.featureLevel ?? 0)
+        return state
+    }
+
+    private func found(
+        _ runtime: PlacementRuntime, for backup: HistoryPosition, in context: RequestContext
+    ) async throws(KMSError) {
+        guard service.founding.withLock({ $0.insert(runtime.group).inserted }) else { throw Self.busy(service.node) }
+        defer { service.founding.withLock { _ = $0.remove(runtime.group) } }
+        var term = Term(backup.term)
+        if service.directory.state.cluster?.featureLevel ?? 0 >= FeatureLevel.safeRestores {
+            let claim = GroupClaim(group: runtime.group.rawValue, replica: own, lastTerm: 0, highestTerm: backup.term)
+            term = try await service.claim(claim, in: context)
+            try await checkOthersAreEmpty(runtime, for: backup)
+        } else {
+            // An older directory takes no claim. Each node sets its flag before it asks, so one of two sees the other.
+            try await checkOthersAreEmpty(runtime, for: backup, yieldsToFounders: true)
+        }
+        do throws(ClusterError) {
+            _ = try await service.cluster.forceSoleMember(
+                of: runtime.group, HistoryStart(after: term, lastIndex: .zero))
+        } catch {
+            throw KeyService.kmsError(error, wasProposed: false)
+        }
+    }
+
+    private static func busy(_ node: String) -> KMSError {
+        KMSError(
+            .generationConflict, "another restore is beginning at node \(node): let it finish, or repeat the command")
+    }
+
+    /// The present incarnations of all nodes that hold the group or held it lately.
+    private func replicas(of runtime: PlacementRuntime) -> [UInt64] {
+        let state = service.directory.state
+        let group = state.group(runtime.group.rawValue)
+        let all = Set((group?.previous ?? []) + (group?.replicas ?? []))
+        return all.filter { state.node(replica: $0) != nil }.sorted()
+    }
+
+    private func checkOthersAreEmpty(
+        _ runtime: PlacementRuntime, for backup: HistoryPosition, yieldsToFounders: Bool = false
+    ) async throws(KMSError) {
+        var survivors: [(node: String, log: LogReport)] = []
+        for replica in replicas(of: runtime) where replica != own {
+            let node = service.directory.state.node(replica: replica)?.name ?? ""
+            guard let log = await LogReport.ask(ReplicaID(replica), about: runtime.group, from: service) else {
+                throw KMSError(
+                    .invalidKeyState,
+                    "node \(node) does not say that its replica is empty: start it, and if it has lost its disk run "
+                        + "`claviger node rejoin \(node)`")
+            }
+            if log.isFounding, yieldsToFounders { throw Self.busy(node) }
+            if log.last != .zero { survivors.append((node, log)) }
+        }
+        guard let best = survivors.max(by: { $0.log.position < $1.log.position }) else { return }
+        guard !survivors.contains(where: \.log.isLeader) else {
+            throw KMSError(
+                .generationConflict,
+                "placement \(runtime.name) has a leader, which is bringing this node in: another restore may have "
+                    + "begun; see `claviger cluster status`, and repeat the command")
+        }
+        throw Self.survivorRefusal(best.node, best.log.position, backup: backup, of: runtime.name)
+    }
+
+    /// A replica with a log but without a majority is a survivor, too.
+    private func checkWorking(_ runtime: PlacementRuntime, for backup: HistoryPosition) async throws(KMSError) {
+        guard (try? await service.cluster.barrier(runtime.group, timeout: .seconds(5))) == nil else { return }
+        guard runtime.view.keyCount > 0, let log = await LogReport.own(runtime.group, at: service) else {
+            throw KMSError(
+                .noLeader,
+                "placement \(runtime.name) has no majority: start its holders, or run `claviger placement recover "
+                    + "\(runtime.name)` first")
+        }
+        throw Self.survivorRefusal(service.node, log.position, backup: backup, of: runtime.name)
+    }
+
+    private static func survivorRefusal(
+        _ node: String, _ survivor: HistoryPosition, backup: HistoryPosition, of placement: PlacementName
+    ) -> KMSError {
+        let facts = "node \(node) still has placement \(placement) up to \(survivor), and the backup has \(backup)"
+        let advice =
+            backup > survivor
+            ? "the backup is ahead; to prefer it, run `claviger placement recover \(placement) --hold`, then repeat "
+                + "this command with --replace"
+            : "the backup is \(backup == survivor ? "not ahead" : "behind"), so run `claviger placement recover \(placement)`"
+        return KMSError(.invalidKeyState, "\(facts): \(advice)")
+    }
+
+    private func isReady(_ runtime: PlacementRuntime) -> Bool {
+        let state = service.directory.state
+        return runtime.view.featureLevel >= state.cluster?.featureLevel ?? FeatureLevel.keyLifecycle
+            && runtime.view.epochStatus.current.flatMap { try? service.materials.epochKey($0, at: runtime) } != nil
+            && state.group(runtime.group.rawValue)?.isSettled == true
+    }
+}
+
+extension KeyService {
+    /// Throws, with the next step, unless the directory has a majority.
+    func confirmDirectoryForRecovery() async throws(KMSError) {
+        guard (try? await cluster.barrier(DirectoryController.group, timeout: .seconds(5))) != nil else {
+            throw KMSError(
+                .invalidKeyState, "the directory has no majority: run `claviger placement recover --directory` first")
+        }
+    }
+
+    /// Asks the directory for the right to go on with a placement's group alone. Returns the term to go beyond.
+    func claim(_ claim: GroupClaim, in context: RequestContext) async throws(KMSError) -> Term {
+        guard case .group(let group) = try await proposeToDirectory(.claimGroup(claim), in: context).value,
+            let founder = group.founder
+        else { throw KMSError(.internalError, "the claim had an outcome of another kind") }
+        return Term(founder.term)
+    }
+}

@@ -1,0 +1,42 @@
+import FoundationEssentials
+package import KeyModel
+import SwiftProtobuf
+
+/// What a backup keeps of the directory, which has no backup of its own.
+package struct FederationImage: Hashable, Sendable {
+    package var lineage: UInt64 = 0
+    package var revocations: [Revocation] = []
+    package var policies: [Policy] = []
+    /// The ids of the stores that nodes have or had.
+    package var stores: [[UInt8]] = []
+    /// A topology file that sets the federation up as it is.
+    package var topology = ""
+
+    package init(_ state: DirectoryState, topology: String) {
+        lineage = state.cluster?.lineage ?? 0
+        revocations = state.cluster?.revocations ?? []
+        policies = state.policies
+        stores = (state.cluster?.lostStores ?? []) + state.nodes.map(\.storeID).filter { !$0.isEmpty }
+        self.topology = topology
+    }
+}
+
+extension FederationImage: StoredRow {
+    package init(_ proto: ProtoFederationImageRow) throws(CodecError) {
+        lineage = proto.lineage
+        revocations = proto.revocations.map(Revocation.init(_:))
+        policies = try proto.policies.map(Policy.init(_:))
+        stores = proto.stores.map { [UInt8]($0) }
+        topology = proto.topology
+    }
+
+    package var proto: ProtoFederationImageRow {
+        var row = ProtoFederationImageRow()
+        row.lineage = lineage
+        row.revocations = revocations.map(\.proto)
+        row.policies = policies.map(\.proto)
+        row.stores = stores.map { Data($0) }
+        row.topology = topology
+        return row
+    }
+}

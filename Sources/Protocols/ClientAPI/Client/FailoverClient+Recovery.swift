@@ -1,0 +1,18 @@
+package import NIOCore
+package import SwiftProtobuf
+
+/// The methods that recover a group.
+package enum RecoveryMethod: String, PlacementMethod {
+    case recover
+
+    package var path: String { "/claviger.v1.BackupService/" + name }
+}
+
+extension FailoverClient {
+    /// Calls one node, or any holder of a placement.
+    package func call<Response: Message>(
+        _ method: RecoveryMethod, _ request: some Message, node: String?, placement: String, timeout: TimeAmount
+    ) async throws(ClientError) -> Response {
+        try await callHolder(method, request, node: node, placement: placement, timeout: timeout)
+    }
+}
