@@ -33,7 +33,7 @@ package enum ClusterError: Error, Hashable, Sendable, CustomStringConvertible {
         case .tooLarge(let bytes, let limit): "\(bytes) bytes exceed an entry's limit of \(limit)"
         case .halted(let reason): "the group stopped on this node: \(reason)"
         case .quarantined(let reason): "this replica is quarantined: \(reason)"
-        case .fenced(let reason): "this replica is fenced: \(reason)"
+        case .fenced(let reason): reason
         case .refused(let reason): reason
         case .storage(let reason): reason
         case .shuttingDown: "the node is shutting down"

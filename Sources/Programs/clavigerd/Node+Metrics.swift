@@ -123,13 +123,17 @@ extension Node {
 
     /// What an operator does about a node that its peers turn away.
     var recovery: String {
-        cluster.publishedStatuses.isEmpty ? "run `claviger node rejoin \(settings.node.name)`" : settings.recovery
+        guard cluster.fence == nil else { return fence.advice }
+        return cluster.publishedStatuses.isEmpty
+            ? "run `claviger node rejoin \(settings.node.name)`" : settings.recovery
     }
 
     /// Ready when the node is in the directory and every group that it holds serves.
     func readiness() -> Readiness {
         var reasons: [String] = []
-        if let refusal = cluster.diskAcceptance.refusal { reasons.append("\(refusal.text); \(recovery)") }
+        if let refusal = cluster.fence ?? cluster.diskAcceptance.refusal?.text {
+            reasons.append("\(refusal); \(recovery)")
+        }
         if let problem = identityReloader.problem { reasons.append("node \(settings.node.name): \(problem)") }
         if drainFlag.isSet { reasons.append("the node is draining") }
         if !openFlag.isSet { reasons.append("the node does not take calls yet") }

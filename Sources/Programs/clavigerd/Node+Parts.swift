@@ -4,6 +4,7 @@ import Logging
 import Peering
 import ProgramSupport
 import Raft
+import Sealing
 import Storage
 import Telemetry
 import Topology
@@ -14,12 +15,18 @@ import Wire
 extension Node {
     /// Opens the store; an empty one is made this node's, under the incarnation that the directory gave it if it lost a
     /// disk.
-    static func store(_ settings: NodeSettings) throws -> RocksDBStore {
+    static func store(_ settings: NodeSettings, seal: Keyring) throws -> RocksDBStore {
         var store = try openStore(settings)
         let rejoin = try RejoinIdentity.read(settings)
         if let identity = store.identity {
             guard identity.cluster == settings.topology.clusterID, identity.node == settings.node.number else {
                 throw NodeFailure("the store in \(settings.storePath) belongs to another cluster or node")
+            }
+            if let rejoin, try rejoin.keeps(store, of: identity) {
+                try rejoin.takeOver(store, of: identity, settings, seal: seal)
+                store.close()
+                try RejoinIdentity.discard(settings)
+                return try openStore(settings)
             }
             guard let rejoin, try rejoin.mayReplace(store, of: identity) else {
                 try RejoinIdentity.discard(settings)

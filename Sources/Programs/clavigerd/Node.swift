@@ -26,6 +26,7 @@ final class Node: Sendable {
     let audit: AuditLog
     let network: TLSPeerNetwork
     let cluster: ClusterNode
+    let fence: NodeFence
     let directory: DirectoryView
     let placements: PlacementTable
     let keys: KeyService
@@ -61,6 +62,7 @@ final class Node: Sendable {
         audit = resources.audit
         network = resources.network
         cluster = resources.cluster
+        fence = resources.fence
         directory = resources.directory
         placements = resources.placements
         keys = try resources.keyService(settings)
@@ -80,7 +82,7 @@ final class Node: Sendable {
         let refusals = RefusalLog(logger: logger)
         let end = CertificateEnd(credentials)
         server = Self.server(
-            settings, keys: keys, federation: federation, metrics: metrics, loops: loops,
+            settings, keys: keys, federation: federation, fence: fence, metrics: metrics, loops: loops,
             drainFlag: drainFlag, certificateEnd: end, admission: admission, onRefusal: { refusals.tell($0) },
             further: { [backups, auditing, compliance] in
                 backups.services($0) + auditing.services($0) + compliance.services($0)
@@ -122,7 +124,7 @@ final class Node: Sendable {
     }
 
     private static func server(
-        _ settings: NodeSettings, keys: KeyService, federation: FederationService,
+        _ settings: NodeSettings, keys: KeyService, federation: FederationService, fence: NodeFence,
         metrics: MetricsRegistry, loops: any EventLoopGroup, drainFlag: Latch, certificateEnd: CertificateEnd,
         admission: CertificateAdmission,
         onRefusal: @escaping @Sendable (ConnectionFailure) -> Void, further: (OperationMetrics) -> [any UnaryService]
@@ -135,27 +137,29 @@ final class Node: Sendable {
                 + NodeCompliance.operations, in: metrics)
         let scheduler = FairScheduler(service: keys, metrics: metrics)
         let crypto = CryptoHandler(service: keys, scheduler: scheduler, metrics: operations)
+        let services: [any UnaryService] = [
+            IsolationGate(crypto, isolation: federation.isolation),
+            IsolationGate(KeyDispatcher(service: keys, metrics: operations), isolation: federation.isolation),
+            IsolationGate(
+                FairOperations(service: keys, scheduler: scheduler, metrics: operations),
+                isolation: federation.isolation),
+            IsolationGate(
+                AsyncUnaryAdapter(LifecycleHandler(service: keys, metrics: operations)),
+                isolation: federation.isolation),
+            IsolationGate(
+                AsyncUnaryAdapter(AccessHandler(service: keys, metrics: operations)),
+                isolation: federation.isolation),
+            AsyncUnaryAdapter(
+                FederationHandler(
+                    federation: federation, metrics: operations, version: version, startedAt: wallClock(),
+                    isDraining: { drainFlag.isSet }, certificateEnds: { certificateEnd.milliseconds },
+                    host: { hostState(settings, keys.cluster) })),
+            AsyncUnaryAdapter(
+                CertificateHandler(federation: federation, admission: admission, metrics: operations)),
+        ]
         return UnaryServer(
-            services: [
-                IsolationGate(crypto, isolation: federation.isolation),
-                IsolationGate(KeyDispatcher(service: keys, metrics: operations), isolation: federation.isolation),
-                IsolationGate(
-                    FairOperations(service: keys, scheduler: scheduler, metrics: operations),
-                    isolation: federation.isolation),
-                IsolationGate(
-                    AsyncUnaryAdapter(LifecycleHandler(service: keys, metrics: operations)),
-                    isolation: federation.isolation),
-                IsolationGate(
-                    AsyncUnaryAdapter(AccessHandler(service: keys, metrics: operations)),
-                    isolation: federation.isolation),
-                AsyncUnaryAdapter(
-                    FederationHandler(
-                        federation: federation, metrics: operations, version: version, startedAt: wallClock(),
-                        isDraining: { drainFlag.isSet }, certificateEnds: { certificateEnd.milliseconds },
-                        host: { hostState(settings, keys.cluster) })),
-                AsyncUnaryAdapter(
-                    CertificateHandler(federation: federation, admission: admission, metrics: operations)),
-            ] + further(operations), configuration: settings.descriptors.server, group: loops, onRefusal: onRefusal)
+            services: (services + further(operations)).map { FenceGate($0, fence: fence) },
+            configuration: settings.descriptors.server, group: loops, onRefusal: onRefusal)
     }
 
     private static func isolation(of cluster: ClusterNode, firing readiness: Trigger, logger: Logger) -> NodeIsolation {

@@ -25,7 +25,7 @@ struct NodeBackups: Sendable {
         return [
             AsyncUnaryAdapter(BackupHandler(service: keys, backups: backups, metrics: metrics), limit: 16),
             AsyncUnaryAdapter(RestoreHandler(service: keys, restores: restores, metrics: metrics), limit: 16),
-            AsyncUnaryAdapter(RecoveryHandler(service: keys, recovery: recovery, metrics: metrics), limit: 16),
+            AsyncUnaryAdapter(RecoveryHandler(recovery: recovery, metrics: metrics), limit: 16),
         ]
     }
 

@@ -38,7 +38,9 @@ struct NodeMembership: Sendable {
         var isFounder = node.cluster.replica.incarnation == 1
         let others = topology.nodes.count - 1
         let voters = founding.voters.count
-        let needed = min(others, voters - (voters / 2 + 1) + 1)
+        // A node that has come back with its stores has lost no disk, and the others may be gone.
+        let hasStores = !node.cluster.publishedStatuses.isEmpty && !isFounder
+        let needed = min(others, hasStores ? 1 : voters - (voters / 2 + 1) + 1)
         let disk = node.cluster.diskAcceptance
         let began = ContinuousClock.now
         while !Task.isCancelled {
@@ -62,6 +64,18 @@ struct NodeMembership: Sendable {
                     label: Array("directory".utf8)), machine: DirectoryReplica(view: node.directory))
         } catch {
             logger.critical("the directory's replica could not be made", metadata: [LogKey.errorReason: "\(error)"])
+        }
+        return false
+    }
+
+    /// Waits until this node is fenced, and an operator lets it come back with its stores. False if it is cancelled.
+    func awaitReturnWithStores() async -> Bool {
+        let cluster = node.cluster
+        while !Task.isCancelled {
+            let offer = cluster.fence == nil ? nil : cluster.diskAcceptance.offer(forStore: cluster.identity.store)
+            if let offer, keep(RejoinIdentity(offer)) { return true }
+            // No event tells of an offer, and a node in service has none to expect.
+            try? await Task.sleep(for: cluster.fence == nil ? .seconds(5) : .milliseconds(250))
         }
         return false
     }

@@ -26,13 +26,14 @@ struct NodeResources {
     let admission: CertificateAdmission
     let network: TLSPeerNetwork
     let cluster: ClusterNode
+    let fence: NodeFence
     let directory = DirectoryView()
     let placements = PlacementTable()
 
     init(
         _ settings: NodeSettings, _ material: IdentityMaterial, seal: Keyring, metrics: MetricsRegistry, logger: Logger
     ) throws {
-        let store = try Node.store(settings)
+        let store = try Node.store(settings, seal: seal)
         guard let identity = store.identity else { throw NodeFailure("the store has no identity") }
         self.identity = identity
         nodeKeys = try NodeSecrets.open(seal) { () throws(CryptoError) in
@@ -75,24 +76,11 @@ struct NodeResources {
                 StandardError.write("clavigerd: \(error); ending at once\n")
                 _exit(70)
             })
-        consultDirectory()
+        fence = NodeFence(node: settings.node.name, cluster: cluster, directory: directory)
         for (group, name, view, changed) in views {
             if let status = cluster.publishedStatus(of: group) {
                 placements.insert(
                     PlacementRuntime(name: name, group: group, view: view, status: status, changedRows: changed))
-            }
-        }
-    }
-
-    /// Lets the registry of disks ask which incarnation of a node is the present one.
-    private func consultDirectory() {
-        cluster.peerDisks.consult { [directory] number in
-            directory.state.node(number).flatMap { entry in
-                // A node that is only announced brings a store of its own.
-                guard !entry.storeID.isEmpty else { return nil }
-                return PeerDiskRegistry.Entry(
-                    offer: RejoinOffer(incarnation: entry.incarnation, store: entry.storeID),
-                    isTaken: entry.incarnation == 1 || !entry.sealingKey.isEmpty)
             }
         }
     }

@@ -49,7 +49,7 @@ struct NodeService {
             let membership = NodeMembership(node: node, logger: logger)
             let watches: [@Sendable () async -> Void] = [
                 { await watchRefusals() }, { await node.identityReloader.run(on: node.cluster) },
-                { await node.isolation.run() },
+                { await node.isolation.run() }, { await node.fence.run() },
                 { await policies.run() }, { await node.controllers.addresses.run() },
                 { await membership.watchRemoval() }, { await node.seals.watch() },
                 { await node.endpoints.run(on: node.cluster) }, { await reportReadiness() },
@@ -57,6 +57,7 @@ struct NodeService {
                 { await node.auditing.run() },
                 { await node.compliance.run() },
             ]
+            group.addTask { await membership.awaitReturnWithStores() ? .renewed : nil }
             for run in watches {
                 group.addTask {
                     await run()
@@ -94,7 +95,7 @@ struct NodeService {
             )
             node.cluster.start()
             try await node.network.start(delegate: node.cluster)
-            await confirmReplicas()
+            await awaitPeersAndReplicas()
             _ = try await node.server.listen(
                 host: host, port: Int(place.listenPorts?.api ?? place.apiPort), credentials: node.credentials)
             await node.endpoints.open()
@@ -107,12 +108,16 @@ struct NodeService {
         }
     }
 
-    /// Clients take a node up again the moment its port opens, so it opens when the replicas on disk are confirmed.
-    /// Where no quorum answers it opens all the same after a while: the node can still say what it knows.
-    private func confirmReplicas() async {
+    /// Clients take a node up again the moment its port opens, so it opens when the replicas on disk are confirmed,
+    /// and when every peer has had the chance to say that this node is fenced: others that are fenced too could confirm
+    /// it. Where they do not answer it opens all the same after a while, since the node can still say what it knows.
+    private func awaitPeersAndReplicas() async {
         let limit = ContinuousClock.now + .seconds(5)
         let isWaiting = { node.placements.all.contains { !$0.status.isStopped && $0.age(now: monotonicNow()) == nil } }
-        while isWaiting(), ContinuousClock.now < limit, !Task.isShuttingDownGracefully {
+        let isAsking = { !node.placements.all.isEmpty && node.network.statistics.unaskedPeers > 0 }
+        while isWaiting() || isAsking(), node.cluster.fence == nil, ContinuousClock.now < limit,
+            !Task.isShuttingDownGracefully
+        {
             try? await Task.sleep(for: .milliseconds(10))
         }
     }
@@ -128,11 +133,12 @@ struct NodeService {
     private func watchRefusals() async {
         var said: String?
         await node.cluster.watchDirectory(andPeers: true).run(pause: .milliseconds(500)) { _ in
-            let refusal = node.cluster.diskAcceptance.refusal?.text
+            let fence = node.cluster.fence
+            let refusal = fence ?? node.cluster.diskAcceptance.refusal?.text
             if let refusal, refusal != said {
-                logger.critical(
-                    "this node's disk is not the one that its peers know: \(node.recovery)",
-                    metadata: [LogKey.errorReason: "\(refusal)"])
+                let finding =
+                    fence == nil ? "this node's disk is not the one that its peers know" : "this node is fenced"
+                logger.critical("\(finding): \(node.recovery)", metadata: [LogKey.errorReason: "\(refusal)"])
             }
             said = refusal
             // No event tells of a refusal, which only a peer that is not connected can make.

@@ -4,7 +4,9 @@ import Files
 import FoundationEssentials
 import Glibc
 import KeyCrypto
+import KeyOperations
 import Raft
+import Sealing
 import Storage
 import Topology
 
@@ -53,6 +55,33 @@ struct RejoinIdentity {
         guard directory >= 0 else { throw NodeFailure("\(settings.data) cannot be synced") }
         defer { close(directory) }
         guard fsync(directory) == 0 else { throw NodeFailure("\(settings.data) cannot be synced") }
+    }
+
+    // MARK: Keeping the stores
+
+    /// Whether this incarnation goes on with the store on which the one before was fenced.
+    func keeps(_ store: RocksDBStore, of identity: StoreIdentity) throws -> Bool {
+        try incarnation > identity.incarnation && self.store == identity.store
+            && FenceFacts.reason(of: identity.replica, in: store) != nil
+    }
+
+    /// Gives the store and the epoch keys to this incarnation. Replicas of placements stay fenced, and that of the
+    /// directory goes, since a working directory has made the offer. Each step may be repeated, and the last one counts.
+    func takeOver(_ store: RocksDBStore, of identity: StoreIdentity, _ settings: NodeSettings, seal: Keyring) throws {
+        for group in try store.groups().map(\.group) {
+            if group == DirectoryController.group {
+                try store.removeGroup(group)
+            } else {
+                try FenceFacts.setAside(group, in: store)
+            }
+        }
+        let next = ReplicaID(node: identity.node, incarnation: incarnation)
+        try NodeSecrets.open(seal) { () throws(CryptoError) in
+            try EpochStore.handOver(
+                in: settings.secretsPath, cluster: identity.cluster, from: identity.replica.rawValue, to: next.rawValue,
+                seal: seal)
+        }
+        try store.raiseIncarnation(to: incarnation)
     }
 
     // MARK: Making room

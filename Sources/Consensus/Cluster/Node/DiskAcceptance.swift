@@ -60,6 +60,14 @@ package final class DiskAcceptance: Sendable {
         state.withLock { $0.refusals.contains { $0.reason == PeerAddress.refusal(ofUnknown: name) } }
     }
 
+    /// An offer to go on with this store as the next incarnation.
+    package func offer(forStore store: [UInt8]) -> RejoinOffer? {
+        let offers = state.withLock { $0.refusals.compactMap { DiskRefusal($0.reason)?.offer } }
+        return offers.filter { $0.store == store && $0.incarnation > own.incarnation }.max {
+            $0.incarnation < $1.incarnation
+        }
+    }
+
     /// The offer that at least `count` peers make, above this node's own incarnation.
     package func offer(madeBy count: Int) -> RejoinOffer? {
         let offers = state.withLock { $0.refusals.compactMap { DiskRefusal($0.reason)?.offer } }

@@ -29,6 +29,6 @@ package enum FenceFacts {
     /// Keeps the store's replica of a group fenced, whatever becomes of the incarnation.
     package static func setAside(_ group: GroupID, in store: any NodeStore) throws(StorageError) {
         try store.setFact(
-            Array("it is from before the node was fenced, and is kept for a recovery".utf8), for: key(group))
+            Array("fenced: this replica is kept for a recovery".utf8), for: key(group))
     }
 }

@@ -123,11 +123,13 @@ package struct GroupStatus: Hashable, Sendable {
     package var commit: LogIndex
     package var applied: LogIndex
     package var lastIndex: LogIndex
+    package var lastTerm: Term
     package var isLeader: Bool
     package var membership: Membership
     /// On the leader: how far each member's log is known to agree.
     package var matches: [ReplicaMatch]
     package var stopped: String?
+    package var isFenced: Bool
 
     init(_ group: ShardGroup, isActive: (ReplicaID) -> Bool) {
         self.group = group.id
@@ -136,6 +138,8 @@ package struct GroupStatus: Hashable, Sendable {
         commit = group.core.commitIndex
         applied = group.applied.index
         lastIndex = group.core.lastIndex
+        lastTerm = group.core.lastPosition.term
+        isFenced = group.isFenced
         isLeader = group.isLeader
         membership = group.core.membership
         matches = group.core.status.progress.map {

@@ -213,6 +213,16 @@ package final class RocksDBStore: NodeStore {
         try refreshMark()
     }
 
+    /// Makes the store that of a later incarnation of its node. Synced. It must be opened anew afterwards.
+    package func raiseIncarnation(to incarnation: UInt16) throws(StorageError) {
+        guard var next = identity, next.incarnation < incarnation else {
+            throw .wrongIdentity("its incarnation is not lower")
+        }
+        next.incarnation = incarnation
+        setMeta(RocksKeys.identity, to: next.encoded, try database())
+        try commit(sync: true)
+    }
+
     package func setFact(_ value: [UInt8]?, for key: [UInt8]) throws(StorageError) {
         setMeta(RocksKeys.factPrefix + key, to: value, try database())
         try commit(sync: true)

@@ -121,6 +121,21 @@ package final class EpochStore: Sendable, Redacted {
         }
     }
 
+    /// Makes the copies in `directory` those of the next incarnation of a node that keeps its disk. It may be repeated.
+    package static func handOver(
+        in directory: String, cluster: [UInt8], from former: UInt64, to next: UInt64, seal: any Seal
+    ) throws(CryptoError) {
+        for path in fileNames.map({ directory + "/" + $0 }) {
+            // A damaged copy is written anew from the other one when the store opens.
+            guard let bytes = try SecretFile.read(path, limit: EpochStoreFile.sizeLimit),
+                EpochStoreFile.parse(bytes)?.file.replica == former
+            else { continue }
+            let copy = try EpochStoreFile.decode(bytes, cluster: cluster, replica: former, path: path, seal: seal)
+            let file = EpochStoreFile(cluster: cluster, replica: next, generation: copy.file.generation)
+            try SecretFile.replaceAndOverwrite(path, with: try file.encode(copy.entries, seal: seal))
+        }
+    }
+
     /// What the store holds, in order, without secrets.
     package func list() -> [EpochListing] {
         entries.withLock { $0.map { EpochListing(id: $0.key, checkValue: $0.value.checkValue) } }

@@ -64,6 +64,9 @@ package final class DirectoryController: Sendable {
             && entry.sealingKey == start.node.sealingKey && listens(at: entry.endpoints)
     }
 
+    /// This node as it describes itself.
+    var ownEntry: DirectoryNode { start.node }
+
     private func listens(at endpoints: EndpointPair) -> Bool {
         endpoints == start.node.endpoints || opened.withLock { $0.contains(endpoints) }
     }

@@ -31,6 +31,9 @@ package final class FederationService: Sendable {
 
     package var directory: DirectoryState { service.directory.state }
 
+    /// Why this node is fenced; nil while it is in service.
+    package var fence: String? { service.cluster.fence }
+
     /// Whether a node is this one or connected to it.
     package func isReachable(_ node: DirectoryNode) -> Bool {
         node.name == service.node || network.isConnected(to: ReplicaID(node.replica))
@@ -53,13 +56,16 @@ package final class FederationService: Sendable {
                     match: matches.first { $0.replica == replica }?.match.rawValue ?? 0)
             }
             let freshness = service.cluster.freshness(of: status.group)
+            // A fenced replica's last word on its leader may be of an abandoned history.
+            let hasLeader = status.leader != .none && !status.isFenced
             return GroupCondition(
                 id: status.group.rawValue, placement: placement,
-                leader: status.leader == .none ? "" : Self.name(of: status.leader.rawValue, in: state),
+                leader: hasLeader ? Self.name(of: status.leader.rawValue, in: state) : "",
                 term: status.term.rawValue,
                 commit: status.commit.rawValue, applied: status.applied.rawValue, members: replicas,
                 freshnessMilliseconds: freshness.map { UInt64(max(0, $0 / .milliseconds(1))) }, stopped: status.stopped,
-                featureLevel: self.featureLevel(of: status.group.rawValue, in: state))
+                featureLevel: self.featureLevel(of: status.group.rawValue, in: state), isFenced: status.isFenced,
+                lastTerm: status.lastTerm.rawValue, lastIndex: status.lastIndex.rawValue)
         }
     }
 
@@ -79,11 +85,11 @@ package final class FederationService: Sendable {
     }
 
     /// The nodes to which clients go for a group. During a change these are the former holders, and the new ones that
-    /// this node sees voting.
+    /// this node sees voting. A fenced node is left out until its next incarnation has come.
     package func holders(of group: DirectoryGroup, among conditions: [GroupCondition]) -> [String] {
         let state = directory
         let voters = conditions.first { $0.id == group.id }?.members.filter(\.isVoter).map(\.node) ?? []
-        let former = group.previous.compactMap { state.node(ReplicaID($0).node)?.name }
+        let former = group.previous.compactMap { state.node(ReplicaID($0).node) }.filter(\.hasJoined).map(\.name)
         let wanted = group.replicas.compactMap { state.node(replica: $0)?.name }
         return former + wanted.filter { group.isSettled || voters.contains($0) && !former.contains($0) }
     }
@@ -176,56 +182,7 @@ package final class FederationService: Sendable {
         }
     }
 
-    /// Readmits a node that lost its disk: fences the old incarnation and puts the next one into every group of the
-    /// old.
-    package func rejoin(_ name: String, in context: RequestContext) async throws(KMSError) -> String {
-        try await service.audited(.manageNodes, in: context) { record in
-            try self.authorize(.manageNodes, in: context, record: &record)
-            _ = try? await self.service.cluster.barrier(DirectoryController.group, timeout: .seconds(2))
-            let present = try self.known(name)
-            guard !self.isReachable(present) else {
-                throw KMSError(
-                    .invalidKeyState,
-                    "node \(name) is connected with the disk that the federation knows; "
-                        + "only one that lost it can rejoin"
-                )
-            }
-            let node = try await self.renew(present, in: context)
-            return "node \(name) may come back with an empty disk as incarnation \(node.incarnation)"
-        }
-    }
-
-    /// Fences the present incarnation of a node, and puts the next one into its groups.
-    func renew(_ present: DirectoryNode, in context: RequestContext) async throws(KMSError) -> DirectoryNode {
-        let node = try await nextIncarnation(of: present, in: context)
-        for group in directory.groups {
-            let replicas = group.replicas.map { ReplicaID($0).node == node.number ? node.replica : $0 }
-            guard replicas != group.replicas else { continue }
-            _ = try await controller.propose(
-                .setGroupReplicas(id: group.id, replicas: replicas), principal: context.principal,
-                deadline: context.deadline)
-        }
-        return node
-    }
-
-    /// An incarnation that was given and has not registered yet is given again, so that the operator may repeat the
-    /// command.
-    private func nextIncarnation(of present: DirectoryNode, in context: RequestContext) async throws(KMSError)
-        -> DirectoryNode
-    {
-        if present.incarnation > 1, present.sealingKey.isEmpty { return present }
-        guard present.incarnation < .max else {
-            throw KMSError(.quotaExceeded, "node \(present.name) was replaced too often")
-        }
-        var node = present
-        node.incarnation += 1
-        node.storeID = try service.randomBytes(16)
-        node.sealingKey = []
-        _ = try await controller.propose(.renewNode(node), principal: context.principal, deadline: context.deadline)
-        return node
-    }
-
-    private func known(_ name: String) throws(KMSError) -> DirectoryNode {
+    func known(_ name: String) throws(KMSError) -> DirectoryNode {
         guard let node = directory.node(named: name) else { throw KMSError(.keyNotFound, "there is no node \(name)") }
         return node
     }
@@ -258,4 +215,8 @@ package struct GroupCondition: Hashable, Sendable {
     package var stopped: String?
     /// Zero where it is not known.
     package var featureLevel: UInt32
+    package var isFenced = false
+    /// Where the log of this replica ends.
+    package var lastTerm: UInt64 = 0
+    package var lastIndex: UInt64 = 0
 }

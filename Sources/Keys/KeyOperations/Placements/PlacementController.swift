@@ -51,6 +51,8 @@ package final class PlacementController: Sendable {
     /// Creates and wipes replicas as the directory says. One that fails holds no other one up.
     @discardableResult
     package func reconcile() async throws(KMSError) -> NextPass {
+        // A fenced node keeps its stores as they are, whatever its own copy of the directory says.
+        guard service.cluster.fence == nil else { return .settled }
         var (next, failure) = (NextPass.settled, KMSError?.none)
         for id in service.directory.state.groups.map(\.id) where !Task.isCancelled {
             do {
@@ -71,8 +73,13 @@ package final class PlacementController: Sendable {
             try await wipeReplica(of: id)
             return .soon
         }
+        if let kept = service.placements[group.placement], kept.status.isFenced {
+            preferences.withLock { $0[id] = nil }
+            return try await removeIfSuperseded(kept, of: group)
+        }
         let preference = Self.preference(of: placement, replicas: group.replicas, in: state)
         if group.replicas.contains(own), service.placements[group.placement] == nil {
+            if service.cluster.publishedStatus(of: GroupID(id))?.isFenced == true { try await removeReplica(of: group) }
             try await createReplica(group, placement: placement, preference: preference, in: state)
         }
         guard let runtime = service.placements[group.placement] else { return .settled }
@@ -132,7 +139,7 @@ package final class PlacementController: Sendable {
 
     /// Proposals follow each other at once; a change of members needs time to take effect.
     private func lead(_ runtime: PlacementRuntime, known: inout SettledMembers?) async throws(KMSError) -> NextPass {
-        guard runtime.status.isLeader else { return .settled }
+        guard runtime.status.isLeader, !runtime.status.isStopped else { return .settled }
         let state = service.directory.state.narrowed(toGroup: runtime.group.rawValue)
         guard let group = state.groups.first, !group.replicas.isEmpty, mustWipe(group) == nil else { return .settled }
         let plan = MembershipPlan(voters: group.replicas.map { ReplicaID($0) })
@@ -177,21 +184,8 @@ package final class PlacementController: Sendable {
     private func wipeReplica(of id: UInt64) async throws(KMSError) {
         try await service.cluster.confirm(DirectoryController.group)
         guard let group = service.directory.state.group(id), let departure = mustWipe(group) else { return }
-        if let runtime = service.placements[group.placement] {
-            try await checkDispensable(runtime, of: group)
-            service.placements.remove(runtime.name)
-            runtime.release()
-            service.usage.forget(runtime.name)
-        }
-        do {
-            try service.materials.wipe(group.placement)
-            if service.cluster.publishedStatus(of: GroupID(id)) != nil {
-                try await service.cluster.removeGroup(GroupID(id))
-            }
-        } catch {
-            throw KMSError(
-                .internalError, "the replica of placement \(group.placement) could not be wiped", cause: error)
-        }
+        if let runtime = service.placements[group.placement] { try await checkDispensable(runtime, of: group) }
+        try await removeReplica(of: group)
         let isGone = await service.cluster.inspect(GroupID(id)) { $0.isSwept && (try? $0.log(of: GroupID(id))) == nil }
         guard isGone else { return }
         if recorded.withLock({ $0[id] != departure }) {
@@ -204,6 +198,42 @@ package final class PlacementController: Sendable {
         }
         try await service.proposeToDirectory(.confirmWipe(group: id, node: departure.node, version: departure.version))
         didWipe(group.placement)
+    }
+
+    private func removeReplica(of group: DirectoryGroup) async throws(KMSError) {
+        if let runtime = service.placements[group.placement] {
+            service.placements.remove(runtime.name)
+            runtime.release()
+            service.usage.forget(runtime.name)
+        }
+        do {
+            try service.materials.wipe(group.placement)
+            if service.cluster.publishedStatus(of: GroupID(group.id)) != nil {
+                try await service.cluster.removeGroup(GroupID(group.id))
+            }
+        } catch {
+            throw KMSError(
+                .internalError, "the replica of placement \(group.placement) could not be wiped", cause: error)
+        }
+    }
+
+    /// A replica from before the node was fenced is kept for a recovery until another holder leads the placement.
+    private func removeIfSuperseded(_ kept: PlacementRuntime, of group: DirectoryGroup) async throws(KMSError)
+        -> NextPass
+    {
+        for replica in group.replicas where replica != own {
+            guard await LogReport.ask(ReplicaID(replica), about: kept.group, from: service)?.isLeader == true,
+                kept.status.isFenced
+            else { continue }
+            try await service.audited(.manageNodes, in: service.ownContext) { record in
+                record.decision = .allow
+                record.placement = group.placement.rawValue
+                record.effect = "fenced replica removed, which ended with entry \(kept.status.lastIndex.rawValue)"
+            }
+            try await removeReplica(of: group)
+            return .soon
+        }
+        return .after(.seconds(1))
     }
 
     /// Nodes of every jurisdiction write to the directory, so its word alone destroys no key: the group itself must

@@ -1,26 +1,9 @@
 import Audit
-import Bytes
 import Cluster
 package import KeyModel
 import KeyReplication
 import Peering
 import Raft
-
-/// What is left of a group that has lost its majority, as one survivor sees it.
-package struct RecoveryPlan: Sendable {
-    package let group: UInt64
-    /// The one with the most advanced log first: it has all that any of them knows to be committed.
-    package var survivors: [(node: String, log: LogReport)] = []
-    /// Voters that do not answer.
-    package var lost: [String] = []
-    /// Every write that was acknowledged before this time is here, in milliseconds since 1970; zero if not known.
-    package var confirmedAt: Int64 = 0
-    /// What approvers sign; empty where the placement has none.
-    package var request = ""
-    package var required: UInt32 = 0
-    package var approvedBy: [String] = []
-    package var isDone = false
-}
 
 /// Goes on with a placement, or the directory, whose majority is gone for good. docs/recovery.md has the reasons.
 package final class RecoveryService: Sendable {
@@ -30,34 +13,30 @@ package final class RecoveryService: Sendable {
     private let federation: FederationService
     private let started = ContinuousClock.now
     private var service: KeyService { federation.service }
+    private var hasClaims: Bool { federation.directory.cluster?.featureLevel ?? 0 >= FeatureLevel.safeRestores }
 
     package init(federation: FederationService) {
         self.federation = federation
         LogReport.serve(at: federation.service)
     }
 
-    /// Compares the logs of what is left. With the last index that the caller was shown it fences the lost nodes and
-    /// goes on from this replica. An empty name stands for the directory.
-    package func recover(
-        _ placement: String, from shownIndex: UInt64?, approvals: [ApprovalVote], in context: RequestContext
-    ) async throws(KMSError) -> RecoveryPlan {
+    /// Compares the logs of what is left, and makes every check. With the last index that the caller was shown it
+    /// fences the lost nodes and goes on from this replica.
+    package func recover(_ request: RecoveryRequest, in context: RequestContext) async throws(KMSError) -> RecoveryPlan
+    {
         try await service.audited(.recoverPlacement, in: context) { record in
-            let runtime = try placement.isEmpty ? nil : service.runtime(of: try PlacementName(placement))
-            if let runtime {
-                record.placement = runtime.name.rawValue
-                let target = AccessTarget(placement: runtime.name)
-                try service.authorize(.recoverPlacement, target, at: runtime, in: context, record: &record)
-            } else {
-                try federation.authorize(.recoverPlacement, in: context, record: &record)
-            }
+            try checkFence(request)
+            let runtime = try authorized(request, in: context, record: &record)
             let group = runtime?.group ?? DirectoryController.group
-            var (plan, lost) = try await survey(group, named: runtime.map { "placement \($0.name)" } ?? "the directory")
-            if let runtime { count(approvals, on: &plan, at: runtime, requester: context.principal) }
+            let survey = try await survey(group, named: runtime.map { "placement \($0.name)" } ?? "the directory")
+            try await check(request, at: runtime)
+            var plan = plan(survey, of: group, at: runtime)
+            if let runtime { plan.count(request.approvals, at: runtime, of: service, requester: context.principal) }
             let best = plan.survivors[0]
-            record.effect =
-                "\(shownIndex == nil ? "plan" : "recovery") from entry \(best.log.last.index.rawValue) of \(best.node)"
+            let verb = request.shownIndex == nil ? "plan" : "recovery"
+            record.effect = "\(verb) from entry \(best.log.last.index.rawValue) of \(best.node)"
             record.effect += ", lost: \(plan.lost.joined(separator: ", ")), approved by: \(plan.approvedBy)"
-            guard let shownIndex else { return plan }
+            guard let shownIndex = request.shownIndex else { return plan }
             guard best.node == service.node, best.log.last.index.rawValue == shownIndex else {
                 throw KMSError(.generationConflict, "the survivors have changed meanwhile: repeat the command")
             }
@@ -65,27 +44,188 @@ package final class RecoveryService: Sendable {
                 throw KMSError(
                     .approvalRequired, "the recovery has \(plan.approvedBy.count) of \(plan.required) approvals")
             }
-            // Nothing shows a recovery that began without its record. The directory can fence only once it works.
+            // Nothing shows a recovery that began without its record.
             _ = try await service.audit.append([record])
-            if runtime != nil { try await fence(lost, in: context) }
-            let voters = await federation.members().voters
-            let term = plan.survivors.map(\.log.term).max() ?? best.log.term
-            do throws(ClusterError) {
-                _ = try await service.cluster.forceSoleMember(of: group, HistoryStart(after: term))
-            } catch {
-                throw KeyService.kmsError(error, wasProposed: false)
+            if let runtime {
+                try await recover(runtime, survey, opening: request.opening, asOf: plan.confirmedAt, in: context)
+            } else {
+                try await recoverDirectory(survey, request, in: context)
             }
-            do {
-                if runtime == nil { try await fence(lost, in: context) }
-            } catch {
-                throw KMSError(
-                    .invalidKeyState,
-                    "the directory is recovered, and not every lost node is fenced: run `claviger node rejoin` for "
-                        + plan.lost.joined(separator: ", "), cause: error)
-            }
-            (record.effect, plan.isDone) = (record.effect + ", done", true)
-            if runtime == nil { try await keepVotes(of: voters, in: context) }
+            record.effect += ", done"
+            plan.isDone = true
             return plan
+        }
+    }
+
+    // MARK: Checks
+
+    /// A fenced node goes on only where it is named, and no node that has fenced it runs.
+    private func checkFence(_ request: RecoveryRequest) throws(KMSError) {
+        guard request.fencedNode.isEmpty || request.fencedNode == service.node else {
+            throw KMSError(.stale, "this is node \(service.node), not \(request.fencedNode)")
+        }
+        guard let fence = service.cluster.fence else {
+            guard request.fencedNode.isEmpty else {
+                throw KMSError(.invalidKeyState, "node \(service.node) is not fenced: leave --from-fenced out")
+            }
+            return
+        }
+        guard !request.fencedNode.isEmpty, request.placement.isEmpty else {
+            throw KMSError(.stale, "node \(service.node) serves nothing (\(fence))")
+        }
+        guard .now - started >= Self.patience else {
+            throw KMSError(.invalidKeyState, "node \(service.node) was starting a moment ago: try again in 5 s")
+        }
+        if let last = service.cluster.diskAcceptance.lastFence, .now - last.at < Self.patience {
+            throw KMSError(
+                .invalidKeyState,
+                "node \(last.peer) runs, and has the later history: go on from there, and take this node back with "
+                    + "`claviger node rejoin \(service.node) --keep-stores`")
+        }
+    }
+
+    /// Nil for the directory.
+    private func authorized(
+        _ request: RecoveryRequest, in context: RequestContext, record: inout AuditRecord
+    ) throws(KMSError) -> PlacementRuntime? {
+        guard !request.placement.isEmpty else {
+            if !request.revocations.isEmpty { try federation.authorize(.manageNodes, in: context, record: &record) }
+            try federation.authorize(.recoverPlacement, in: context, record: &record)
+            return nil
+        }
+        let name = try PlacementName(request.placement)
+        // A fenced replica serves no other call.
+        let runtime = if let held = service.placements[name] { held } else { try service.runtime(of: name) }
+        record.placement = runtime.name.rawValue
+        let target = AccessTarget(placement: runtime.name)
+        try service.authorize(.recoverPlacement, target, at: runtime, in: context, record: &record)
+        return runtime
+    }
+
+    private func survey(_ group: GroupID, named name: String) async throws(KMSError) -> SurvivorSurvey {
+        let survey = try await SurvivorSurvey(of: group, named: name, at: service)
+        guard !survey.hasMajority, !survey.survivors.isEmpty else {
+            throw KMSError(.invalidKeyState, "\(name) has its majority, and needs no recovery")
+        }
+        let silence = service.cluster.freshness(of: group) ?? .now - started
+        guard !survey.survivors.contains(where: \.log.isLeader), silence >= Self.patience else {
+            throw KMSError(.invalidKeyState, "\(name) had a quorum or was starting a moment ago: try again in 5 s")
+        }
+        return survey
+    }
+
+    /// The first entry of the new history cannot be refused any more, so all that could refuse it is asked here.
+    private func check(_ request: RecoveryRequest, at runtime: PlacementRuntime?) async throws(KMSError) {
+        let closes = request.opening.firstStage != nil
+        guard let runtime else {
+            guard !closes else { throw KMSError(.invalidRequest, "the directory serves no keys, so it is not held") }
+            guard !request.revocations.isEmpty || !request.fencedNode.isEmpty else { return }
+            try FeatureLevel.require(
+                FeatureLevel.safeRestores, inForce: federation.directory.cluster?.featureLevel ?? 0)
+            do throws(Refusal) {
+                _ = try federation.directory.cluster?.revocations(adding: revocations(of: request))
+            } catch {
+                throw KMSError(error)
+            }
+            return
+        }
+        guard request.revocations.isEmpty else { throw KMSError(.invalidRequest, "only the directory has revocations") }
+        if closes { try FeatureLevel.require(FeatureLevel.safeRestores, inForce: runtime.view.featureLevel) }
+        try await service.confirmDirectoryForRecovery()
+    }
+
+    private func revocations(of request: RecoveryRequest) -> [Revocation] {
+        let now = service.wallClock()
+        return request.revocations.map { Revocation(subject: $0, reason: "repeated after a recovery", revokedAt: now) }
+    }
+
+    private func plan(_ survey: SurvivorSurvey, of group: GroupID, at runtime: PlacementRuntime?) -> RecoveryPlan {
+        var plan = RecoveryPlan(group: group.rawValue)
+        plan.survivors = survey.survivors
+        plan.lost = survey.lost.map(\.node)
+        plan.confirmedAt =
+            service.cluster.freshness(of: group).map { service.wallClock() - Int64($0 / .milliseconds(1)) } ?? 0
+        guard let runtime else {
+            plan.revoked = federation.directory.cluster?.revocations.map(\.subject) ?? []
+            plan.lastCommandAt = federation.directory.cluster?.clock ?? 0
+            return plan
+        }
+        plan.backupLocations = runtime.view.escrows.max { $0.lastBackupAt < $1.lastBackupAt }?.locations ?? []
+        return plan
+    }
+
+    // MARK: Going on
+
+    /// The lost voters are fenced first, so that they cannot form a second majority with the old members.
+    private func recover(
+        _ runtime: PlacementRuntime, _ survey: SurvivorSurvey, opening: Restoration.Opening, asOf time: Int64,
+        in context: RequestContext
+    ) async throws(KMSError) {
+        let log = survey.survivors[0].log
+        var start = HistoryStart(after: Self.highestTerm(in: survey), lastIndex: log.last.index)
+        if hasClaims {
+            start.term = try await service.claim(try claim(of: runtime.group, survey), in: context)
+        } else {
+            try await fenceOneByOne(survey, in: context)
+        }
+        if opening.firstStage != nil {
+            let origin = Restoration.Origin(
+                backup: "", group: runtime.group.rawValue, position: log.position, time: time)
+            let close = KeyCommand(.backup(.restoration(.close(origin, opening))), header: header(context))
+            start.command = KeyCommandCodec.encode(close)
+        }
+        try await goOnAlone(with: runtime.group, start)
+    }
+
+    /// The directory can fence only once it works. So the fence is its first entry, and no crash falls between them.
+    private func recoverDirectory(
+        _ survey: SurvivorSurvey, _ request: RecoveryRequest, in context: RequestContext
+    ) async throws(KMSError) {
+        let group = DirectoryController.group
+        let voters = await federation.members().voters
+        var start = HistoryStart(after: Self.highestTerm(in: survey), lastIndex: survey.survivors[0].log.last.index)
+        if hasClaims {
+            var claim = try claim(of: group, survey)
+            claim.revocations = revocations(of: request)
+            if !request.fencedNode.isEmpty { claim.reinstated = federation.controller.ownEntry }
+            start.command = DirectoryCommandCodec.encode(DirectoryCommand(.claimGroup(claim), header: header(context)))
+        }
+        try await goOnAlone(with: group, start)
+        do {
+            if !request.fencedNode.isEmpty { try await service.cluster.liftFence() }
+            if !hasClaims { try await fenceOneByOne(survey, in: context) }
+        } catch {
+            throw KMSError(
+                .invalidKeyState,
+                "the directory is recovered, and not every lost node is fenced: run `claviger node rejoin` for "
+                    + survey.lost.map(\.node).joined(separator: ", "), cause: error)
+        }
+        try await keepVotes(of: voters, in: context)
+    }
+
+    private static func highestTerm(in survey: SurvivorSurvey) -> Term {
+        survey.survivors.map(\.log.term).max() ?? .zero
+    }
+
+    private func header(_ context: RequestContext) -> CommandHeader {
+        CommandHeader(proposedAt: service.wallClock(), principal: context.principal)
+    }
+
+    private func claim(of group: GroupID, _ survey: SurvivorSurvey) throws(KMSError) -> GroupClaim {
+        var claim = GroupClaim(
+            group: group.rawValue, replica: service.cluster.replica.rawValue,
+            lastTerm: survey.survivors[0].log.last.term.rawValue, highestTerm: Self.highestTerm(in: survey).rawValue)
+        for (_, replica) in survey.lost {
+            claim.lost.append(GroupClaim.LostReplica(replica: replica.rawValue, nextStore: try service.randomBytes(16)))
+        }
+        return claim
+    }
+
+    private func goOnAlone(with group: GroupID, _ start: HistoryStart) async throws(KMSError) {
+        do throws(ClusterError) {
+            _ = try await service.cluster.forceSoleMember(of: group, start)
+        } catch {
+            throw KeyService.kmsError(error, wasProposed: false)
         }
     }
 
@@ -101,80 +241,10 @@ package final class RecoveryService: Sendable {
             .setVoters(known), principal: context.principal, deadline: context.deadline)
     }
 
-    private func survey(_ group: GroupID, named name: String) async throws(KMSError) -> (RecoveryPlan, [ReplicaID]) {
-        let (cluster, state) = (service.cluster, service.directory.state)
-        guard let status = await cluster.statuses().first(where: { $0.group == group }), status.stopped == nil,
-            status.membership.replicas.contains(cluster.replica)
-        else { throw KMSError(.stale, "node \(service.node) has nothing left of \(name)") }
-        let members = status.membership
-        var (plan, answering, lost) = (RecoveryPlan(group: group.rawValue), [ReplicaID](), [ReplicaID]())
-        for replica in Set(members.replicas).sorted() {
-            let node = state.node(replica.node)?.name ?? "number \(replica.node)"
-            if let log = await LogReport.ask(replica, about: group, from: service) {
-                plan.survivors.append((node, log))
-                answering.append(replica)
-            } else if members.voters.contains(replica) || members.votersOutgoing.contains(replica) {
-                guard !cluster.network.isConnected(to: replica) else {
-                    throw KMSError(
-                        .invalidKeyState, "node \(node) runs, and its replica does not answer: stop it first")
-                }
-                plan.lost.append(node)
-                lost.append(replica)
-            }
-        }
-        let hasMajority = [members.voters, members.votersOutgoing].allSatisfy { voters in
-            voters.isEmpty || voters.count(where: answering.contains) > voters.count / 2
-        }
-        guard !hasMajority, !plan.survivors.isEmpty else {
-            throw KMSError(.invalidKeyState, "\(name) has its majority, and needs no recovery")
-        }
-        let age = cluster.freshness(of: group)
-        guard !plan.survivors.contains(where: \.log.isLeader), age ?? .now - started >= Self.patience else {
-            throw KMSError(.invalidKeyState, "\(name) had a quorum or was starting a moment ago: try again in 5 s")
-        }
-        plan.survivors.sort {
-            ($0.log.last.term, $0.log.last.index, $1.node) > ($1.log.last.term, $1.log.last.index, $0.node)
-        }
-        plan.confirmedAt = age.map { service.wallClock() - Int64($0 / .milliseconds(1)) } ?? 0
-        return (plan, lost)
-    }
-
-    /// No log can take votes now, so they are judged here, by the approvers that this replica knows.
-    private func count(
-        _ votes: [ApprovalVote], on plan: inout RecoveryPlan, at runtime: PlacementRuntime, requester: String
-    ) {
-        let (approvers, best) = (runtime.view.approvers, plan.survivors[0])
-        guard !approvers.isEmpty else { return }
-        plan.request = """
-            claviger approval request v1
-            cluster: \(Hexadecimal.encode(service.clusterID)), group \(plan.group)
-            placement: \(runtime.name)
-            approvers: version \(approvers.version), \(approvers.required) of \(approvers.members.count)
-            requester: \(requester)
-            change: recover from node \(best.node)
-              its log ends with entry \(best.log.last.index.rawValue) of term \(best.log.last.term.rawValue)
-              give up for good: \(plan.lost.joined(separator: ", ")), and every write that only they have
-
-            """
-        let verifier = P256ApprovalVerifier()
-        let id = verifier.digest(Array(plan.request.utf8))
-        plan.required = approvers.required
-        plan.approvedBy = approvers.members.filter { member in
-            member.principal != requester
-                && votes.prefix(64).contains { vote in
-                    vote.approves && vote.publicKey == member.publicKey
-                        && verifier.isValid(vote.signature, of: vote.message(about: id), by: member.publicKey)
-                }
-        }.map(\.principal)
-    }
-
-    /// Turns the lost disks away for ever, so that they cannot form a second majority with the old members.
-    private func fence(_ lost: [ReplicaID], in context: RequestContext) async throws(KMSError) {
-        guard (try? await service.cluster.barrier(DirectoryController.group, timeout: .seconds(5))) != nil else {
-            throw KMSError(
-                .invalidKeyState, "the directory has no majority: run `claviger placement recover --directory` first")
-        }
-        for replica in lost {
+    /// For a directory that takes no claims yet.
+    private func fenceOneByOne(_ survey: SurvivorSurvey, in context: RequestContext) async throws(KMSError) {
+        try await service.confirmDirectoryForRecovery()
+        for (_, replica) in survey.lost {
             guard let node = federation.directory.node(replica.node), !node.isRemoved,
                 node.replica == replica.rawValue || !node.hasJoined
             else { continue }

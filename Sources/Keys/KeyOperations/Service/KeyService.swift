@@ -53,7 +53,11 @@ package final class KeyService: Sendable {
 
     /// The placement, if this node holds it; else a refusal that names the holders' endpoints.
     func runtime(of name: PlacementName) throws(KMSError) -> PlacementRuntime {
-        if let runtime = placements[name] { return runtime }
+        if let runtime = placements[name] {
+            guard runtime.status.isFenced else { return runtime }
+            throw KMSError(
+                .stale, "the replica of placement \(name) at node \(node) is fenced: see `claviger placement recover`")
+        }
         let state = directory.state
         // A node that comes back without its disk serves nothing yet; the other holders do.
         guard state.cluster != nil,

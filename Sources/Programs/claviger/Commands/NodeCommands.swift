@@ -50,7 +50,18 @@ struct NodeCommand: ParsableCommand {
 
         @OptionGroup var node: NodeOptions
 
-        func run() async throws { try await node.change { try await $0.rejoinNode(node.name) } }
+        @Flag(help: "Takes a fenced node back with its disk. It keeps the replicas that a recovery may need.")
+        var keepStores = false
+
+        func run() async throws {
+            try await node.change { client in
+                // An older node would ignore the flag, and give an incarnation that only an empty disk can take.
+                if keepStores, try await client.describeFederation().lineage == 0 {
+                    throw CommandFailure("--keep-stores requires feature level 5: run `claviger cluster upgrade`")
+                }
+                return try await client.rejoinNode(node.name, keepingStores: keepStores)
+            }
+        }
     }
 }
 

@@ -1,18 +1,17 @@
 import ArgumentParser
-import Bytes
 import ClientAPI
 import Files
-import FoundationEssentials
-import Identity
 import NIOCore
+import ObjectStorage
 import ProgramSupport
-import SwiftProtobuf
 
 /// `claviger placement recover`
 struct RecoverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover", abstract: "Goes on with a placement whose majority is lost for good.",
-        discussion: "Voters that do not answer are fenced: they can come back with an empty disk only.")
+        discussion: "Voters that do not answer are fenced: they serve nothing once they learn of that.")
+
+    private typealias Plan = Claviger_V1_RecoverResponse
 
     private struct Result: Encodable {
         struct Survivor: Encodable {
@@ -24,6 +23,7 @@ struct RecoverCommand: AsyncParsableCommand {
         let lost: [String]
         @Nullable var confirmed: String?
         let later: [LostChange]
+        var newestBackup: BackupComparison?
         var recovered = false
     }
 
@@ -35,7 +35,19 @@ struct RecoverCommand: AsyncParsableCommand {
     @Flag(help: "Recovers the directory, which comes first if it has lost its majority too.")
     var directory = false
 
+    @Option(help: ArgumentHelp("With --directory: a fenced node, where nothing else is left.", valueName: "node"))
+    var fromFenced: String?
+
+    @Option(help: .location("Where the backups are, to compare the newest"), transform: ObjectLocation.init(argument:))
+    var backups: ObjectLocation?
+
     @OptionGroup var evidence: AuditFiles
+
+    @Flag(help: "Repeats the disables and revocations in the --audit files before anything is served.")
+    var redo = false
+
+    @Flag(help: "Serves operators only, until `placement open`.")
+    var hold = false
 
     @Option(help: ArgumentHelp("Where the request for approvers goes.", valueName: "file"))
     var request: String?
@@ -47,52 +59,68 @@ struct RecoverCommand: AsyncParsableCommand {
 
     func validate() throws {
         guard directory == (name == nil) else { throw ValidationError("give a placement, or --directory") }
+        guard !redo || !evidence.audit.isEmpty else { throw ValidationError("--redo requires --audit") }
+        guard !directory || !hold && backups == nil else {
+            throw ValidationError("--hold and --backups are for a placement: the directory has no keys")
+        }
+        guard fromFenced.map({ directory && !$0.isEmpty }) ?? true else {
+            throw ValidationError("--from-fenced requires a node, and --directory")
+        }
     }
 
     func run() async throws {
         var call = Claviger_V1_RecoverRequest()
-        (call.placement, call.approvals) = (name?.text ?? "", try approval.map(SignedApproval.read))
-        let result = try await federation.use { client in
-            let plan = try await plan(call, client)
-            guard let best = plan.survivors.first else { throw CommandFailure("the node named no survivor") }
-            var result = Result(
-                survivors: plan.survivors.map {
-                    .init(node: $0.node, lastTerm: $0.lastTerm, lastIndex: $0.lastIndex, commit: $0.commit)
-                }, lost: plan.lost, confirmed: Timestamp.text(plan.confirmed),
-                later: try evidence.changes(of: plan.group, afterTerm: best.lastTerm, index: best.lastIndex))
-            if let request, !plan.request.isEmpty {
-                try PrivateFile.write(plan.request, to: request, mode: 0o644, replacing: true)
-            }
-            guard consent.dryRun || plan.approvedBy.count >= plan.threshold else {
-                Console.complain(consequences(result))
-                throw CommandFailure(
-                    "the recovery has \(plan.approvedBy.count) of \(plan.threshold) valid approvals: approvers run "
-                        + "`claviger approval sign` on the file of --request; give theirs with --approval")
-            }
-            guard try consent.isGiven(to: "Recover", after: consequences(result)) else { return result }
-            call.fromIndex = best.lastIndex
-            result.recovered = try await send(call, to: best.node, client).done
-            return result
+        call.placement = name?.text ?? ""
+        call.approvals = try approval.map(SignedApproval.read)
+        call.redo = redo && !directory
+        call.hold = hold
+        call.fencedNode = fromFenced ?? ""
+        let result = try await federation.use { try await recover(call, $0) }
+        try federation.output.item(result, text: result.recovered ? outcome(result) : "nothing was changed")
+    }
+
+    private func recover(_ asked: Claviger_V1_RecoverRequest, _ client: FailoverClient) async throws -> Result {
+        var call = asked
+        let plan = try await plan(call, client)
+        guard let best = plan.survivors.first else { throw CommandFailure("the node named no survivor") }
+        guard plan.knowsOptions || !redo && !hold && fromFenced == nil else {
+            throw CommandFailure("node \(best.node) runs an older program, which knows neither --redo nor --hold")
         }
-        let lost = result.lost.joined(separator: ", ")
-        try federation.output.item(
-            result,
-            text: result.recovered
-                ? "recovered, with one copy until the others are back: start \(lost) with empty disks"
-                : "nothing was changed")
+        var result = Result(
+            survivors: plan.survivors.map {
+                .init(node: $0.node, lastTerm: $0.lastTerm, lastIndex: $0.lastIndex, commit: $0.commit)
+            }, lost: plan.lost, confirmed: Timestamp.text(plan.confirmed),
+            later: try evidence.changes(of: plan.group, afterTerm: best.lastTerm, index: best.lastIndex))
+        if !directory {
+            let end = LogEnd(generation: plan.generation, term: best.lastTerm, index: best.lastIndex)
+            result.newestBackup = try await BackupComparison(
+                of: call.placement, with: end, at: backups, known: plan.backupLocations)
+        }
+        if let request, !plan.request.isEmpty {
+            try PrivateFile.write(plan.request, to: request, mode: 0o644, replacing: true)
+        }
+        guard consent.dryRun || plan.approvedBy.count >= plan.threshold else {
+            Console.complain(consequences(result))
+            throw CommandFailure(
+                "the recovery has \(plan.approvedBy.count) of \(plan.threshold) valid approvals: approvers run "
+                    + "`claviger approval sign` on the file of --request; give theirs with --approval")
+        }
+        guard try consent.isGiven(to: "Recover", after: consequences(result)) else { return result }
+        call.fromIndex = best.lastIndex
+        result.recovered = try await send(call, to: best.node, client).done
+        return result
     }
 
     /// The plan of the survivor with the most advanced log. Any one tells who that is.
-    private func plan(
-        _ call: Claviger_V1_RecoverRequest, _ client: FailoverClient
-    ) async throws -> Claviger_V1_RecoverResponse {
+    private func plan(_ call: Claviger_V1_RecoverRequest, _ client: FailoverClient) async throws -> Plan {
+        guard fromFenced == nil else { return try await send(call, to: nil, client) }
         let survey = try await FederationSurvey.take(client)
         let group = directory ? 1 : survey.placement(named: call.placement)?.group
         guard let group else { throw CommandFailure("there is no placement '\(call.placement)'") }
-        let holders = survey.federation.nodes.map(\.name).filter { node in
-            survey.answer(of: node)?.status.groups.contains { $0.id == group && $0.applied > 0 } == true
-        }
+        let replicas = survey.federation.nodes.compactMap { Replica(of: group, at: $0.name, in: survey) }
+        let holders = replicas.filter { !$0.isNodeFenced }.map(\.node)
         guard let first = holders.first else {
+            try refuse(for: replicas.max { $0.end < $1.end })
             throw CommandFailure("no node that answers has anything left of it: see `claviger restore`")
         }
         let seen = try await send(call, to: first, client)
@@ -102,76 +130,64 @@ struct RecoverCommand: AsyncParsableCommand {
         if let alive = plan.lost.first(where: holders.contains) {
             throw CommandFailure("node \(alive) is not lost: it answers here, and the survivors do not reach it")
         }
+        if let best = plan.survivors.first, !directory {
+            let end = LogEnd(generation: 0, term: best.lastTerm, index: best.lastIndex)
+            try refuse(for: replicas.filter { $0.isNodeFenced && $0.end > end }.max { $0.end < $1.end })
+        }
         return plan
     }
 
-    private func send(
-        _ call: Claviger_V1_RecoverRequest, to node: String?, _ client: FailoverClient
-    ) async throws -> Claviger_V1_RecoverResponse {
-        try await client.call(
-            .recover, call, node: node, placement: call.placement, timeout: .seconds(Int64(federation.seconds ?? 60)))
+    /// Throws if a fenced node has more of the group than any other.
+    private func refuse(for fenced: Replica?) throws {
+        guard let fenced else { return }
+        throw CommandFailure(
+            "node \(fenced.node) is fenced, and has the most of it, up to entry \(fenced.end.index) of term "
+                + "\(fenced.end.term): run `claviger node rejoin \(fenced.node) --keep-stores` and repeat this "
+                + "command, or stop that node to give its writes up")
+    }
+
+    private func send(_ call: Claviger_V1_RecoverRequest, to node: String?, _ client: FailoverClient) async throws
+        -> Plan
+    {
+        let timeout = TimeAmount.seconds(Int64(federation.seconds ?? 60))
+        guard fromFenced == nil else { return try await client.recoverAtFencedNode(call, timeout: timeout) }
+        return try await client.call(.recover, call, node: node, placement: call.placement, timeout: timeout)
     }
 
     private func consequences(_ result: Result) -> String {
         let rows = result.survivors.map { [$0.node, "\($0.lastTerm)", "\($0.lastIndex)", "\($0.commit)"] }
         let since = result.confirmed.map { "were acknowledged after \($0)" } ?? "it did not hear of"
-        return """
-            \(Output.table(["survivor", "last term", "last entry", "known as committed"], rows))
+        let givenUp = result.lost.isEmpty ? "" : "; \(result.lost.joined(separator: ", ")) are given up for good"
+        let fence = fromFenced.map { "WARNING: \($0) was fenced, so all writes since that recovery are lost too" }
+        let lines: [String?] = [
+            Output.table(["survivor", "last term", "last entry", "known as committed"], rows), "",
+            "the whole log of \(rows[0][0]) is kept\(givenUp)",
+            "lost are the writes behind entry \(rows[0][2]), if any: those that \(since)", fence,
+            result.newestBackup?.text, LostChange.text(result.later, areKnown: !evidence.audit.isEmpty),
+        ]
+        return lines.compactMap(\.self).joined(separator: "\n")
+    }
 
-            the whole log of \(rows[0][0]) is kept; \(result.lost.joined(separator: ", ")) are given up for good
-            lost are the writes behind entry \(rows[0][2]), if any: those that \(since)
-            \(LostChange.text(result.later, areKnown: !evidence.audit.isEmpty))
-            """
+    private func outcome(_ result: Result) -> String {
+        var text = "recovered, with one copy until the others are back"
+        if !result.lost.isEmpty { text += ": start \(result.lost.joined(separator: ", ")) with empty disks" }
+        if hold, let name { text += "\nonly operators are served until `claviger placement open \(name.text)`" }
+        return text
     }
 }
 
-/// `claviger approval sign`
-struct SignApproval: ParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "sign", abstract: "Shows the request of `placement recover` and signs it. Asks no node.")
+/// What one node that answers has of a group.
+private struct Replica {
+    let node: String
+    let end: LogEnd
+    let isNodeFenced: Bool
 
-    @OptionGroup var global: GlobalOptions
-
-    @Argument(help: ArgumentHelp("The request.", valueName: "file"))
-    var request: String
-
-    @Option(help: ArgumentHelp("The approver's private key.", valueName: "file"))
-    var key: String
-
-    @Option(help: ArgumentHelp("Where the signature goes. Nothing is overwritten.", valueName: "file"))
-    var out: String
-
-    @Flag(help: "Signs without asking.")
-    var yes = false
-
-    func run() throws {
-        let key = try ApproverKey(path: key)
-        // Mail changes the ends of lines, and the signature is over the text that the node makes.
-        let lines = try TextFile.read(request, limit: 64 << 10, droppingMark: true).split(whereSeparator: \.isNewline)
-            .map { String($0.reversed().drop(while: \.isWhitespace).reversed()) }.filter { !$0.isEmpty }
-        let text = lines.joined(separator: "\n") + "\n"
-        guard lines.first == "claviger approval request v1",
-            lines.contains(where: { $0.hasPrefix("change: recover ") }),
-            text.utf8.allSatisfy({ $0 == 0x0a || (0x20...0x7e).contains($0) })
-        else { throw CommandFailure("\(request) is not a request of `claviger placement recover`") }
-        Console.complain(text)
-        if !yes { try Consent.ask("Approve this request?", otherwise: "nothing is signed") }
-        let words = [key.publicKey, try key.sign(text, approving: true)].map(Hexadecimal.encode)
-        try PrivateFile.write(([SignedApproval.mark] + words).joined(separator: "\n") + "\n", to: out, mode: 0o644)
-        try Output(global.output).item(["approval": out], text: "\(out): signed")
-    }
-}
-
-/// The file of an approval: a mark, the public key and the signature.
-private enum SignedApproval {
-    static let mark = "claviger-signed-approval-v1"
-
-    static func read(_ path: String) throws -> Claviger_V1_RecoverRequest.Approval {
-        let words = try TextFile.read(path, limit: 4096, droppingMark: true).split(whereSeparator: \.isWhitespace)
-        let parts = words.dropFirst().compactMap { Hexadecimal.decode($0.lowercased()) }
-        guard words.count == 3, words[0].lowercased() == mark, parts.count == 2 else {
-            throw CommandFailure("\(path) is not a file of `claviger approval sign`")
-        }
-        return .with { ($0.publicKey, $0.signature) = (Data(parts[0]), Data(parts[1])) }
+    init?(of group: UInt64, at node: String, in survey: FederationSurvey) {
+        guard let status = survey.answer(of: node)?.status,
+            let replica = status.groups.first(where: { $0.id == group && $0.applied > 0 })
+        else { return nil }
+        self.node = node
+        end = LogEnd(generation: 0, term: replica.lastTerm, index: replica.lastIndex)
+        isNodeFenced = !status.fence.isEmpty
     }
 }

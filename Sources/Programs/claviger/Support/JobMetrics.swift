@@ -1,6 +1,7 @@
 import ArgumentParser
 import Files
 import FoundationEssentials
+import ProgramSupport
 
 /// The outcome of a recurring job as Prometheus text, for the textfile collector of a node exporter.
 struct JobMetrics: ParsableArguments {
@@ -19,8 +20,12 @@ struct JobMetrics: ParsableArguments {
         do {
             result = try await work()
         } catch {
-            // The job's own error matters more than a file that cannot be written.
-            try? write(task, of: placement, started: started, hasSucceeded: false)
+            do {
+                try write(task, of: placement, started: started, hasSucceeded: false)
+            } catch {
+                // The job's own error is the one that ends the command.
+                Console.complain("warning: \(error)")
+            }
             throw error
         }
         try write(task, of: placement, started: started, hasSucceeded: true)

@@ -148,6 +148,7 @@ final class ClientCore {
             eventLoop.assumeIsolated().scheduleTask(in: configuration.attemptTimeout * 2) { link.close() }
         }
         for endpoint in new.nodes { _ = try? link(to: endpoint) }
+        for (endpoint, link) in links { link.client.knownIncarnation = new.incarnation(of: endpoint.node) }
     }
 
     func close() {

@@ -91,10 +91,12 @@ extension FailoverClient {
     }
 
     /// Readmits a node that lost its disk under its next incarnation.
-    package func rejoinNode(_ node: String, timeout: TimeAmount? = nil) async throws(ClientError)
+    package func rejoinNode(_ node: String, keepingStores: Bool = false, timeout: TimeAmount? = nil)
+        async throws(ClientError)
         -> Claviger_V1_ChangeResponse
     {
         var request = Claviger_V1_RejoinNodeRequest()
+        request.keepStores = keepingStores
         request.node = node
         request.idempotencyKey = Data(Self.newIdempotencyKey())
         return try await send(FederationMethod.rejoinNode, request, route: .anywhere, mayHedge: false, timeout: timeout)

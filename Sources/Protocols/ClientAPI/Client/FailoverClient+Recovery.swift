@@ -15,4 +15,14 @@ extension FailoverClient {
     ) async throws(ClientError) -> Response {
         try await callHolder(method, request, node: node, placement: placement, timeout: timeout)
     }
+
+    /// Calls the fenced node that the request names. Such nodes do not describe the federation, so the configured
+    /// endpoints are asked in turn, and the others refuse.
+    package func recoverAtFencedNode(
+        _ request: Claviger_V1_RecoverRequest, timeout: TimeAmount
+    ) async throws(ClientError) -> Claviger_V1_RecoverResponse {
+        try await send(
+            RecoveryMethod.recover.path, request, route: .anywhere, mayHedge: false, timeout: timeout, asksOnce: true,
+            extraTime: .nanoseconds(timeout.nanoseconds / 2))
+    }
 }

@@ -1,3 +1,5 @@
+import UnaryGRPC
+
 /// What a client knows of the federation: which nodes may serve a placement. Made anew from each answer to Describe.
 struct FederationMap: Sendable {
     struct Holders: Sendable {
@@ -11,6 +13,8 @@ struct FederationMap: Sendable {
 
     /// What each node said of itself when this client first heard of it.
     private var firstAdvertised: [String: ClientEndpoint] = [:]
+    /// By name: the latest incarnation that any answer has shown. A node that lags cannot take it back.
+    private var incarnations: [String: (number: UInt32, latest: ServerIncarnation)] = [:]
 
     init(configured: [ClientEndpoint]) { nodes = configured }
 
@@ -30,10 +34,21 @@ struct FederationMap: Sendable {
             byName[endpoint.node]?.port = endpoint.port
         }
         nodes = answer.nodes.compactMap { byName[$0.name] }
+        for node in answer.nodes where answer.lineage != 0 {
+            let before = former.incarnations[node.name]
+            let isComparable = before?.number == node.number && before?.latest.lineage == answer.lineage
+            let latest = max(node.incarnation, isComparable ? before?.latest.number ?? 0 : 0)
+            incarnations[node.name] = (node.number, ServerIncarnation(lineage: answer.lineage, number: latest))
+        }
         for placement in answer.placements {
             placements[placement.name] = Holders(
                 endpoints: placement.holders.compactMap { byName[$0] }, leader: placement.leader)
         }
+    }
+
+    /// What calls tell a node, so that a disk that was given up refuses them; nil where it has had only one.
+    func incarnation(of node: String) -> ServerIncarnation? {
+        incarnations[node].flatMap { $0.latest.number > 1 ? $0.latest : nil }
     }
 
     /// The nodes to ask, best first. Nil: the placement is not known, or no node holds both.

@@ -84,7 +84,9 @@ package struct FederationHandler: AsyncUnaryService {
         case .rejoinNode:
             let request: Claviger_V1_RejoinNodeRequest = try decode(call)
             var reply = Claviger_V1_ChangeResponse()
-            reply.notes = [try await federation.rejoin(request.node, in: call.context())]
+            reply.notes = [
+                try await federation.rejoin(request.node, keepingStores: request.keepStores, in: call.context())
+            ]
             return try encode(reply)
         case .isolateNode:
             let request: Claviger_V1_IsolateNodeRequest = try decode(call)
@@ -100,6 +102,7 @@ package struct FederationHandler: AsyncUnaryService {
         var reply = Claviger_V1_DescribeFederationResponse()
         reply.clusterID = Hexadecimal.encode(state.cluster?.cluster ?? [])
         reply.answeredBy = federation.service.node
+        reply.lineage = state.cluster?.lineage ?? 0
         reply.regions = state.regions.map { region in
             var message = Claviger_V1_Region()
             message.name = region.name
@@ -196,6 +199,7 @@ package struct FederationHandler: AsyncUnaryService {
         reply.isDraining = isDraining()
         reply.isolatedSeconds = federation.isolation.remainingSeconds
         reply.started = startedAt
+        reply.fence = federation.fence ?? ""
         reply.highestFeatureLevel = FeatureLevel.highest
         reply.certificateEnds = certificateEnds()
         reply.host = Claviger_V1_Host(host())
@@ -239,6 +243,9 @@ extension GroupCondition {
         message.freshnessMilliseconds = freshnessMilliseconds ?? .max
         message.featureLevel = featureLevel
         message.stopped = stopped ?? ""
+        message.isFenced = isFenced
+        message.lastTerm = lastTerm
+        message.lastIndex = lastIndex
         message.replicas = members.map { member in
             var row = Claviger_V1_Replica()
             row.node = member.node

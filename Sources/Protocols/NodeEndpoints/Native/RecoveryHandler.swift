@@ -10,12 +10,10 @@ package import UnaryGRPC
 /// Serves recoveries, with one task per call.
 package struct RecoveryHandler: AsyncUnaryService {
     package let methods = RecoveryMethod.allCases.map(\.path)
-    private let service: KeyService
     private let recovery: RecoveryService
     private let metrics: OperationMetrics
 
-    package init(service: KeyService, recovery: RecoveryService, metrics: OperationMetrics) {
-        self.service = service
+    package init(recovery: RecoveryService, metrics: OperationMetrics) {
         self.recovery = recovery
         self.metrics = metrics
     }
@@ -34,14 +32,21 @@ package struct RecoveryHandler: AsyncUnaryService {
     ) async throws(KMSError) -> any SwiftProtobuf.Message {
         switch method {
         case .recover:
-            let request: Claviger_V1_RecoverRequest = try decode(call)
-            let votes = request.approvals.map {
-                ApprovalVote(publicKey: Array($0.publicKey), approves: true, signature: Array($0.signature))
-            }
-            return try await recovery.recover(
-                request.placement, from: request.hasFromIndex ? request.fromIndex : nil, approvals: votes, in: context
-            ).message
+            return try await recovery.recover(RecoveryRequest(try decode(call)), in: context).message
         }
+    }
+}
+
+extension RecoveryRequest {
+    fileprivate init(_ message: Claviger_V1_RecoverRequest) {
+        self.init(placement: message.placement)
+        if message.hasFromIndex { shownIndex = message.fromIndex }
+        approvals = message.approvals.map {
+            ApprovalVote(publicKey: Array($0.publicKey), approves: true, signature: Array($0.signature))
+        }
+        opening = Restoration.Opening(redoes: message.redo, holds: message.hold)
+        revocations = message.revocations
+        fencedNode = message.fencedNode
     }
 }
 
@@ -50,6 +55,11 @@ extension RecoveryPlan {
         var message = Claviger_V1_RecoverResponse()
         (message.group, message.lost, message.confirmed, message.done) = (group, lost, confirmedAt, isDone)
         (message.request, message.threshold, message.approvedBy) = (request, required, approvedBy)
+        message.generation = survivors.first?.log.generation ?? 0
+        message.backupLocations = backupLocations
+        message.revoked = revoked
+        message.lastCommand = lastCommandAt
+        message.knowsOptions = true
         message.survivors = survivors.map { node, log in
             .with {
                 ($0.node, $0.commit) = (node, log.commit.rawValue)

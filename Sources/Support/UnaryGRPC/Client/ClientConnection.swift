@@ -116,6 +116,7 @@ final class ClientConnection: ChannelInboundHandler {
         if let requestID = call.requestID {
             headers.add(name: RequestID.header, value: requestID, indexing: .nonIndexable)
         }
+        if let known = call.knownIncarnation { headers.add(name: ServerIncarnation.header, value: known.text) }
         write(.headers(.init(headers: headers)), on: streamID)
         let data = MessageAssembler.frame(call.message, allocator: ByteBufferAllocator())
         write(.data(.init(data: .byteBuffer(data), endStream: true)), on: streamID)

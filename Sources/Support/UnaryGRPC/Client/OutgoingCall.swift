@@ -8,6 +8,7 @@ final class OutgoingCall {
     let deadline: NIODeadline
     /// Nil, or an id that may travel.
     let requestID: String?
+    var knownIncarnation: ServerIncarnation?
     private var completion: (@Sendable (Result<ByteBuffer, GRPCStatus>) -> Void)?
     let number: UInt64
 

@@ -33,6 +33,8 @@ package final class UnaryClient: @unchecked Sendable {
     private var backoff: TimeAmount
     /// Why there is no connection, since the last one could not be made. On the loop.
     package private(set) var failure: ConnectionFailure?
+    /// Travels with every call that begins from now on. On the loop.
+    package var knownIncarnation: ServerIncarnation?
     private var expiry: (at: NIODeadline, timer: Scheduled<Void>)?
     private let mailbox = Mutex<[Request]>([])
     private let numbers = Atomic<UInt64>(0)
@@ -152,6 +154,7 @@ package final class UnaryClient: @unchecked Sendable {
     }
 
     private func admit(_ call: OutgoingCall, now: NIODeadline) {
+        call.knownIncarnation = knownIncarnation
         if case .closed = link {
             return call.finish(.failure(GRPCStatus(.cancelled, "the client is closed", wasProcessed: false)))
         }

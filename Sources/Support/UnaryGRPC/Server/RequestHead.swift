@@ -14,6 +14,7 @@ package struct RequestHead {
     package var timeout: TimeAmount?
     /// How the caller names the call. Nil if it does not, or not by a valid id; that is never an error.
     package var requestID: String?
+    package var knownIncarnation: ServerIncarnation?
 
     package init(_ headers: HPACKHeaders) throws(Refusal) {
         var method: String?
@@ -32,6 +33,7 @@ package struct RequestHead {
             case RequestID.header:
                 requestIDs += 1
                 requestID = requestIDs == 1 && RequestID.isValid(value) ? value : nil
+            case ServerIncarnation.header: knownIncarnation = ServerIncarnation(value)
             default: break
             }
         }

@@ -138,6 +138,7 @@ final class ServerConnection: ChannelInboundHandler {
         let now = NIODeadline.now()
         call.deadline = head.timeout.map { now + $0 }
         call.requestID = head.requestID
+        call.knownIncarnation = head.knownIncarnation
         call.expiry = min(call.deadline ?? .distantFuture, now + configuration.requestTimeout)
         guard call.service != nil else {
             return refuse(call, GRPCStatus(.unimplemented, "unknown method"), isEnded: stream.isRequestEnded)

@@ -20,6 +20,8 @@ package final class UnaryCall: @unchecked Sendable {
     /// How the caller names the call: 1 to 64 of letters, digits and `._:-`. Only good to be written down. Nil if it
     /// does not.
     package internal(set) var requestID: String?
+    /// The incarnation of this server that the caller knows, if it says so. Written with `requestID`.
+    package internal(set) var knownIncarnation: ServerIncarnation?
     package var peer: UnaryPeer { connection.peer }
     package var loop: UnaryLoop { connection.loop }
     package var eventLoop: any EventLoop { connection.loop.eventLoop }

@@ -1,0 +1,77 @@
+import Audit
+import Cluster
+package import KeyModel
+import Raft
+
+extension FederationService {
+    /// Readmits a node: fences the old incarnation and puts the next one into every group of the old. It comes with
+    /// an empty disk or, with `keepingStores`, with the disk on which it was fenced.
+    package func rejoin(
+        _ name: String, keepingStores: Bool = false, in context: RequestContext
+    ) async throws(KMSError) -> String {
+        try await service.audited(.manageNodes, in: context) { record in
+            try self.authorize(.manageNodes, in: context, record: &record)
+            _ = try? await self.service.cluster.barrier(DirectoryController.group, timeout: .seconds(2))
+            let present = try self.known(name)
+            guard !self.isReachable(present) else {
+                throw KMSError(
+                    .invalidKeyState,
+                    "node \(name) is connected with the disk that the federation knows; only one that lost it can rejoin"
+                )
+            }
+            let store = keepingStores ? try self.fencedStore(of: present) : nil
+            let node = try await self.renew(present, with: store, in: context)
+            let disk = keepingStores ? "its stores" : "an empty disk"
+            record.effect = "node \(name) may come back with \(disk) as incarnation \(node.incarnation)"
+            return record.effect
+        }
+    }
+
+    /// Fences the present incarnation of a node, and puts the next one into its groups. `store` is the id of a store
+    /// that it keeps.
+    func renew(
+        _ present: DirectoryNode, with store: [UInt8]? = nil, in context: RequestContext
+    ) async throws(KMSError) -> DirectoryNode {
+        let node = try await nextIncarnation(of: present, with: store, in: context)
+        for group in directory.groups {
+            let replicas = group.replicas.map { ReplicaID($0).node == node.number ? node.replica : $0 }
+            guard replicas != group.replicas else { continue }
+            _ = try await controller.propose(
+                .setGroupReplicas(id: group.id, replicas: replicas), principal: context.principal,
+                deadline: context.deadline)
+        }
+        return node
+    }
+
+    private func fencedStore(of node: DirectoryNode) throws(KMSError) -> [UInt8] {
+        guard node.incarnation > 1, !node.hasJoined else {
+            throw KMSError(
+                .invalidKeyState, "node \(node.name) is not fenced: start it, and it goes on with its stores")
+        }
+        guard let store = service.cluster.peerDisks.lastStore(of: node.number) else {
+            throw KMSError(
+                .invalidKeyState,
+                "node \(service.node) has never met the disk of \(node.name): ask an older node with --endpoint and --only"
+            )
+        }
+        return store
+    }
+
+    /// An incarnation that was given and has not registered yet is given again, so that the operator may repeat the
+    /// command.
+    private func nextIncarnation(
+        of present: DirectoryNode, with store: [UInt8]?, in context: RequestContext
+    ) async throws(KMSError) -> DirectoryNode {
+        if present.incarnation > 1, !present.hasJoined, store ?? present.storeID == present.storeID { return present }
+        guard present.incarnation < .max else {
+            throw KMSError(.quotaExceeded, "node \(present.name) was replaced too often")
+        }
+        var node = present
+        node.incarnation += 1
+        node.storeID = try service.randomBytes(16)
+        if let store { node.storeID = store }
+        node.sealingKey = []
+        _ = try await controller.propose(.renewNode(node), principal: context.principal, deadline: context.deadline)
+        return node
+    }
+}

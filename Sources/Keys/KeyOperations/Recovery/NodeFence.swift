@@ -1,0 +1,80 @@
+package import Cluster
+package import KeyModel
+package import KeyReplication
+import Peering
+import Raft
+
+/// Holds this node and its peers to what the directory says of their incarnations.
+package final class NodeFence: Sendable {
+    private let node: String
+    private let cluster: ClusterNode
+    private let directory: DirectoryView
+
+    /// Call before the network starts, so that no peer is judged without the directory.
+    package init(node: String, cluster: ClusterNode, directory: DirectoryView) {
+        self.node = node
+        self.cluster = cluster
+        self.directory = directory
+        var knowledge = PeerDiskRegistry.Directory { number in
+            // A node that is only announced brings a store of its own.
+            guard let entry = directory.state.node(number), !entry.storeID.isEmpty else { return nil }
+            return PeerDiskRegistry.Entry(
+                offer: RejoinOffer(incarnation: entry.incarnation, store: entry.storeID),
+                isTaken: entry.incarnation == 1 || entry.hasJoined)
+        }
+        knowledge.isSuperseded = { directory.state.cluster?.lostStores.contains($0) ?? false }
+        knowledge.removedNode = { name in
+            let state = directory.state
+            return state.nodes.last { $0.isRemoved && $0.name == name }?.number
+        }
+        cluster.peerDisks.consult(knowledge)
+    }
+
+    /// What callers of a fenced node are told; nil for a node in service.
+    package var refusal: KMSError? {
+        cluster.fence.map { KMSError(.stale, "node \(node) serves nothing (\($0)): \(advice)") }
+    }
+
+    /// What an operator does about this node once it is fenced.
+    package var advice: String {
+        "`claviger doctor` says whether its stores are still needed; `claviger node rejoin \(node) --keep-stores` "
+            + "takes it back and removes only replicas whose placement works without them"
+    }
+
+    /// What a caller is told who knows this incarnation of the node; nil unless that is a later one. A caller's word
+    /// stops only their own call.
+    package func refusal(byLineage lineage: UInt64, incarnation: UInt32) -> KMSError? {
+        guard incarnation > cluster.replica.incarnation, directory.state.cluster?.lineage == lineage else { return nil }
+        return KMSError(.stale, "node \(node) runs on a disk that has been given up: see `claviger doctor`")
+    }
+
+    /// Works until cancelled.
+    package func run() async {
+        var judged: Standing?
+        await cluster.watchDirectory().run(pause: .milliseconds(20)) { _ in
+            let state = directory.state
+            let standing = Standing(state)
+            guard standing != judged else { return .settled }
+            judged = standing
+            let own = cluster.replica
+            if let entry = state.node(own.node), entry.incarnation > own.incarnation {
+                let cause = DiskRefusal.Cause.fenced(incarnation: own.incarnation, newest: entry.incarnation)
+                cluster.enterFence(because: DiskRefusal(cause, of: node).text)
+            }
+            // A fenced node may be connected to this one, and to none that made the decision.
+            cluster.network.reconsiderPeers()
+            return .settled
+        }
+    }
+
+    /// What of the directory decides who is fenced.
+    private struct Standing: Equatable {
+        let replicas: [UInt64]
+        let lostStores: [[UInt8]]
+
+        init(_ state: DirectoryState) {
+            replicas = state.nodes.map(\.replica)
+            lostStores = state.cluster?.lostStores ?? []
+        }
+    }
+}

@@ -1,0 +1,38 @@
+package import KeyModel
+
+/// What a caller asks of a recovery.
+package struct RecoveryRequest: Sendable {
+    /// Empty for the directory.
+    package var placement: String
+    /// The last index that the caller was shown; nil to make the plan only.
+    package var shownIndex: UInt64?
+    package var approvals: [ApprovalVote] = []
+    package var opening = Restoration.Opening()
+    /// Of the directory: subjects that are revoked again.
+    package var revocations: [String] = []
+    /// Of the directory: the fenced node that is to go on; empty for none.
+    package var fencedNode = ""
+
+    package init(placement: String) { self.placement = placement }
+}
+
+/// What is left of a group that has lost its majority, as one survivor sees it. Times are milliseconds since 1970.
+package struct RecoveryPlan: Sendable {
+    package let group: UInt64
+    /// The one with the most advanced log first: it has all that any of them knows to be committed.
+    package var survivors: [(node: String, log: LogReport)] = []
+    /// Voters that do not answer.
+    package var lost: [String] = []
+    /// Every write that was acknowledged before this time is here; zero if not known.
+    package var confirmedAt: Int64 = 0
+    /// What approvers sign; empty where the placement has none.
+    package var request = ""
+    package var required: UInt32 = 0
+    package var approvedBy: [String] = []
+    /// Where this replica knows that backups or their shares were written, the latest last.
+    package var backupLocations: [String] = []
+    /// Of the directory: the subjects that are revoked here, and the date of the last command.
+    package var revoked: [String] = []
+    package var lastCommandAt: Int64 = 0
+    package var isDone = false
+}

@@ -1,0 +1,50 @@
+import Cluster
+import KeyModel
+import KeyReplication
+import Peering
+import Raft
+
+/// What is left of a group, as one node finds it by asking every node that holds it or held it.
+struct SurvivorSurvey {
+    /// The most advanced log first.
+    private(set) var survivors: [(node: String, log: LogReport)] = []
+    /// Voters that do not answer.
+    private(set) var lost: [(node: String, replica: ReplicaID)] = []
+    private(set) var hasMajority = false
+
+    /// `name` names the group in errors.
+    init(of group: GroupID, named name: String, at service: KeyService) async throws(KMSError) {
+        let cluster = service.cluster
+        let state = service.directory.state
+        let isKept = cluster.publishedStatus(of: group)?.isFenced == true
+        guard let status = await cluster.statuses().first(where: { $0.group == group }),
+            isKept || status.stopped == nil && status.membership.contains(cluster.replica)
+        else { throw KMSError(.stale, "node \(service.node) has nothing left of \(name)") }
+        let members = status.membership
+        var working: [ReplicaID] = []
+        for replica in Set(members.replicas).sorted() {
+            let entry = state.node(replica.node)
+            let node = entry?.name ?? "number \(replica.node)"
+            // A node that was fenced may be back as its next incarnation, with the replica that it had.
+            let isOwn = replica.sharesNode(with: cluster.replica)
+            let present = isOwn ? cluster.replica : max(replica, entry.map { ReplicaID($0.replica) } ?? replica)
+            let log = await LogReport.ask(present, about: group, from: service)
+            if let log, log.isFenced || present == replica {
+                if !survivors.contains(where: { $0.node == node }) { survivors.append((node, log)) }
+                if !log.isFenced { working.append(replica) }
+            } else if let log, log.isLeader {
+                throw KMSError(.invalidKeyState, "\(name) has a leader at node \(node), and needs no recovery")
+            } else if members.voters.contains(replica) || members.votersOutgoing.contains(replica) {
+                guard present != replica || !cluster.network.isConnected(to: replica) else {
+                    throw KMSError(
+                        .invalidKeyState, "node \(node) runs, and its replica does not answer: stop it first")
+                }
+                lost.append((node, replica))
+            }
+        }
+        hasMajority = [members.voters, members.votersOutgoing].allSatisfy { voters in
+            voters.isEmpty || voters.count(where: working.contains) > voters.count / 2
+        }
+        survivors.sort { ($0.log.position, $1.node) > ($1.log.position, $0.node) }
+    }
+}

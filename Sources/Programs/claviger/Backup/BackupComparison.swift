@@ -1,0 +1,82 @@
+import Backup
+import ObjectStorage
+
+/// How the newest backup of a placement stands to the survivor of a recovery.
+struct BackupComparison: Encodable {
+    enum Standing: String, Encodable { case ahead, behind, level, unknown }
+
+    let standing: Standing
+    /// Nil where no backup was read.
+    @Nullable var backup: String?
+    /// For a person.
+    let text: String
+
+    /// Reads the backups at `location`. Without one it looks in the directories of this host that the survivor names.
+    init(of placement: String, with survivor: LogEnd, at location: ObjectLocation?, known: [String]) async throws {
+        if let location {
+            guard let manifest = try await Self.newest(of: placement, at: location) else {
+                throw CommandFailure("\(location): there is no backup of placement \(placement)")
+            }
+            self.init(manifest, at: location, survivor)
+            return
+        }
+        // Only an operator decides which servers get their credentials.
+        for place in known.reversed().compactMap(ObjectLocation.init(directoryOfThisHost:)) {
+            guard let manifest = try? await Self.newest(of: placement, at: place) else { continue }
+            self.init(manifest, at: place, survivor)
+            return
+        }
+        self.init(
+            standing: .unknown, backup: nil,
+            text: "no backup was compared, and one may be ahead of the survivor: name their location with --backups")
+    }
+
+    private init(standing: Standing, backup: String?, text: String) {
+        self.standing = standing
+        self.backup = backup
+        self.text = text
+    }
+
+    private init(_ manifest: BackupManifest, at location: ObjectLocation, _ survivor: LogEnd) {
+        let saved = LogEnd(generation: manifest.generation ?? 0, term: manifest.term, index: manifest.index)
+        let subject = "backup \(manifest.id) at \(location) ends with entry \(saved.index) of term \(saved.term)"
+        guard saved > survivor else {
+            let standing = saved == survivor ? Standing.level : .behind
+            let words = standing == .level ? "level with" : "behind"
+            self.init(standing: standing, backup: manifest.id, text: "\(subject), and is \(words) the survivor")
+            return
+        }
+        self.init(
+            standing: .ahead, backup: manifest.id,
+            text: "WARNING: \(subject), and is AHEAD of the survivor, which lacks writes that it has. To prefer the "
+                + "backup, recover with --hold, then run `claviger restore \(manifest.placement) --replace`")
+    }
+
+    private static func newest(of placement: String, at location: ObjectLocation) async throws -> BackupManifest? {
+        try await BackupArchive.using(location, placement: placement) { archive in
+            guard let id = try await archive.ids().last else { return nil }
+            return try await archive.manifest(id).manifest
+        }
+    }
+}
+
+/// Where a log ends in the history of its placement.
+struct LogEnd: Comparable {
+    let generation: UInt64
+    let term: UInt64
+    let index: UInt64
+
+    static func < (left: LogEnd, right: LogEnd) -> Bool {
+        (left.generation, left.term, left.index) < (right.generation, right.term, right.index)
+    }
+}
+
+extension ObjectLocation {
+    /// The directory that a node names as `file://HOST/PATH`, if that is this host.
+    fileprivate init?(directoryOfThisHost text: String) {
+        guard text.hasPrefix("file://"), let slash = text.dropFirst(7).firstIndex(of: "/"),
+            let location = try? ObjectLocation(parsing: String(text[slash...])), location.description == text
+        else { return nil }
+        self = location
+    }
+}
