@@ -90,7 +90,7 @@ let package = Package(
             name: "AuditFormats",
             dependencies: ["Addressing", "Bytes", "Files", "KeyCrypto", "KeyModel", "Telemetry", crypto]),
         .target(
-            name: "Backup", dependencies: ["Bytes", "CGFShare", "KeyCrypto", "Sovereignty", crypto],
+            name: "Backup", dependencies: ["Bytes", "CGFShare", "COpenSSL", "KeyCrypto", "Sovereignty", crypto],
             linkerSettings: [.linkedLibrary(":libgfshare.a")]),
         .target(name: "Compliance", dependencies: ["Bytes", "KeyCrypto", "KeyModel", "Sovereignty", "YAMLGuard"]),
         .target(
