@@ -2,7 +2,7 @@ import Files
 import Glibc
 import NIOPosix
 
-/// Objects as files below a directory, which only their owner may read.
+/// Objects as files below a directory, which only their writer and the owner of their folder may read.
 struct DirectoryStore: ObjectStore {
     /// Without a slash at its end.
     let root: String
@@ -16,13 +16,17 @@ struct DirectoryStore: ObjectStore {
             let path = "\(folder)/\(file)"
             try Self.check(descriptor >= 0, path, "written")
             do {
-                try Self.closing(descriptor, path) { Self.writeAll(bytes[...], to: descriptor) }
+                try Self.closing(descriptor, path) {
+                    FolderOwner.admit(to: descriptor, in: folder)
+                    return Self.writeAll(bytes[...], to: descriptor)
+                }
                 try Self.check(rename(temporary, path) == 0, path, "written")
             } catch {
                 unlink(temporary)
                 throw error
             }
-            try Self.sync(folder)
+            // A writer who may not read the folder cannot sync it. Syncing the renamed file is the nearest it can do.
+            try Self.sync(Self.isForbidden(folder) ? path : folder)
         }
     }
 
@@ -46,21 +50,30 @@ struct DirectoryStore: ObjectStore {
         }
     }
 
-    func list(prefix: String) async throws(ObjectStoreError) -> [(name: String, size: Int)] {
+    func objects(prefix: String) async throws(ObjectStoreError) -> [StoredObject] {
         try ObjectName.check(prefix: prefix)
-        return try await onThread { [root] in
-            var found: [(name: String, size: Int)] = []
-            var folders = [prefix]
-            while let folder = folders.popLast() {
-                for entry in try Self.entries(of: "\(root)/\(folder)") where ObjectName.isValid(entry) {
-                    let (name, path) = (folder + entry, "\(root)/\(folder)\(entry)")
-                    var status = stat()
-                    try Self.check(lstat(path, &status) == 0 || errno == ENOENT, path, "read")
-                    if status.st_mode & S_IFMT == S_IFDIR { folders.append(name + "/") }
-                    if status.st_mode & S_IFMT == S_IFREG { found.append((name, Int(status.st_size))) }
-                }
+        return try await onThread {
+            var found: [StoredObject] = []
+            try walk(prefix, skipsForbidden: false) { folder, file, status in
+                guard ObjectName.isValid(file) else { return }
+                let seconds = Int64(UInt32(clamping: status.st_mtim.tv_sec))
+                found.append(
+                    StoredObject(
+                        name: folder + file, size: Int(status.st_size),
+                        writtenAt: seconds * 1000 + Int64(status.st_mtim.tv_nsec / 1_000_000)))
             }
             return found.sorted { $0.name < $1.name }
+        }
+    }
+
+    func traces(prefix: String) async throws(ObjectStoreError) -> ObjectTraces {
+        try ObjectName.check(prefix: prefix)
+        return try await onThread {
+            var names: [String] = []
+            try walk(prefix, skipsForbidden: true) { folder, file, _ in
+                names.append(folder + Self.finalName(of: file))
+            }
+            return ObjectTraces(names: names.filter(ObjectName.isValid))
         }
     }
 
@@ -104,9 +117,33 @@ struct DirectoryStore: ObjectStore {
         }
     }
 
+    /// Calls `visit` for each regular file below a prefix, with the name of its folder and its own.
+    private func walk(
+        _ prefix: String, skipsForbidden: Bool, visit: (_ folder: String, _ file: String, stat) -> Void
+    ) throws {
+        var folders = [prefix]
+        while let folder = folders.popLast() {
+            for entry in try Self.entries(of: "\(root)/\(folder)") where entry != "." && entry != ".." {
+                let path = "\(root)/\(folder)\(entry)"
+                var status = stat()
+                try Self.check(lstat(path, &status) == 0 || errno == ENOENT, path, "read")
+                if status.st_mode & S_IFMT == S_IFREG { visit(folder, entry, status) }
+                guard status.st_mode & S_IFMT == S_IFDIR, ObjectName.isValid(entry) else { continue }
+                if skipsForbidden, Self.isForbidden(path) { continue }
+                folders.append("\(folder)\(entry)/")
+            }
+        }
+    }
+
     // MARK: - System calls
 
     private static func temporaryPrefix(of file: String) -> String { "\(ObjectName.temporaryPrefix)\(file)~" }
+
+    /// The name that a temporary file was to get. Any other name is returned as it is.
+    private static func finalName(of file: String) -> String {
+        guard file.hasPrefix(ObjectName.temporaryPrefix), let end = file.lastIndex(of: "~") else { return file }
+        return String(file[..<end].dropFirst(ObjectName.temporaryPrefix.count))
+    }
 
     private static func check(_ isGood: Bool, _ path: String, _ verb: String) throws {
         guard !isGood else { return }
@@ -149,11 +186,13 @@ struct DirectoryStore: ObjectStore {
         return true
     }
 
-    private static func sync(_ folder: String) throws {
-        let descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        try check(descriptor >= 0, folder, "synced")
+    private static func isForbidden(_ folder: String) -> Bool { access(folder, R_OK | X_OK) != 0 && errno == EACCES }
+
+    private static func sync(_ path: String) throws {
+        let descriptor = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)
+        try check(descriptor >= 0, path, "synced")
         defer { Glibc.close(descriptor) }
-        try check(fsync(descriptor) == 0 || errno == EINVAL || errno == ENOTSUP, folder, "synced")
+        try check(fsync(descriptor) == 0 || errno == EINVAL || errno == ENOTSUP, path, "synced")
     }
 
     private static func entries(of folder: String) throws -> [String] {

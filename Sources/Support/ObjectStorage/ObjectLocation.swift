@@ -13,8 +13,8 @@ package struct ObjectLocation: Hashable, Sendable, CustomStringConvertible {
     private let root: Root
     private let parts: [String]
 
-    /// Takes a path, `file://HOST/PATH` or `s3://BUCKET/PREFIX?endpoint=https://HOST:PORT&region=REGION`. On this
-    /// machine symbolic links are followed, so that one directory has one text.
+    /// Takes a path, `file://HOST/PATH` or `s3://BUCKET/PREFIX?endpoint=https://HOST:PORT&region=REGION`, which may
+    /// end in `&addressing=virtual`. On this machine symbolic links are followed, so that one directory has one text.
     package init(parsing text: String) throws(ObjectStoreError) {
         guard !text.isEmpty else { throw Self.mistake("is empty") }
         let scheme = text.prefix { $0.isASCII && ($0.isLetter || $0.isNumber) }
@@ -50,7 +50,9 @@ package struct ObjectLocation: Hashable, Sendable, CustomStringConvertible {
         switch root {
         case .machine(let host): return "file://\(PercentEncoding.encode(host))/\(path)"
         case .bucket(let bucket):
-            return "s3://\(bucket.name)/\(path)?endpoint=\(bucket.endpoint)&region=\(bucket.region)"
+            // Operators have signed texts without the style, so the default one is never spelled out.
+            let style = bucket.addressing == .path ? "" : "&addressing=\(bucket.addressing.rawValue)"
+            return "s3://\(bucket.name)/\(path)?endpoint=\(bucket.server)&region=\(bucket.region)\(style)"
         }
     }
 
@@ -59,16 +61,18 @@ package struct ObjectLocation: Hashable, Sendable, CustomStringConvertible {
     /// Whether the other location is this one or lies below it.
     package func contains(_ other: ObjectLocation) -> Bool {
         guard other.parts.starts(with: parts, by: { $0.utf8.elementsEqual($1.utf8) }) else { return false }
-        // The region only goes into signatures.
+        // The region and the addressing style only shape requests.
         guard case .bucket(let ours) = root, case .bucket(let theirs) = other.root else { return root == other.root }
-        return ours.name == theirs.name && ours.endpoint == theirs.endpoint
+        return ours.name == theirs.name && ours.server == theirs.server
     }
 
-    /// The store, which touches nothing before its first use.
+    /// The store, which is not touched before its first use. A bucket's credentials are read anew by each call.
     ///
-    /// - Parameter environment: the only source of a bucket's credentials and trusted authorities.
+    /// - Parameters:
+    ///   - role: chooses the credentials.
+    ///   - environment: has or names a bucket's credentials and trusted authorities.
     package func open(
-        environment: [String: String] = ProcessInfo.processInfo.environment
+        for role: LocationRole = .backups, environment: [String: String] = ProcessInfo.processInfo.environment
     ) throws(ObjectStoreError) -> any ObjectStore {
         switch root {
         case .machine(let host):
@@ -77,7 +81,9 @@ package struct ObjectLocation: Hashable, Sendable, CustomStringConvertible {
             }
             return DirectoryStore(root: parts.map { "/" + $0 }.joined())
         case .bucket(let bucket):
-            return try S3Store(bucket: bucket, prefix: parts.map { $0 + "/" }.joined(), environment: environment)
+            let credentials = try S3Credentials(for: role, of: bucket, environment: environment)
+            let prefix = parts.map { $0 + "/" }.joined()
+            return try S3Store(bucket: bucket, prefix: prefix, credentials: credentials, environment: environment)
         }
     }
 

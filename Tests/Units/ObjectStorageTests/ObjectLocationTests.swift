@@ -11,6 +11,11 @@ struct ObjectLocationTests {
             "s3://keys/%C3%A9/%25?endpoint=https://s3.example&region=eu-west-1"
         ),
         ("s3://keys?endpoint=http://[::1]:9000", "s3://keys/?endpoint=http://[::1]:9000&region=us-east-1"),
+        ("s3://keys?addressing=path&endpoint=https://a", "s3://keys/?endpoint=https://a&region=us-east-1"),
+        (
+            "s3://keys?addressing=Virtual&endpoint=https://a",
+            "s3://keys/?endpoint=https://a&region=us-east-1&addressing=virtual"
+        ),
     ])
     func aLocationHasOneText(text: String, canonical: String) throws {
         #expect(try ObjectLocation(parsing: text).description == canonical)
@@ -25,6 +30,9 @@ struct ObjectLocationTests {
         ("s3://keys?endpoint=https://[::1", "https://HOST"), ("s3://keys?endpoint=https://a/b", "https://HOST"),
         ("s3://keys?endpoint=http://s3.example", "loopback"), ("s3://keys?endpoint=http://127.a.example", "loopback"),
         ("s3://keys?endpoint=https://a&endpoint=https://b", "once"), ("s3://keys?endpoint=https://a&region=", "region"),
+        ("s3://keys?endpoint=https://a&addressing=dns", "addressing=path"),
+        ("s3://keys?endpoint=http://127.0.0.1&addressing=virtual", "host's name"),
+        ("s3://My_Keys?endpoint=https://a&addressing=virtual", "addressing=path"),
     ])
     func aMistakeIsNamedAndNoPasswordRepeated(text: String, cause: String) throws {
         let error = try #require(#expect(throws: ObjectStoreError.self) { try ObjectLocation(parsing: text) })
@@ -49,6 +57,8 @@ struct ObjectLocationTests {
     @Test func aBucketOfAnotherServerIsAnotherPlace() throws {
         let ours = try ObjectLocation(parsing: "s3://keys/a?endpoint=https://eu.example")
         #expect(try ours.contains(ObjectLocation(parsing: "s3://keys/a/b?endpoint=https://eu.example&region=r")))
+        #expect(
+            try ours.contains(ObjectLocation(parsing: "s3://keys/a?endpoint=https://eu.example&addressing=virtual")))
         #expect(try !ours.contains(ObjectLocation(parsing: "s3://keys/a/b?endpoint=https://us.example")))
         #expect(try !ours.contains(ObjectLocation(parsing: "s3://other/a/b?endpoint=https://eu.example")))
         #expect(throws: ObjectStoreError.self) { try ours.open(environment: [:]) }

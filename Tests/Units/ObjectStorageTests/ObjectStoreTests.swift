@@ -31,6 +31,8 @@ struct ObjectStoreTests {
         }
         try await store.remove("eu/a")
         #expect(try await store.list(prefix: "eu/").map(\.name) == Array(names.dropFirst()))
+        #expect(try await store.traces(prefix: "eu/").names == Array(names.dropFirst()))
+        #expect(try await store.objects(prefix: "eu/").allSatisfy { $0.writtenAt ?? 0 > 1_700_000_000_000 })
         for name in ["", "/a", "a/", "eu/../../a", "a\nb"] { _ = await refusal { try await store.put([], as: name) } }
         await store.close()
     }
@@ -54,6 +56,16 @@ struct ObjectStoreTests {
         try #require(symlink("\(folder.path)/other", "\(root)/eu/link") == 0)
         _ = await refusal { try await store.remove("eu/link") }
         #expect(try folder.bytes("other") == [7])
+    }
+
+    @Test(.enabled(if: geteuid() == 0, "SKIPPED: only root can give a folder away; run as root"))
+    func theOwnerOfAFolderGetsTheFilesThatAnotherUserWritesThere() async throws {
+        let folder = try TemporaryFolder()
+        try #require(mkdir("\(folder.path)/ann", 0o700) == 0 && chown("\(folder.path)/ann", 4711, 4711) == 0)
+        try await ObjectLocation(parsing: folder.path).open(for: .shares).put([1], as: "ann/share")
+        var status = stat()
+        try #require(stat("\(folder.path)/ann/share", &status) == 0)
+        #expect(status.st_uid == 4711 && status.st_mode & 0o777 == 0o600)
     }
 
     /// "GET Object" and "GET Bucket (List Objects)" of Amazon S3's page on signatures in the Authorization header.

@@ -2,9 +2,16 @@ import Glibc
 
 /// A bucket of one server, as a location names it.
 struct S3Bucket: Hashable {
+    /// Where a request names the bucket: first in its path, or first in the host's name.
+    enum Addressing: String { case path, virtual }
+
     let name: String
+    /// The value of `endpoint=`, which never has the bucket's name.
+    let server: S3Endpoint
+    /// Where connections go.
     let endpoint: S3Endpoint
     let region: String
+    let addressing: Addressing
 
     init(name: String, query: Substring) throws(ObjectStoreError) {
         guard (3...63).contains(name.count), Self.isWord(name) else {
@@ -13,18 +20,49 @@ struct S3Bucket: Hashable {
         var values: [Substring: String] = [:]
         for pair in query.split(separator: "&") {
             let key = pair.prefix { $0 != "=" }
-            guard ["endpoint", "region"].contains(key), values[key] == nil,
+            guard ["endpoint", "region", "addressing"].contains(key), values[key] == nil,
                 let value = PercentEncoding.decode(pair.dropFirst(key.count + 1))
-            else { throw ObjectLocation.mistake("takes endpoint= and region= after its ?, once each, and no more") }
+            else {
+                throw ObjectLocation.mistake("takes endpoint=, region= and addressing= after its ?, once each")
+            }
             values[key] = value
         }
         guard let endpoint = values["endpoint"] else {
             throw ObjectLocation.mistake("needs ?endpoint=https://HOST, since a bucket's name does not say where it is")
         }
+        guard let addressing = Addressing(rawValue: values["addressing"]?.lowercased() ?? "path") else {
+            throw ObjectLocation.mistake("has an unknown style; write addressing=path or addressing=virtual")
+        }
+        let server = try S3Endpoint(endpoint.lowercased())
         self.name = name
-        self.endpoint = try S3Endpoint(endpoint.lowercased())
+        self.server = server
+        self.addressing = addressing
+        self.endpoint = try addressing == .path ? server : Self.virtualEndpoint(of: name, at: server)
         region = values["region"] ?? "us-east-1"
         guard Self.isWord(region) else { throw ObjectLocation.mistake("names no region such as eu-central-1") }
+    }
+
+    /// The value of the Host header.
+    var host: String { addressing == .path ? server.authority : "\(name).\(server.authority)" }
+
+    /// The path of a request for an object, or for the bucket itself if `key` is nil.
+    func path(of key: String?) -> String {
+        switch addressing {
+        case .path: "/\(name)" + (key.map { "/\($0)" } ?? "")
+        case .virtual: "/\(key ?? "")"
+        }
+    }
+
+    private static func virtualEndpoint(of name: String, at server: S3Endpoint) throws(ObjectStoreError) -> S3Endpoint {
+        guard !server.isAddress else {
+            throw ObjectLocation.mistake("has addressing=virtual, which needs a host's name as endpoint, no address")
+        }
+        guard name == name.lowercased(), !name.contains("_") else {
+            throw ObjectLocation.mistake("names a bucket that cannot be part of a host's name; use addressing=path")
+        }
+        // Without TLS the server is localhost. A resolver might lead a name below that away from this machine.
+        guard server.usesTLS else { return server }
+        return try S3Endpoint("https://\(name).\(server.authority)")
     }
 
     static func isWord(_ text: some StringProtocol) -> Bool {

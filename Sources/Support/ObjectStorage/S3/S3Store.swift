@@ -1,41 +1,47 @@
+import Crypto
 import Files
+import FoundationEssentials
 import Glibc
 import NIOCore
 import NIOHTTP1
 import NIOPosix
 import NIOSSL
 
-/// Objects below a prefix of a bucket, addressed by path, so that every request goes to the endpoint itself.
+/// Objects below a prefix of a bucket.
 struct S3Store: ObjectStore {
     private static let attempts = 5
-    private static let listingLimit = 16 << 20
     /// Room for an error's text where the object may be smaller than that.
     private static let errorLimit = 64 << 10
+    /// Where the TLS library looks for the system's root certificates.
+    private static let rootFiles = ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt"]
+    private static let noRoots =
+        "this machine has no root certificates; install the package ca-certificates, or name a PEM file in "
+        + "AWS_CA_BUNDLE"
 
-    private let bucket: S3Bucket
+    let bucket: S3Bucket
     /// Empty, or with a slash at its end.
-    private let prefix: String
+    let prefix: String
+    private let credentials: S3Credentials
     private let signature: SignatureV4
     private let connections: HTTPConnections
+    private let lacksRoots: Bool
 
-    init(bucket: S3Bucket, prefix: String, environment: [String: String]) throws(ObjectStoreError) {
-        func value(_ name: String) throws(ObjectStoreError) -> String? {
-            guard let text = environment[name], !text.isEmpty else { return nil }
-            guard text.utf8.allSatisfy({ (0x21...0x7e).contains($0) }) else {
-                throw ObjectStoreError(name, "has a space, a line break or a character that is not ASCII")
-            }
-            return text
-        }
-        guard let accessKey = try value("AWS_ACCESS_KEY_ID"), let secret = try value("AWS_SECRET_ACCESS_KEY") else {
-            throw ObjectStoreError("s3://\(bucket.name)", "needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to be set")
-        }
-        (self.bucket, self.prefix) = (bucket, prefix)
+    init(
+        bucket: S3Bucket, prefix: String, credentials: S3Credentials, environment: [String: String]
+    ) throws(ObjectStoreError) {
+        self.bucket = bucket
+        self.prefix = prefix
+        self.credentials = credentials
         signature = SignatureV4(
-            accessKey: accessKey, secret: secret, sessionToken: try value("AWS_SESSION_TOKEN"), region: bucket.region)
+            accessKey: credentials.accessKey, secret: credentials.secret, sessionToken: credentials.sessionToken,
+            region: bucket.region)
         let authorities = environment["AWS_CA_BUNDLE"].flatMap { $0.isEmpty ? nil : $0 }
+        let lacksRoots = authorities == nil && !Self.rootFiles.contains(where: TextFile.exists)
+        self.lacksRoots = lacksRoots
         do {
             connections = try HTTPConnections(endpoint: bucket.endpoint, authorities: authorities)
         } catch {
+            if lacksRoots { throw ObjectStoreError("\(bucket.endpoint)", Self.noRoots) }
             guard let authorities else { throw ObjectStoreError("\(bucket.endpoint)", "TLS is not set up: \(error)") }
             throw ObjectStoreError("AWS_CA_BUNDLE", "\(authorities) is no readable file of PEM certificates")
         }
@@ -56,97 +62,64 @@ struct S3Store: ObjectStore {
         }
     }
 
-    func list(prefix folder: String) async throws(ObjectStoreError) -> [(name: String, size: Int)] {
-        try ObjectName.check(prefix: folder)
-        var query = ["list-type": "2", "prefix": prefix + folder]
-        var (found, tokens) = ([(name: String, size: Int)](), Set<String>())
-        while true {
-            let page = try await listing("ListBucketResult", of: folder, query)
-            for entry in page.elements("Contents") {
-                guard let key = entry["Key"], key.utf8.starts(with: (prefix + folder).utf8),
-                    let size = entry["Size"].flatMap(Int.init), size >= 0
-                else { throw ObjectStoreError(place(folder), "the server's listing has an entry that makes no sense") }
-                let name = String(decoding: key.utf8.dropFirst(prefix.utf8.count), as: UTF8.self)
-                // Consoles make empty objects whose names end in a slash.
-                if ObjectName.isValid(name) { found.append((name, size)) }
-            }
-            guard page["IsTruncated"] == "true" else { return found.sorted { $0.name < $1.name } }
-            guard let token = page["NextContinuationToken"], tokens.insert(token).inserted else {
-                throw ObjectStoreError(place(folder), "the server's listing is cut short and names no next page")
-            }
-            query["continuation-token"] = token
-        }
-    }
-
     func remove(_ name: String) async throws(ObjectStoreError) {
         try ObjectName.check(name)
         var removed: Set<String> = []
         while true {
-            guard let versions = try await versions(of: name) else {
-                guard try await call(.DELETE, name).head.headers.first(name: "x-amz-delete-marker") == "true" else {
-                    return
-                }
-                throw ObjectStoreError(place(name), "the server keeps older versions and does not list them")
-            }
+            guard let listing = try await versions(startingWith: name) else { return try await removeOnlyVersion(name) }
+            let versions = listing.versions.filter { $0.name == name }
             if versions.isEmpty { return }
             for version in versions {
-                guard removed.insert(version).inserted else {
-                    throw ObjectStoreError(place(name), "the server keeps version \(version) after its deletion")
+                guard removed.insert(version.id).inserted else {
+                    throw ObjectStoreError(place(name), "the server keeps a version after its deletion")
                 }
-                try await call(.DELETE, name, query: ["versionId": version])
+                try await call(.DELETE, name, query: [version.parameter: version.id])
             }
         }
     }
 
     func close() async { connections.close() }
 
+    /// Removes an object from a server that lists no versions.
+    private func removeOnlyVersion(_ name: String) async throws(ObjectStoreError) {
+        guard try await call(.DELETE, name).head.headers.first(name: "x-amz-delete-marker") != "true" else {
+            throw ObjectStoreError(place(name), "the server keeps older versions and does not list them")
+        }
+        guard try await !objects(startingWith: name).contains(where: { $0.name == name }) else {
+            throw ObjectStoreError(place(name), "the server keeps the object after its deletion")
+        }
+    }
+
     // MARK: - Requests
-
-    /// The first page of an object's versions, which come before those of longer names; nil if the server knows none.
-    private func versions(of name: String) async throws(ObjectStoreError) -> [String]? {
-        do {
-            let page = try await listing("ListVersionsResult", of: name, ["versions": "", "prefix": prefix + name])
-            return (page.elements("Version") + page.elements("DeleteMarker"))
-                .filter { $0["Key"] == prefix + name }.map { $0["VersionId"] ?? "null" }
-        } catch {
-            guard error.code == "NotImplemented" else { throw error }
-            return nil
-        }
-    }
-
-    private func listing(
-        _ element: String, of name: String, _ query: [String: String]
-    ) async throws(ObjectStoreError) -> XMLContent {
-        let answer = try await call(.GET, name, ofBucket: true, query: query, limit: Self.listingLimit)
-        guard let page = XMLContent(answer.body[...]).elements(element).first else {
-            throw ObjectStoreError(place(name), "the server's answer is no \(element)")
-        }
-        return page
-    }
 
     /// Every request here may be repeated, so a lost connection and a server's own trouble lead to another attempt.
     @discardableResult
-    private func call(
+    func call(
         _ method: HTTPMethod, _ name: String, ofBucket: Bool = false, query: [String: String] = [:],
         body: [UInt8] = [], limit: Int = errorLimit
     ) async throws(ObjectStoreError) -> HTTPAnswer {
-        let path = "/\(bucket.name)" + (ofBucket ? "" : "/\(prefix)\(name)")
+        let path = bucket.path(of: ofBucket ? nil : prefix + name)
+        var headers = ["host": bucket.host]
+        // A bucket with Object Lock refuses an upload without this header.
+        if method == .PUT { headers["content-md5"] = Data(Insecure.MD5.hash(data: body)).base64EncodedString() }
         var attempt = 0
         while true {
             let request = signature.sign(
-                method.rawValue, path: path, query: query, headers: ["host": bucket.endpoint.authority], body: body,
-                at: time(nil))
+                method.rawValue, path: path, query: query, headers: headers, body: body, at: time(nil))
             var head = HTTPRequestHead(version: .http1_1, method: method, uri: request.target)
             for (name, value) in request.headers { head.headers.add(name: name, value: value) }
             if method == .PUT { head.headers.add(name: "content-length", value: "\(body.count)") }
             let failure: (error: ObjectStoreError, isPassing: Bool)
             do {
                 let answer = try await connections.exchange(head, body: body, limit: max(limit, Self.errorLimit))
-                if (200..<300).contains(answer.head.status.code) {
+                if !(200..<300).contains(answer.head.status.code) {
+                    failure = judge(answer, name)
+                } else if ofBucket || Self.isOfS3(answer, to: method) {
                     guard answer.body.count <= limit else { throw HTTPFailure.tooLarge }
                     return answer
+                } else {
+                    failure = (notS3(answer, name), false)
                 }
-                failure = judge(answer, name)
             } catch {
                 failure = judge(error, name, limit: limit)
             }
@@ -157,18 +130,41 @@ struct S3Store: ObjectStore {
         }
     }
 
+    /// Whether a 2xx answer about an object has S3's form. Login pages and proxies answer 200 to anything.
+    private static func isOfS3(_ answer: HTTPAnswer, to method: HTTPMethod) -> Bool {
+        let headers = answer.head.headers
+        let isEmpty = answer.body.allSatisfy { $0 <= UInt8(ascii: " ") }
+        let isOK = answer.head.status.code == 200
+        let isPage = headers.first(name: "content-type")?.lowercased().hasPrefix("text/html") == true
+        switch method {
+        case .PUT: return isOK && isEmpty && headers.contains(name: "etag")
+        case .GET:
+            return isOK && !isPage && (headers.contains(name: "etag") || headers.contains(name: "x-amz-request-id"))
+        default: return isEmpty
+        }
+    }
+
+    func notS3(_ answer: HTTPAnswer, _ name: String) -> ObjectStoreError {
+        ObjectStoreError(
+            place(name),
+            "the server answers \(answer.head.status.code), but not as S3 does; check that endpoint= names the S3 "
+                + "service, and no web page or proxy")
+    }
+
     private func judge(_ answer: HTTPAnswer, _ name: String) -> (ObjectStoreError, isPassing: Bool) {
-        let (status, content) = (answer.head.status.code, XMLContent(answer.body[...]))
-        let code = content["Code"].map { String($0.prefix(64)) }
-        // The message of a refusal of credentials may quote them.
-        let message = [400, 403].contains(status) && code != "AccessDenied" ? nil : content["Message"]
+        let status = answer.head.status.code
+        let content = XMLContent(answer.body[...])
+        let code = content["Code"].map { credentials.masked(in: $0, limit: 64) }
         var problem = "the server answers \(status)" + (code.map { " \($0)" } ?? "")
-        if let message { problem += ": \(message.prefix(200))" }
+        if let message = content["Message"], !message.isEmpty {
+            problem += ": \(credentials.masked(in: message, limit: 400))"
+        }
         if let region = content["Region"] ?? answer.head.headers.first(name: "x-amz-bucket-region"),
             region != bucket.region
         {
-            problem += " (the bucket is in region \(region.prefix(64)))"
+            problem += " (the bucket is in region \(credentials.masked(in: region, limit: 64)))"
         }
+        if status == 403 { problem += " (credentials: \(credentials.source))" }
         let isPassing = status >= 500 && status != 501 || status == 429 || code == "RequestTimeout"
         return (ObjectStoreError(place(name), problem, code: code), isPassing)
     }
@@ -178,6 +174,7 @@ struct S3Store: ObjectStore {
             switch error {
             case HTTPFailure.tooLarge: ("has more than \(limit) bytes", false)
             case HTTPFailure.tooSlow: ("the server does not answer in time", true)
+            case NIOSSLError.handshakeFailed where lacksRoots: ("no TLS with the server: \(Self.noRoots)", false)
             case NIOSSLError.handshakeFailed, is NIOSSLExtraError:
                 ("no TLS with the server, whose authority AWS_CA_BUNDLE may name: \(error)", false)
             case let error as NIOConnectionError:
@@ -195,5 +192,5 @@ struct S3Store: ObjectStore {
         return (ObjectStoreError(place(name), problem), isPassing)
     }
 
-    private func place(_ name: String) -> String { "s3://\(bucket.name)/\(prefix)\(name) at \(bucket.endpoint)" }
+    func place(_ name: String) -> String { "s3://\(bucket.name)/\(prefix)\(name) at \(bucket.server)" }
 }
