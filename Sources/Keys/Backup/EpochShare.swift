@@ -31,6 +31,8 @@ package struct EpochShare: Codable, Hashable, Sendable {
     package let recipient: String
     /// HPKE's encapsulated key and ciphertext, in base64.
     private let sealed: String
+    /// SHA-256 of the other fields, which shows damage without a key. Version 0.2 writes none, and ignores it.
+    private var checksum: String?
 
     /// A share for each custodian of a backup. `publicKeys` are theirs, in the manifest's order.
     package static func issue(
@@ -60,6 +62,7 @@ package struct EpochShare: Codable, Hashable, Sendable {
             let ciphertext = try value.withUnsafeBytes { try sender.seal($0.bindMemory(to: UInt8.self)) }
             return (sender.encapsulatedKey + ciphertext).base64EncodedString()
         }
+        checksum = try computedChecksum()
     }
 
     /// Reads a share's file, or one line of a release.
@@ -73,6 +76,9 @@ package struct EpochShare: Codable, Hashable, Sendable {
         self = share
     }
 
+    /// False for damage that shows without the custodian's key.
+    package var isWhole: Bool { sealedBytes != nil && (checksum == nil || checksum == (try? computedChecksum())) }
+
     /// One line of JSON.
     package func file() throws(BackupError) -> [UInt8] { try CanonicalJSON.encode(self) + [0x0a] }
 
@@ -85,9 +91,25 @@ package struct EpochShare: Codable, Hashable, Sendable {
     /// Where the shares of one custodian are.
     package static func folder(_ placement: String, recipient: String) -> String { "\(placement)/\(recipient)/" }
 
+    /// The check value of the epoch key in a share's path. Nil for a path that has another form than `name`.
+    package static func checkValue(inName name: String) -> String? {
+        let parts = (name.split(separator: "/").last ?? "").split(separator: "-")
+        guard parts.count == 3, UInt32(parts[0]) != nil, Hexadecimal.decode(String(parts[1]))?.count == 16 else {
+            return nil
+        }
+        return String(parts[1])
+    }
+
     /// The same share for a node, opened by a custodian's private key in PKCS #8.
     package func released(by key: KeyCrypto.SharedSecret, to node: [UInt8]) throws(BackupError) -> EpochShare {
-        let value = try open { encapsulated, ciphertext, info in
+        try EpochShare(value(by: key), label: label, to: node)
+    }
+
+    /// Whether a custodian's private key in PKCS #8 opens the share. What it opens is wiped at once.
+    package func opens(by key: KeyCrypto.SharedSecret) -> Bool { (try? value(by: key)) != nil }
+
+    private func value(by key: KeyCrypto.SharedSecret) throws(BackupError) -> KeyCrypto.SharedSecret {
+        try open { encapsulated, ciphertext, info in
             let privateKey = try key.withUnsafeBytes {
                 try XWingMLKEM768X25519.PrivateKey(
                     seedRepresentation: UnsafeRawBufferPointer(rebasing: $0.suffix(32)), publicKey: nil)
@@ -98,7 +120,6 @@ package struct EpochShare: Codable, Hashable, Sendable {
             defer { opened.resetBytes(in: opened.startIndex..<opened.endIndex) }
             return KeyCrypto.SharedSecret(try SecretBytes(count: opened.count) { $0.copyBytes(from: opened) })
         }
-        return try EpochShare(value, label: label, to: node)
     }
 
     /// The key of an epoch from shares that were released to this node.
@@ -137,11 +158,19 @@ package struct EpochShare: Codable, Hashable, Sendable {
         by opener: (_ encapsulated: [UInt8], _ ciphertext: [UInt8], _ info: [UInt8]) throws -> KeyCrypto.SharedSecret
     ) throws(BackupError) -> KeyCrypto.SharedSecret {
         try mapErrors(to: "share \(label.number) of epoch \(label.epoch.number) does not open: it was changed") {
-            guard let bytes = Data(base64Encoded: sealed).map(Array.init), bytes.count == Self.encapsulatedSize + 48
-            else { throw KeyCrypto.CryptoError.deliveryRejected }
+            guard let bytes = sealedBytes else { throw KeyCrypto.CryptoError.deliveryRejected }
             return try opener(
                 Array(bytes[..<Self.encapsulatedSize]), Array(bytes[Self.encapsulatedSize...]), Self.info(label))
         }
+    }
+
+    /// Nil unless `sealed` has the length of an encapsulated key, a share and a tag.
+    private var sealedBytes: [UInt8]? {
+        Data(base64Encoded: sealed).flatMap { $0.count == Self.encapsulatedSize + 48 ? Array($0) : nil }
+    }
+
+    private func computedChecksum() throws(BackupError) -> String {
+        BackupCipher.name(of: try CanonicalJSON.encode(label) + Array(recipient.utf8) + Array(sealed.utf8))
     }
 
     private static func info(_ label: Label) throws(BackupError) -> [UInt8] {

@@ -1,0 +1,150 @@
+import ArgumentParser
+import Backup
+import ClientAPI
+import Files
+import Glibc
+import KeyCrypto
+import ObjectStorage
+import ProgramSupport
+
+extension CustodianCommand {
+    struct Keygen: ParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "Makes a custodian's key on this machine.")
+
+        @OptionGroup var key: KeyPairFile
+
+        @Flag(help: "Encrypts the key under a passphrase that is typed at the terminal.")
+        var askPassphrase = false
+
+        @Option(help: ArgumentHelp("Encrypts the key under the passphrase in this file.", valueName: "file"))
+        var passphraseFile: String?
+
+        func validate() throws {
+            guard !askPassphrase || passphraseFile == nil else {
+                throw ValidationError("give at most one of --ask-passphrase and --passphrase-file")
+            }
+        }
+
+        func run() throws {
+            guard askPassphrase || passphraseFile != nil else { return try key.generate() }
+            let passphrase = try Passphrase.new(for: key.file.text, file: passphraseFile, option: "--passphrase-file")
+            try key.generate(passphrase: passphrase)
+        }
+    }
+
+    struct ChangePassphrase: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "passphrase", abstract: "Adds, changes or removes the passphrase of a custodian's key.",
+            discussion: "The key stays the same. Copies of its file keep the passphrase that they had.")
+
+        @OptionGroup var global: GlobalOptions
+
+        @Argument(help: ArgumentHelp("The private key.", valueName: "file"))
+        var key: RequiredName
+
+        @OptionGroup var passphrase: PassphraseOption
+
+        @Option(help: ArgumentHelp("The new passphrase. The default is to ask.", valueName: "file"))
+        var newPassphraseFile: String?
+
+        @Flag(help: "Leaves the key without a passphrase.")
+        var remove = false
+
+        func validate() throws {
+            guard !remove || newPassphraseFile == nil else {
+                throw ValidationError("give at most one of --remove and --new-passphrase-file")
+            }
+        }
+
+        func run() throws {
+            let secret = try CustodianKey.privateKey(path: key.text, passphraseFile: passphrase.file).secret
+            let path = try replaceablePath()
+            var new: SharedSecret?
+            if !remove {
+                new = try Passphrase.new(for: key.text, file: newPassphraseFile, option: "--new-passphrase-file")
+            }
+            try SecretFile.replaceAndOverwrite(path, with: Array(try KeyPairFile.pem(of: secret, passphrase: new).utf8))
+            try Output(global.output).item(
+                ["key": key.text], text: "\(key.text) has \(remove ? "no" : "the new") passphrase")
+        }
+
+        /// Follows links: replacing a link would leave the key behind it as it was.
+        private func replaceablePath() throws -> String {
+            let resolved = realpath(key.text, nil)
+            defer { free(resolved) }
+            var status = stat()
+            guard let resolved, stat(resolved, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
+                throw CommandFailure("\(key.text) is no regular file, so it cannot be replaced")
+            }
+            let path = String(cString: resolved)
+            guard !TextFile.exists(path + ".new") else {
+                throw CommandFailure("\(path).new is in the way of the new file; move it elsewhere")
+            }
+            return path
+        }
+    }
+
+    struct Prove: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Shows that this custodian's key opens their shares. Asks no node, and shows no secret.")
+
+        private struct Outcome: Encodable {
+            let fingerprint: String
+            /// The epochs whose shares the key has opened.
+            let opened: [UInt32]
+            let askedPlacement: Bool
+            let problems: [String]
+
+            var text: String {
+                let reach =
+                    askedPlacement ? "" : "; no node was asked whether any is missing (see --ask-placement)"
+                return "shares that the key opens: \(opened.count)\(reach)"
+            }
+        }
+
+        @OptionGroup var custodian: CustodianOptions
+
+        @Option(help: ArgumentHelp("The custodian's private key.", valueName: "file"))
+        var key: String
+
+        @OptionGroup var passphrase: PassphraseOption
+
+        @Flag(help: "Also asks the placement whether it has this key, and which shares should be there.")
+        var askPlacement = false
+
+        func run() async throws {
+            let key = try CustodianKey.privateKey(path: self.key, passphraseFile: passphrase.file).key
+            let (files, problems) = try await custodian.withShares { location in
+                try await askPlacement ? proveWithPlacement(key, at: location) : proveAlone(key, at: location)
+            }
+            let opened = files.compactMap(\.share).filter { $0.recipient == key.fingerprint }
+            let outcome = Outcome(
+                fingerprint: key.fingerprint, opened: opened.map(\.label.epoch.number).sorted(),
+                askedPlacement: askPlacement, problems: problems + (opened.isEmpty ? [custodian.noShareForKey] : []))
+            try custodian.federation.output.item(outcome, text: outcome.text)
+            try CustodianCommand.fail(for: outcome.problems)
+        }
+
+        private func proveAlone(
+            _ key: CustodianKey, at location: ShareLocation
+        ) async throws -> (files: [ShareFile], problems: [String]) {
+            let files = try await location.files(of: key.fingerprint, openedBy: key.secret)
+            let damaged = files.filter { $0.share == nil && $0.checkValue != nil }
+            return (files, damaged.map { "a share does not open: \($0.complaint)" })
+        }
+
+        private func proveWithPlacement(
+            _ key: CustodianKey, at location: ShareLocation
+        ) async throws -> (files: [ShareFile], problems: [String]) {
+            let principal = try custodian.principal()
+            return try await custodian.federation.use { client in
+                let shares = try await CustodianShares(of: principal, keys: [key], at: location, client: client)
+                var problems = shares.finding.problems(schedule: shares.schedule, files: shares.files)
+                if let current = shares.currentFingerprint, current != key.fingerprint {
+                    problems.append("new shares of \(principal) are sealed to another key, \(current)")
+                }
+                return (shares.files, problems)
+            }
+        }
+    }
+}

@@ -1,0 +1,88 @@
+import ArgumentParser
+import Backup
+import Files
+import KeyCrypto
+import SwiftASN1
+
+/// A custodian's X-Wing key, from a file in PEM or DER.
+struct CustodianKey {
+    private static let type = KeyType.postQuantum(.xWing)
+
+    /// PKCS #8 in DER. Nil if the file has only the public key.
+    let secret: SharedSecret?
+    let publicKey: [UInt8]
+
+    /// Names the custodian's folder.
+    var fingerprint: String { BackupCipher.name(of: publicKey) }
+
+    /// Reads a public or a private key. The terminal is asked for a passphrase that no file gives.
+    init(path: String, passphraseFile: String?) throws {
+        var der = try Self.der(at: path)
+        defer { der.wipe() }
+        if (try? KeyType.publicKey(parsing: der, as: Self.type)) != nil {
+            secret = nil
+            publicKey = der.suffix(NodeKeys.publicKeySize)
+        } else if EncryptedKeyFile.isOne(der) {
+            let passphrase = try Passphrase.existing(for: path, file: passphraseFile)
+            secret = EncryptedKeyFile.decrypt(der, passphrase: passphrase)
+            guard let half = secret.flatMap(Self.publicHalf) else {
+                throw CommandFailure("\(path): the passphrase is wrong, or this is no undamaged key of a custodian")
+            }
+            publicKey = half
+        } else {
+            secret = try SharedSecret(copying: der)
+            guard let half = secret.flatMap(Self.publicHalf) else { throw Self.unfit(path) }
+            publicKey = half
+        }
+    }
+
+    /// Reads a private key, and refuses a public one.
+    static func privateKey(path: String, passphraseFile: String?) throws -> (key: CustodianKey, secret: SharedSecret) {
+        let key = try CustodianKey(path: path, passphraseFile: passphraseFile)
+        guard let secret = key.secret else {
+            throw CommandFailure("\(path) is a public key, and this command needs the private one")
+        }
+        return (key, secret)
+    }
+
+    static func publicKey(path: String) throws -> [UInt8] {
+        let encoded = try Input.key(.publicKey, path)
+        guard (try? KeyType.publicKey(parsing: encoded, as: type)) != nil else { throw unfit(path) }
+        return encoded.suffix(NodeKeys.publicKeySize)
+    }
+
+    private static func publicHalf(of secret: SharedSecret) -> [UInt8]? {
+        (try? type.privateKey(secret).publicKey().encoded()).map { Array($0.suffix(NodeKeys.publicKeySize)) }
+    }
+
+    /// The file is read once, since it may be a pipe. A private key goes before a public one in the same text.
+    private static func der(at path: String) throws -> [UInt8] {
+        let bytes = try Input.read(path, limit: 64 * 1024)
+        if bytes.first == 0x30, (try? DER.parse(bytes)) != nil { return bytes }
+        let text = try TextFile.decode(bytes, source: path, droppingMark: true)
+        let lines = text.split(whereSeparator: \.isNewline).map {
+            let line = $0.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+            return line.hasPrefix("-----") ? line.uppercased() : line
+        }
+        let documents = (try? PEMDocument.parseMultiple(pemString: lines.joined(separator: "\n"))) ?? []
+        let privateKeys = documents.filter { $0.discriminator.hasSuffix(Input.KeyLabel.privateKey.rawValue) }
+        let publicKeys = documents.filter { $0.discriminator == Input.KeyLabel.publicKey.rawValue }
+        let keys = privateKeys.isEmpty ? publicKeys : privateKeys
+        guard keys.count == 1 else {
+            throw CommandFailure("\(path) must have one key in PEM or DER, and has \(keys.count)")
+        }
+        return keys[0].derBytes
+    }
+
+    private static func unfit(_ path: String) -> CommandFailure {
+        CommandFailure("\(path) is no key of X-Wing, as `claviger custodian keygen` makes it")
+    }
+}
+
+/// Where the passphrase of a custodian's key comes from.
+struct PassphraseOption: ParsableArguments {
+    @Option(
+        name: .customLong("passphrase-file"),
+        help: ArgumentHelp("The key's passphrase, if it has one. The default is to ask.", valueName: "file"))
+    var file: String?
+}

@@ -1,0 +1,64 @@
+import Backup
+import ClientAPI
+import FoundationEssentials
+
+/// What a placement says of one custodian's shares, and what the location has of them.
+struct CustodianShares {
+    /// The SPIFFE ID.
+    let custodian: String
+    /// The fingerprint of the key that the placement has for the custodian. Nil for a former custodian.
+    let currentFingerprint: String?
+    /// The keys whose folders were read.
+    let fingerprints: [String]
+    /// Without the shares of other federations.
+    let files: [ShareFile]
+    let schedule: ShareSchedule
+
+    var finding: ShareFinding { ShareFinding(for: custodian, schedule: schedule, files: files) }
+
+    /// Reads the folders of the given keys, of the caller's present key, and of former keys that can be found.
+    init(of custodian: String, keys: [CustodianKey], at location: ShareLocation, client: FailoverClient) async throws {
+        // The placement is asked first: the shares of each backup that it calls whole are then at the location.
+        let settings = try await client.backupSettings(of: location.placement)
+        let cluster = try await client.describeFederation().knownClusterID()
+        var owners: [String: String] = [:]
+        for member in settings.custodians { owners[BackupCipher.name(of: Array(member.publicKey))] = member.principal }
+        let current = owners.first { $0.value == custodian }?.key
+        guard settings.escrows.contains(where: { $0.heldBy.contains(custodian) }) else {
+            let advice = current == nil ? "use the custodian's --identity" : "make a backup first"
+            throw CommandFailure("\(custodian) has no share of placement \(location.placement): \(advice)")
+        }
+        var own = Set(keys.map(\.fingerprint))
+        if let current { own.insert(current) }
+        own.formUnion(
+            try await location.formerFingerprints(of: custodian, cluster: cluster, besides: own.union(owners.keys)))
+        guard !own.isEmpty else {
+            throw CommandFailure(
+                "\(custodian) is no custodian any more, and no share of theirs was found; check --shares, or name "
+                    + "their public key with --key")
+        }
+        var files: [ShareFile] = []
+        for fingerprint in own.sorted() {
+            let secret = keys.first { $0.fingerprint == fingerprint }?.secret
+            let found = try await location.files(of: fingerprint, openedBy: secret)
+            let hasOwnShare = found.contains { $0.share?.label.custodian == custodian }
+            if let owner = owners[fingerprint], owner != custodian, !hasOwnShare {
+                throw CommandFailure("--key is the key of \(owner), and --identity is that of \(custodian)")
+            }
+            files += found
+        }
+        self.custodian = custodian
+        self.files = files.without(federationsOtherThan: cluster)
+        currentFingerprint = current
+        fingerprints = own.sorted()
+        schedule = ShareSchedule(settings, files: self.files)
+    }
+}
+
+extension Claviger_V1_DescribeFederationResponse {
+    /// The federation's id, as shares have it.
+    func knownClusterID() throws -> String {
+        guard !clusterID.isEmpty else { throw CommandFailure("the federation has no id yet; try again shortly") }
+        return clusterID
+    }
+}
