@@ -46,6 +46,7 @@ class Project:
     def python_tests(self, text: str) -> None:
         self.write(".build/python/bin/python", f'#!/bin/sh\nexec {shlex.quote(sys.executable)} "$@"\n')
         self.write("Tests/EndToEnd/test_it.py", f"import os, time, pytest\n{text}")
+        (self.root / "Tests/EndToEnd/long").mkdir()
         (self.root / "Tests/Tools").mkdir()
 
     def start(self, *arguments: str, ci: str = "") -> "subprocess.Popen[str]":
@@ -99,11 +100,18 @@ def test_long_suites_run_when_a_filter_or_their_stage_names_them(project: Projec
     project.plan({**ONE_IN_EACH_STAGE, "IntegrationTests.BackupTests/restores()": "fail"})
     status, output = project.run()
     assert status == 0
-    assert "'make verify' adds the stage integration-long" in output
+    assert "'make verify' adds the stages integration-long and pytest-long" in output
     for arguments in (["--filter", "restores"], ["--only", "integration-long"]):
         status, output = project.run(*arguments)
         assert status == 1
         assert "\n0 passed, 1 failed, " in output
+
+
+def test_long_python_tests_run_only_in_their_own_stage(project: Project) -> None:
+    project.python_tests("def test_short(): pass")
+    project.write("Tests/EndToEnd/long/test_slow.py", "def test_slow(): assert False")
+    assert project.run("--only", "pytest")[1].endswith("\n1 passed, 0 failed, 0 skipped\n")
+    assert project.run("--only", "pytest-long")[1].endswith("\n0 passed, 1 failed, 0 skipped\n")
 
 
 def test_only_the_integration_tests_take_the_number_of_federations(project: Project) -> None:

@@ -12,7 +12,7 @@ from test_runner.report import account
 from test_runner.results import Result, Verdict, closing_line
 from test_runner.skips import ALLOWED_SKIPS, is_ci, read_allowed_skips, refuse_skip
 from test_runner.stage_run import SWIFT_TESTS, Settings, run_stage
-from test_runner.stages import LONG_STAGE, STAGES, SwiftStage
+from test_runner.stages import LONG_STAGES, STAGES, SwiftStage
 
 _LOGS = Path(".build/test-logs")
 _KEPT_LOGS = 30
@@ -67,7 +67,7 @@ def main() -> int:
     is_long_stage_left_out = not arguments.only and not arguments.filter
     stages = [stage for stage in STAGES if not arguments.only or stage.name in arguments.only]
     if is_long_stage_left_out:
-        stages.remove(LONG_STAGE)
+        stages = [stage for stage in stages if stage not in LONG_STAGES]
     needs_swift = any(isinstance(stage, SwiftStage) for stage in stages)
     if needs_swift and not (arguments.build / SWIFT_TESTS).is_file():
         parser.error(f"there is no {arguments.build / SWIFT_TESTS}; 'make test' and 'make build-tests' build the tests")
@@ -105,7 +105,8 @@ def main() -> int:
     if is_filter_idle:
         lines.append(f"error: no test matches '{settings.filter}'; name a target, a suite, a function or a Python file")
     if is_long_stage_left_out:
-        lines.append(f"'make verify' adds the stage {LONG_STAGE.name} and the tests of the proof tools.")
+        names = " and ".join(stage.name for stage in LONG_STAGES)
+        lines.append(f"'make verify' adds the stages {names}, and the tests of the proof tools.")
     lines.append(closing_line(results))
     with settings.log.open("a") as log:
         print(*lines, sep="\n", file=log)

@@ -106,6 +106,7 @@ def _swift_command(stage: SwiftStage, settings: Settings, events: Path) -> list[
 
 def _pytest_command(stage: PytestStage, settings: Settings, events: Path) -> list[str]:
     command = [PYTHON, "-m", "pytest", *stage.folders, "--verbose", "--rootdir=.", "--continue-on-collection-errors"]
+    command += [f"--ignore={folder}" for folder in stage.ignored]
     command += ["-p", "test_runner.pytest_plugin", f"--runner-events={events}", f"--runner-filter={settings.filter}"]
     return command
 

@@ -65,6 +65,7 @@ class PytestStage:
 
     name: str
     folders: tuple[str, ...]
+    ignored: tuple[str, ...] = ()
     limit_seconds: float = 1800
 
 
@@ -86,6 +87,9 @@ def _outside(targets: tuple[str, ...]) -> str:
 LONG_STAGE = SwiftStage(
     "integration-long", excluded=_outside(LONG_SUITES), is_parallel=False, starts_federations=True, limit_seconds=3600
 )
+_LONG_FOLDER = "Tests/EndToEnd/long"
+LONG_PYTEST_STAGE = PytestStage("pytest-long", folders=(_LONG_FOLDER,), limit_seconds=3600)
+LONG_STAGES = (LONG_STAGE, LONG_PYTEST_STAGE)
 
 # A stage is defined by what it leaves out. A second --filter would add to the user's filter instead of narrowing it.
 STAGES: tuple[Stage, ...] = (
@@ -100,5 +104,6 @@ STAGES: tuple[Stage, ...] = (
         starts_federations=True,
     ),
     LONG_STAGE,
-    PytestStage("pytest", folders=("Tests/EndToEnd", "Tests/Tools")),
+    PytestStage("pytest", folders=("Tests/EndToEnd", "Tests/Tools"), ignored=(_LONG_FOLDER,)),
+    LONG_PYTEST_STAGE,
 )

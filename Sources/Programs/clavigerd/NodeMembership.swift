@@ -5,6 +5,7 @@ import KeyOperations
 import KeyReplication
 import Logging
 import Raft
+import Storage
 import Telemetry
 import Topology
 

@@ -2,6 +2,7 @@ import ArgumentParser
 import Backup
 import ClientAPI
 import Files
+import FoundationEssentials
 import Glibc
 import KeyCrypto
 import ObjectStorage
@@ -72,11 +73,11 @@ extension CustodianCommand {
         private func replaceablePath() throws -> String {
             let resolved = realpath(key.text, nil)
             defer { free(resolved) }
-            var status = stat()
-            guard let resolved, stat(resolved, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
+            let path = resolved.map { String(cString: $0) } ?? ""
+            let attributes = try? FileManager.default.attributesOfItem(atPath: path)
+            guard attributes?[.type] as? FileAttributeType == .typeRegular else {
                 throw CommandFailure("\(key.text) is no regular file, so it cannot be replaced")
             }
-            let path = String(cString: resolved)
             guard !TextFile.exists(path + ".new") else {
                 throw CommandFailure("\(path).new is in the way of the new file; move it elsewhere")
             }

@@ -1,0 +1,107 @@
+"""What tests of recoveries and restores do to a federation of topology/three.yaml."""
+
+import shutil
+from typing import Any
+
+from local_federation import Federation, Result, wait_for
+from local_federation.federation import TRUST_DOMAIN
+
+WEST = "eu-west"
+CENTRAL = "eu-central"
+NORTH = "eu-north"
+KEY = "eu/acme/orders"
+APP = f"spiffe://{TRUST_DOMAIN}/workload/app"
+
+
+def insist(federation: Federation, *arguments: str, stdin: bytes = b"") -> Result:
+    """Repeats a command until it succeeds, as after a loss, when nodes need a moment to notice."""
+
+    def attempt() -> Result | None:
+        result = federation.claviger(*arguments, stdin=stdin, check=False)
+        return result if result.code == 0 else None
+
+    return wait_for(f"`claviger {' '.join(arguments)}` succeeds", attempt)
+
+
+def create_key(federation: Federation, key: str = KEY) -> bytes:
+    """Makes a key of the tenant acme, and returns a ciphertext of its name."""
+    federation.allow(placement="eu", tenant="acme", actions=["use", "manage", "destroy", "read"])
+    federation.claviger("key", "create", key)
+    return federation.claviger("encrypt", key, stdin=key.encode()).stdout
+
+
+def issue(federation: Federation, uri: str, folder: str) -> None:
+    federation.claviger("ca", "issue", "--ca", str(federation.directory / "ca"), "--uri", uri, "--out", folder)
+
+
+def launch(federation: Federation, *nodes: str) -> None:
+    """Starts nodes without waiting until they are ready."""
+    federation.claviger("local", "start", *nodes, "--timeout", "1", check=False)
+
+
+def lose(federation: Federation, *nodes: str) -> None:
+    """Kills nodes and removes their disks."""
+    federation.kill(*nodes)
+    for node in nodes:
+        shutil.rmtree(federation.directory / "nodes" / node / "data")
+
+
+def at(federation: Federation, node: str) -> list[str]:
+    """The options that send a call to one node only."""
+    identity = federation.directory / "identities/admin"
+    return ["--endpoint", federation.endpoints()[node], "--identity", str(identity), "--only"]
+
+
+def log_of(federation: Federation, node: str) -> str:
+    return (federation.directory / "nodes" / node / "log").read_text(encoding="utf-8", errors="replace")
+
+
+def await_fence(federation: Federation, node: str) -> None:
+    wait_for(f"{node} knows that it is fenced", lambda: "this node is fenced" in log_of(federation, node))
+
+
+def await_refusal(federation: Federation, words: str, *arguments: str, stdin: bytes = b"") -> None:
+    """Repeats a command until it fails with these words. It must never succeed meanwhile."""
+
+    def is_refused() -> bool:
+        result = federation.claviger(*arguments, "--timeout", "3", stdin=stdin, check=False)
+        assert result.code != 0, result.stdout
+        return words in result.stderr
+
+    wait_for(f"`claviger {' '.join(arguments)}` is refused with '{words}'", is_refused)
+
+
+def await_voters(federation: Federation, group: str, count: int = 3) -> None:
+    """Waits until the group has so many voters, each the present incarnation of its node."""
+
+    def is_whole() -> bool:
+        groups: list[dict[str, Any]] = federation.json("cluster", "status")["groups"]
+        replicas = [replica for row in groups if row["name"] == group for replica in row["replicas"]]
+        return sum(replica["isVoter"] and not replica["node"].startswith("replica-") for replica in replicas) == count
+
+    wait_for(f"{group} has {count} voters", is_whole)
+
+
+def name_custodians(federation: Federation) -> None:
+    members = []
+    for name in ("ann", "bob"):
+        federation.claviger("custodian", "keygen", f"{name}.key")
+        members += ["--custodian", f"spiffe://{TRUST_DOMAIN}/operator/{name}={name}.key.pub"]
+    federation.claviger("backup", "custodians", "eu", "--required", "2", *members)
+    federation.claviger("backup", "destination", "eu", "srv", "--jurisdiction", "EU")
+
+
+def back_up(federation: Federation) -> None:
+    insist(federation, "backup", "create", "eu", "--to", "srv/backups", "--shares", "srv/shares")
+
+
+def release(federation: Federation, node: str) -> list[str]:
+    """Has both custodians release their shares to a node. Returns the arguments of the restore there."""
+    arguments = ["restore", "eu", "--from", "srv/backups", "--node", node]
+    for name in ("ann", "bob"):
+        file = f"{name}.{node}"
+        (federation.folder / file).unlink(missing_ok=True)
+        options = ["--shares", "srv/shares", "--key", f"{name}.key", "--node", node, "--out", file]
+        insist(federation, "custodian", "release", "eu", *options)
+        arguments += ["--share", file]
+    return arguments
