@@ -1,3 +1,4 @@
+import Bytes
 import Files
 import Sovereignty
 package import YAMLGuard
@@ -43,9 +44,15 @@ package struct SealDefinition: Hashable, Sendable {
 
 /// A key in a PKCS #11 token, and the way to it.
 package struct PKCS11Key: Hashable, Sendable {
+    /// The longest id in bytes.
+    static let idLimit = 512
+
     package let module: String
     package let token: String
+    /// The key's CKA_LABEL; empty for any.
     package let label: String
+    /// The key's CKA_ID; empty for any.
+    package let id: [UInt8]
     package let pinFile: String
     /// Variables for the module's process.
     package let environment: [String: String]
@@ -82,7 +89,7 @@ extension SealDefinition {
         guard fields.members.count == 1 else { throw value.error("a seal is one of pkcs11, passphraseFile and escrow") }
         if let file = fields.optional("passphraseFile") { return .passphrase(file: try path(file)) }
         if let file = fields.optional("escrow") { return .escrow(publicKeyFile: try path(file)) }
-        let key = try fields.required("pkcs11").fields("module", "token", "key", "pinFile", "environment")
+        let key = try fields.required("pkcs11").fields("module", "token", "key", "id", "pinFile", "environment")
         var environment: [String: String] = [:]
         for (name, value) in try key.optional("environment")?.members() ?? [] {
             guard !name.isEmpty, !name.utf8.contains(0), !name.utf8.contains(UInt8(ascii: "=")) else {
@@ -90,11 +97,25 @@ extension SealDefinition {
             }
             environment[name] = try text(value, limit: 4096)
         }
+        let module = try path(key.required("module"))
+        let token = try text(key.required("token"), limit: 32)
+        var id: [UInt8] = []
+        if let value = key.optional("id") { id = try Self.id(value) }
+        let needsLabel = id.isEmpty || key.optional("key") != nil
+        let label = needsLabel ? try text(key.required("key"), limit: 255) : ""
         return .pkcs11(
             PKCS11Key(
-                module: try path(key.required("module")), token: try text(key.required("token"), limit: 32),
-                label: try text(key.required("key"), limit: 255), pinFile: try path(key.required("pinFile")),
+                module: module, token: token, label: label, id: id, pinFile: try path(key.required("pinFile")),
                 environment: environment))
+    }
+
+    /// Reads an id as pkcs11-tool prints it, or with the colons of p11tool.
+    private static func id(_ value: YAMLValue) throws(DocumentError) -> [UInt8] {
+        let digits = try text(value, limit: 3 * PKCS11Key.idLimit).filter { $0 != ":" }
+        guard let id = Hexadecimal.decode(digits), (1...PKCS11Key.idLimit).contains(id.count) else {
+            throw value.error("an id has 1 to \(PKCS11Key.idLimit) bytes of two hexadecimal digits each, such as 01ab")
+        }
+        return id
     }
 
     private static func path(_ value: YAMLValue) throws(DocumentError) -> String {

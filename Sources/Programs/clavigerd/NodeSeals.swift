@@ -38,15 +38,20 @@ final class NodeSeals: Sendable {
         }
     }
 
-    /// Opens the control socket of a node that has a seals file. Only the node's user and root can connect.
+    /// Opens the control socket. Only the node's user and root can connect.
     func listen() async throws {
-        guard keyring.settings.sealsPath != nil else { return }
         let server = UnaryServer(
             services: [AsyncUnaryAdapter(SealHandler(seals: self), limit: 8)],
             group: MultiThreadedEventLoopGroup.singleton)
         state.withLock { $0.server = server }
         let path = SealClient(data: keyring.settings.data).socketPath
-        _ = try await server.listen(unixSocket: UnixSocketOptions(path: path, mode: 0o600))
+        do {
+            _ = try await server.listen(unixSocket: UnixSocketOptions(path: path, mode: 0o600))
+        } catch {
+            // A node without a seals file never waits for a command, so it may run where no socket can be made.
+            guard keyring.settings.sealsPath == nil else { throw error }
+            logger.warning("seal commands cannot reach this node", metadata: [LogKey.errorReason: "\(error)"])
+        }
     }
 
     func close() async {
@@ -79,7 +84,12 @@ final class NodeSeals: Sendable {
             }
         }
         for seal in keyring.status where !seal.isEnrolled {
-            logger.warning("seal is not in use until `claviger seal add`", metadata: [LogKey.seal: "\(seal.name)"])
+            // The seal may have been removed because its secret leaked, so adding it is not the only advice.
+            let advice =
+                "if it was removed, take it out of the node's files; "
+                + "if it is new, run `\(keyring.settings.command("add \(seal.name)"))`"
+            logger.warning(
+                "seal is not in use", metadata: [LogKey.seal: "\(seal.name)", LogKey.errorReason: "\(advice)"])
         }
         completing {
             try keyring.attach { [unowned keyring] in
@@ -91,7 +101,6 @@ final class NodeSeals: Sendable {
 
     /// Proves all seals again and again, so that a dead one shows before the next start needs it.
     func watch() async {
-        guard keyring.settings.sealsPath != nil else { return }
         repeat {
             queue.async { [self] in
                 keyring.beginProofs()
@@ -112,8 +121,9 @@ final class NodeSeals: Sendable {
         metrics.observe(MetricName.sealed, help: "1 while the node waits for a seal.") { [keyring] in
             [MetricSample(keyring.isOpen ? 0 : 1)]
         }
-        metrics.observe(MetricName.sealUp, help: "0 for a seal that failed when it was last asked.") { [keyring] in
-            keyring.status.filter(\.isEnrolled).map { MetricSample($0.proof.problem == nil ? 1 : 0, ["seal": $0.name]) }
+        let help = "1 if the seal gave the root key when it was last asked, 0 if not; absent until it is asked."
+        metrics.observe(MetricName.sealUp, help: help) { [keyring] in
+            keyring.status.compactMap { seal in seal.isUp.map { MetricSample($0 ? 1 : 0, ["seal": seal.name]) } }
         }
     }
 

@@ -88,7 +88,8 @@ struct NodeStart: Service {
         } while settings.seals.sealsPath == nil && keyring.isProving && !isStopping
         guard !keyring.isOpen else { return nil }
         return keyring.status.filter(\.isEnrolled).map { seal in
-            let waiting = seal.kind == .escrow ? "it opens by `claviger seal unlock`" : "it has not answered yet"
+            let unlock = settings.seals.command("unlock \(seal.name) --key FILE")
+            let waiting = seal.kind == .escrow ? "it opens by `\(unlock)`" : "it has not answered yet"
             return "seal \(seal.name): \(seal.proof.problem?.description ?? waiting)"
         }.joined(separator: "; ")
     }

@@ -31,7 +31,7 @@ struct SealTests {
             let running = RunningFederation(federation.federation, daemon: Programs.daemon)
             let kept = Array(try await client.encrypt(key: TestFederation.key, plaintext: [7]).ciphertext)
             try await blocking { try token.make() }
-            try await seal("list", files, code: 1, says: "no node with --seals")
+            try await seal("add hsm", files, code: 1, says: "without --seals")
             #expect(try await Shell.run("cd \(files.path); claviger seal keygen a; claviger seal keygen b").code == 0)
             try await federation.underLoad(client, writes: true) {
                 try PrivateFile.write("seals: {}\n", to: files.sealsPath)

@@ -19,7 +19,7 @@ struct SealReferenceTests {
         #expect(Self.refusal(of: example) == nil)
         let known = KeyProbe.keys(in: example, refusal: Self.refusal).compactMap { $0.split(separator: ".").last }
         let listed = page.keys.compactMap { $0.split(separator: ".").last }
-        #expect(Set(known).count == 9 && Set(known).subtracting(listed) == ["seals"])
+        #expect(Set(known).count == 10 && Set(known).subtracting(listed) == ["seals"])
     }
 
     @Test("The packaged file names no seal") func packaged() throws {
@@ -34,6 +34,8 @@ struct SealReferenceTests {
             ("a: {escrow: k}", "seals.a.escrow: 'k' is not an absolute path"), ("A: {escrow: /k}", "a seal's name"),
             ("passphrase: {escrow: /k}", "is taken"), ("a: {pkcs11: {module: /m}}", "'token' is missing"),
             ("a: {pkcs11: {pin: '1234'}}", "seals.a.pkcs11.pin: unknown key"), ("a: {escrow: \"/k\\0\"}", "zero byte"),
+            ("a: {pkcs11: {module: /m, token: t, pinFile: /p}}", "'key' is missing"),
+            ("a: {pkcs11: {module: /m, token: t, id: 1}}", "seals.a.pkcs11.id: an id has"),
         ])
     func mistakes(seals: String, cause: String) {
         #expect(Self.refusal(of: "seals: {\(seals)}")?.contains(cause) == true)

@@ -167,6 +167,25 @@ struct KeyringTests {
         #expect(refusal { _ = try node.keyring() } == .refused)
     }
 
+    @Test func `a keyring that is lost while the node runs is written again`() throws {
+        let node = try SealedNode()
+        try node.configure(["next": node.passphrase("next")])
+        let running = try node.start()
+        try running.put(epoch: 1)
+        try node.restore([[0], [0]])
+        try running.keyring.complete()
+        #expect(try node.start().epochNumbers == [1])
+    }
+
+    @Test func `a proof that is too old does not count`() throws {
+        let node = try SealedNode()
+        node.proofLife = .zero
+        let running = try node.start()
+        running.watch()
+        #expect(running.keyring.status.map(\.isUp) == [false])
+        #expect(running.problem(of: "passphrase")?.description.contains("has not answered") == true)
+    }
+
     @Test func `a keyring that was changed without the root key does not open`() throws {
         let node = try SealedNode()
         try node.configure(["next": node.passphrase("next")])

@@ -34,6 +34,22 @@ struct PKCS11Tests {
         #expect(try !node.keyring().isOpen)
     }
 
+    @Test func `a second key with the label closes no seal, and is not taken by a rotation`() throws {
+        let node = try node()
+        let key = ["--keygen", "--key-type", "aes:32", "--sensitive", "--id"]
+        let token = try node.token("hsm", key: key + ["01"])
+        try node.configure(["hsm": token.definition()])
+        try node.start().put(epoch: 1)
+        let made = try runProgram(
+            "/usr/bin/pkcs11-tool",
+            ["--module", SoftHSM.module, "--login", "--pin", SoftHSM.pin, "--label", "root"] + key + ["02"],
+            environment: ["SOFTHSM2_CONF": "\(token.folder)/softhsm2.conf"])
+        try #require(made.code == 0, "\(made)")
+        try node.start().keyring.rotate()
+        #expect(try node.start().epochNumbers == [1])
+        #expect(try node.folder.bytes("data/secrets/hsm.key-id") == Array("01".utf8))
+    }
+
     @Test func `a session is kept, and comes back after its process or the token was gone`() throws {
         let node = try node()
         let token = try node.token("hsm")

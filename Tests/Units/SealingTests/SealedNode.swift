@@ -31,6 +31,7 @@ final class SealedNode {
     let folder: TemporaryFolder
     var hasPassphrase = true
     var timeout = Duration.seconds(30)
+    var proofLife = Duration.seconds(3600)
     private var keyrings: [Keyring] = []
 
     var path: String { folder.path }
@@ -71,6 +72,7 @@ final class SealedNode {
             data: "\(path)/data", passphrasePath: hasPassphrase ? "\(path)/passphrase" : nil,
             sealsPath: "\(path)/seals.yaml", isProduction: false)
         settings.host = ModuleHost(program: Self.daemon, timeout: timeout)
+        settings.proofLife = proofLife
         let keyring = try Keyring(settings)
         keyrings.append(keyring)
         try keyring.beginOpening()

@@ -10,9 +10,17 @@ extension Keyring {
         try complete()
     }
 
-    /// Completes a change that a failed write has left unfinished, if there is one.
+    /// Completes a change that a failed write has left unfinished, if there is one. It also writes the keyring again if
+    /// a copy was lost or damaged: seals are proved with the one in memory, and a start reads the disk.
     package func complete() throws(SealError) {
-        try writer.withLock { (writer) throws(SealError) in try finish(&writer) }
+        try writer.withLock { (writer) throws(SealError) in
+            if let file = state.withLock({ $0.file }) {
+                let stored = try? KeyringFile.load(from: settings.directory)
+                let isIntact = stored?.file == file && stored?.isMirrored == true
+                if !isIntact { state.withLock { $0.isMirrored = false } }
+            }
+            try finish(&writer)
+        }
     }
 
     /// Adds a seal of the files once it has given the root key back. The others need not answer, so a node whose only
@@ -46,7 +54,10 @@ extension Keyring {
             }
             for name in remaining { seals[name]?.provider.reset() }
             let root = try Self.newRootKey()
-            let slots = try remaining.map { (name) throws(SealError) in try seals.slot(name, for: root) }
+            let present = state.withLock { $0.file }
+            let slots = try remaining.map { (name) throws(SealError) in
+                try seals.slot(name, for: root, replacing: present)
+            }
             try Self.checkOpensAlone(slots)
             do throws(SealError) {
                 if !hasRootKey { try convert(to: Self.newRootKey(), adding: [], seals, &writer) }

@@ -33,6 +33,7 @@ package final class Keyring: Seal, Redacted {
 
     package let name = "keyring"
     package let settings: SealSettings
+    private let createdAt = ContinuousClock.now
     let state: Mutex<State>
     let writer: Mutex<Writer>
     private let observe: @Sendable (_ seal: String, _ problem: SealError?) -> Void
@@ -170,29 +171,54 @@ package final class Keyring: Seal, Redacted {
         do throws(SealError) {
             if let file {
                 guard let slot = file.slots.first(where: { $0.name == name }) else { return }
-                if let root = try seals.get().unwrap(slot) {
+                if let root = try seals.get().unwrap(slot, of: file) {
                     try accept(root, of: file, by: name)
                     proof.provedAt = .now
                 }
             } else if let direct {
-                try Self.prove(direct, among: seals.get())
+                try prove(direct: direct, among: seals.get())
                 proof.provedAt = .now
             }
         } catch {
-            proof.problem = error
+            proof.problem = advising(on: error, of: name)
         }
         // A change that came between has proved the seal itself.
         if state.withLock({ $0.file }) == file { note(proof, of: name) }
     }
 
-    /// Throws unless the passphrase file still has the passphrase that the node was started with.
-    private static func prove(_ direct: any Seal, among seals: SealSet) throws(SealError) {
-        guard direct is PassphraseSeal else { return }
-        guard let passphrase = seals.passphrase else { throw SealError(.unavailable, "its file holds no passphrase") }
+    /// Throws unless the passphrase file, or the development file, still has what the node was started with.
+    private func prove(direct: any Seal, among seals: SealSet) throws(SealError) {
+        let label = PassphraseProvider.label
         let sample = try SealError.catching {
-            try direct.seal(SystemRandom().secret(KeyringFile.rootKeySize), label: PassphraseProvider.label)
+            try direct.seal(SystemRandom().secret(KeyringFile.rootKeySize), label: label)
         }
-        _ = try passphrase.unwrap(sample)
+        if direct is PassphraseSeal {
+            guard let passphrase = seals.passphrase else {
+                throw SealError(.unavailable, "its file holds no passphrase")
+            }
+            _ = try passphrase.open(sample)
+            return
+        }
+        let path = settings.developmentKeyPath
+        // `DevFileSeal` would make a new key in place of a missing one.
+        guard TextFile.exists(path) else { throw SealError(.unavailable, "\(path) is missing") }
+        do throws(CryptoError) {
+            _ = try DevFileSeal(path: path, isProduction: false).unseal(sample, label: label)
+        } catch {
+            guard error == .sealRejected else { throw SealError(.unavailable, "\(error)") }
+            throw SealError(.rejected, "the key in \(path) is not the one that sealed")
+        }
+    }
+
+    /// Adds the next step where a seal has another passphrase or key than the one that sealed. Only an open node can
+    /// rotate, and a rotation suits only a deliberate change.
+    private func advising(on problem: SealError, of name: String) -> SealError {
+        guard problem.code == .rejected else { return problem }
+        var text = "\(problem); put the former one back"
+        if isOpen, name != SealDefinition.developmentName {
+            text += ", or, if the change is intended, run `\(settings.command("rotate"))` before the node restarts"
+        }
+        return SealError(.rejected, text)
     }
 
     private func accept(_ root: SharedSecret, of file: KeyringFile, by name: String) throws(SealError) {
@@ -241,18 +267,30 @@ package final class Keyring: Seal, Redacted {
         state.withLock { state in
             var rows = (state.file?.slots ?? []).map { slot in
                 SealStatus(
-                    name: slot.name, kind: slot.kind, isEnrolled: true, proof: state.proofs[slot.name] ?? .init(),
+                    name: slot.name, kind: slot.kind, isEnrolled: true,
+                    proof: current(state.proofs[slot.name], expires: slot.kind != .escrow),
                     escrow: slot.kind == .escrow ? EscrowWrap(slot.wrapped) : nil)
             }
             if state.file == nil, let direct = state.direct {
                 let isPassphrase = direct is PassphraseSeal
                 let name = isPassphrase ? SealDefinition.passphraseName : SealDefinition.developmentName
-                let proof = state.proofs[name] ?? .init()
+                let proof = current(state.proofs[name], expires: true)
                 rows = [SealStatus(name: name, kind: isPassphrase ? .passphrase : nil, isEnrolled: true, proof: proof)]
             }
             let others = state.seals.seals.map(\.definition).filter { seal in !rows.contains { $0.name == seal.name } }
             return rows + others.map { SealStatus(name: $0.name, kind: $0.kind, isEnrolled: false, proof: .init()) }
         }
+    }
+
+    /// The last proof as it counts now.
+    private func current(_ last: SealStatus.Proof?, expires: Bool) -> SealStatus.Proof {
+        var proof = last ?? .init()
+        let isOverdue = expires && .now - (proof.provedAt ?? createdAt) > settings.proofLife
+        if isOverdue, proof.problem == nil {
+            let seconds = settings.proofLife.components.seconds
+            proof.problem = SealError(.unavailable, "it has not answered for \(seconds) s; check its files and device")
+        }
+        return proof
     }
 }
 
@@ -273,4 +311,10 @@ package struct SealStatus: Sendable {
     package let isEnrolled: Bool
     package let proof: Proof
     package var escrow: EscrowWrap?
+
+    /// Whether it gave the root key when it was last asked. Nil if it was not asked yet, as an escrow seldom is.
+    package var isUp: Bool? {
+        guard proof.problem == nil else { return false }
+        return proof.provedAt == nil ? nil : true
+    }
 }

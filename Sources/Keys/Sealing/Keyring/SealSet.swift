@@ -8,6 +8,8 @@ package struct SealSettings: Sendable {
     package let sealsPath: String?
     package let isProduction: Bool
     package var host = ModuleHost()
+    /// How long a proof counts. A seal whose next proof hangs, as on a dead network disk, is failing after that.
+    package var proofLife = Duration.seconds(120)
 
     package init(data: String, passphrasePath: String?, sealsPath: String?, isProduction: Bool) {
         self.data = data
@@ -20,11 +22,15 @@ package struct SealSettings: Sendable {
     package var directory: String { "\(data)/secrets" }
     /// The key that takes a passphrase's place in development.
     package var developmentKeyPath: String { "\(directory)/dev-seal.key" }
+
+    /// A seal command for advice. It names the data directory, since the default may be another node's.
+    package func command(_ arguments: String) -> String { "claviger seal \(arguments) --data \(data)" }
 }
 
 /// The seals that a node's files name at one moment.
 struct SealSet: Sendable {
     private(set) var seals: [(definition: SealDefinition, provider: any SealProvider)] = []
+    private var hasSealsFile = false
 
     init() {}
 
@@ -35,6 +41,7 @@ struct SealSet: Sendable {
             definitions.insert(
                 SealDefinition(name: SealDefinition.passphraseName, source: .passphrase(file: path)), at: 0)
         }
+        hasSealsFile = settings.sealsPath != nil
         seals = definitions.map { definition in
             former.seals.first { $0.definition == definition } ?? (definition, Self.provider(definition, settings))
         }
@@ -63,22 +70,43 @@ struct SealSet: Sendable {
     var passphrase: PassphraseProvider? { self[SealDefinition.passphraseName]?.provider as? PassphraseProvider }
 
     /// What a slot holds; nil for an escrow.
-    func unwrap(_ slot: KeyringFile.Slot) throws(SealError) -> SharedSecret? {
+    func unwrap(_ slot: KeyringFile.Slot, of file: KeyringFile) throws(SealError) -> SharedSecret? {
         guard let seal = self[slot.name] else {
             throw SealError(.unavailable, "neither the command line nor the seals file says how to reach it")
         }
         guard seal.definition.kind == slot.kind else {
             throw SealError(.rejected, "it was added as \(slot.kind), and is \(seal.definition.kind) in the seals file")
         }
-        return try seal.provider.unwrap(slot.wrapped)
+        return try seal.provider.unwrap(Self.wrappedRoot(slot, of: file))
     }
 
-    /// Wraps the root key, and proves that the seal gives it back.
-    func slot(_ name: String, for root: SharedSecret) throws(SealError) -> KeyringFile.Slot {
-        guard let seal = self[name] else { throw SealError(.refused, "the seals file has no seal \(name)") }
+    private static func wrappedRoot(_ slot: KeyringFile.Slot, of file: KeyringFile) -> WrappedRoot {
+        WrappedRoot(bytes: slot.wrapped, isStored: true) { root in
+            do throws(CryptoError) {
+                _ = try file.open(with: root)
+                return true
+            } catch {
+                return false
+            }
+        }
+    }
+
+    /// Wraps the root key, and proves that the seal gives it back. `file` is the keyring that the new one replaces.
+    func slot(
+        _ name: String, for root: SharedSecret, replacing file: KeyringFile? = nil
+    ) throws(SealError) -> KeyringFile.Slot {
+        guard let seal = self[name] else {
+            let cause = hasSealsFile ? "the seals file has no" : "the node runs without --seals, so no file names the"
+            throw SealError(.refused, "\(cause) seal \(name)")
+        }
+        var former: WrappedRoot?
+        if let file, let slot = file.slots.first(where: { $0.name == name && $0.kind == seal.definition.kind }) {
+            former = Self.wrappedRoot(slot, of: file)
+        }
         do throws(SealError) {
-            let wrapped = try seal.provider.wrap(root)
-            if let back = try seal.provider.unwrap(wrapped), !back.bytes.constantTimeEquals(root.bytes) {
+            let wrapped = try seal.provider.wrap(root, replacing: former)
+            let fresh = WrappedRoot(bytes: wrapped, isStored: false) { $0.bytes.constantTimeEquals(root.bytes) }
+            if let back = try seal.provider.unwrap(fresh), !fresh.isRootKey(back) {
                 throw SealError(.rejected, "it does not give back what it wrapped")
             }
             return KeyringFile.Slot(name: name, kind: seal.definition.kind, wrapped: wrapped)

@@ -4,9 +4,16 @@ import KeyCrypto
 
 /// What a node asks of a module's process.
 enum ModuleOperation: UInt8 {
-    /// With the module's path, the labels of token and key, and the PIN.
+    /// With the module's path, the token's label, 1 if the PIN was refused before or else 0, and the PIN.
     case logIn = 1
-    case encrypt, decrypt
+    /// With a key's handle, its kind, the preferred mechanism or nothing, and the root key.
+    case encrypt
+    /// With a key's handle, and the content of a slot.
+    case decrypt
+    /// With a kind of key, a label and an id. The answer has 8 bytes for each handle.
+    case findKeys
+    /// With a key's handle. The answer is its CKA_ID.
+    case identify
 }
 
 /// The socket between a node and a module's process. Each message is one packet: a tag, then fields.

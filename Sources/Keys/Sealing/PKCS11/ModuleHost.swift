@@ -1,3 +1,5 @@
+import Bytes
+import CPKCS11
 import CPlatform
 import Glibc
 import KeyCrypto
@@ -48,14 +50,35 @@ package struct ModuleHost: Sendable {
     ) throws(SealError) -> [UInt8] {
         switch (ModuleOperation(rawValue: tag), session, fields.count) {
         case (.logIn, nil, 4):
-            let texts = fields.prefix(3).map { String(decoding: $0, as: UTF8.self) }
-            let opened = try TokenSession(module: texts[0], token: texts[1], label: texts[2])
+            let texts = fields.prefix(2).map { String(decoding: $0, as: UTF8.self) }
+            let opened = try TokenSession(module: texts[0], token: texts[1])
             session = opened
-            try opened.logIn(pin: fields[3])
+            try opened.logIn(pin: fields[3], wasRefused: fields[2] == [1])
             return []
-        case (.encrypt, let session?, 1): return try session.encrypt(fields[0])
-        case (.decrypt, let session?, 1): return try session.decrypt(fields[0])
-        default: throw SealError(.refused, "the module's process got a request that it does not know")
+        case (.findKeys, let session?, 3):
+            let keys = try session.keys(of: kind(fields[0]), label: fields[1], id: fields[2])
+            return keys.flatMap { [UInt8](bigEndian: UInt64($0)) }
+        case (.identify, let session?, 1): return session.attribute(CKA_ID, of: try handle(fields[0])) ?? []
+        case (.encrypt, let session?, 4):
+            let former = fields[2].first.flatMap(Mechanism.init)
+            let key = try handle(fields[0])
+            return try session.encrypt(fields[3], under: key, of: kind(fields[1]), preferring: former).encoded
+        case (.decrypt, let session?, 2):
+            return try session.decrypt(TokenCiphertext(parsing: fields[1]), with: handle(fields[0]))
+        default: throw unknownRequest
         }
+    }
+
+    private static let unknownRequest = SealError(.refused, "the module's process got a request that it does not know")
+
+    private static func kind(_ field: [UInt8]) throws(SealError) -> TokenKeyKind {
+        guard let kind = field.first.flatMap(TokenKeyKind.init) else { throw unknownRequest }
+        return kind
+    }
+
+    private static func handle(_ field: [UInt8]) throws(SealError) -> CK_OBJECT_HANDLE {
+        var reader = ByteReader(field)
+        guard let number = reader.integer(UInt64.self) else { throw unknownRequest }
+        return CK_OBJECT_HANDLE(truncatingIfNeeded: number)
     }
 }

@@ -35,7 +35,7 @@ final class ModuleProcess: Sendable {
         while waitpid(pid, nil, 0) < 0, errno == EINTR {}
     }
 
-    /// One request and its answer. After an error the process is of no more use.
+    /// One request and its answer. After an error other than `rejected` the process is of no more use.
     func call(_ operation: ModuleOperation, _ fields: [[UInt8]]) throws(SealError) -> [UInt8] {
         let ended = SealError(.unavailable, "the module's process has ended")
         guard channel.send(operation.rawValue, fields) else { throw ended }

@@ -1,92 +1,126 @@
-import Bytes
 import CPKCS11
 import KeyCrypto
 
-/// How a token encrypts a root key, the preferred way first. The keyring authenticates the result, so a mechanism need
-/// not. The numbers are stored.
-private enum Mechanism: UInt8, CaseIterable {
-    case aesGCM = 1
-    case aesCBC, oaepSHA256, oaepSHA1
-
-    var isSymmetric: Bool { ivSize > 0 }
-
-    var ivSize: Int {
-        switch self {
-        case .aesGCM: 12
-        case .aesCBC: 16
-        case .oaepSHA256, .oaepSHA1: 0
-        }
+/// One way to ask for an encryption.
+private struct Method {
+    /// What the token gets as the IV.
+    enum InitialValue {
+        case random
+        /// A buffer of zeros that the token overwrites, as AWS CloudHSM requires.
+        case zeros
+        /// No buffer. A token that then chooses the IV appends it to its output, as Luna does in FIPS mode.
+        case absent
     }
 
-    /// Lends the mechanism with its parameters. A token that chooses the IV itself writes it into `iv`.
-    func with<Value>(iv: inout [UInt8], _ body: (inout CK_MECHANISM) -> Value) -> Value {
-        func lend(_ type: CK_MECHANISM_TYPE, _ bytes: UnsafeMutableRawBufferPointer) -> Value {
-            var mechanism = CK_MECHANISM(
-                mechanism: type, pParameter: bytes.baseAddress, ulParameterLen: CK_ULONG(bytes.count))
-            return body(&mechanism)
-        }
-        return iv.withUnsafeMutableBufferPointer { iv in
-            switch self {
-            case .aesCBC: return lend(CKM_AES_CBC, UnsafeMutableRawBufferPointer(iv))
-            case .aesGCM:
-                var parameters = CK_GCM_PARAMS(
-                    pIv: iv.baseAddress, ulIvLen: 12, ulIvBits: 96, pAAD: nil, ulAADLen: 0, ulTagBits: 128)
-                return withUnsafeMutableBytes(of: &parameters) { lend(CKM_AES_GCM, $0) }
-            case .oaepSHA256, .oaepSHA1:
-                var parameters = CK_RSA_PKCS_OAEP_PARAMS(
-                    hashAlg: self == .oaepSHA1 ? CKM_SHA_1 : CKM_SHA256,
-                    mgf: self == .oaepSHA1 ? CKG_MGF1_SHA1 : CKG_MGF1_SHA256, source: CKZ_DATA_SPECIFIED,
-                    pSourceData: nil, ulSourceDataLen: 0)
-                return withUnsafeMutableBytes(of: &parameters) { lend(CKM_RSA_PKCS_OAEP, $0) }
-            }
-        }
-    }
+    /// The preferred way comes first.
+    static let all = [
+        Method(mechanism: .aesGCM, iv: .random), Method(mechanism: .aesGCM, iv: .zeros),
+        Method(mechanism: .aesGCM, iv: .absent), Method(mechanism: .aesGCMLongIV, iv: .absent),
+        Method(mechanism: .aesCBC, iv: .random), Method(mechanism: .oaepSHA256, iv: .absent),
+        Method(mechanism: .oaepSHA1, iv: .absent),
+    ]
+
+    let mechanism: Mechanism
+    let iv: InitialValue
 }
 
 extension TokenSession {
-    /// How modules say that they lack a mechanism or one of its parameters.
-    private static let unsupported = [CKR_MECHANISM_INVALID, CKR_MECHANISM_PARAM_INVALID, CKR_ARGUMENTS_BAD]
+    /// Results that are about the device or the session, and say nothing about a mechanism or a key.
+    private static let outages = [
+        CKR_DEVICE_ERROR, CKR_DEVICE_REMOVED, CKR_TOKEN_NOT_PRESENT, CKR_SESSION_CLOSED, CKR_SESSION_HANDLE_INVALID,
+        CKR_USER_NOT_LOGGED_IN,
+    ]
 
-    /// Encrypts by the first mechanism that the token has for the key. Layout: `docs/formats.md`.
-    func encrypt(_ plaintext: [UInt8]) throws(SealError) -> [UInt8] {
-        let secret = try object(of: CKO_SECRET_KEY)
-        let key = if let secret { secret } else { try existing(CKO_PUBLIC_KEY) }
-        var result: CK_RV?
-        for mechanism in Mechanism.allCases where mechanism.isSymmetric == (secret != nil) {
-            var iv = try SealError.catching { try SystemRandom().bytes(mechanism.ivSize) }
-            let outcome = mechanism.with(iv: &iv) {
-                transform(plaintext, &$0, key, begin: functions.C_EncryptInit, finish: functions.C_Encrypt)
+    /// Encrypts in the first way that the token also decrypts. `preferred` is tried before all others.
+    func encrypt(
+        _ plaintext: [UInt8], under key: CK_OBJECT_HANDLE, of kind: TokenKeyKind, preferring preferred: Mechanism?
+    ) throws(SealError) -> TokenCiphertext {
+        let methods = Method.all.filter { $0.mechanism.keyKind == kind }
+        var refusals: [String] = []
+        for method in methods.filter({ $0.mechanism == preferred }) + methods.filter({ $0.mechanism != preferred }) {
+            do throws(SealError) {
+                return try firstThatOpens(encryptions(of: plaintext, under: key, by: method), key, giving: plaintext)
+            } catch {
+                guard error.code == .rejected else { throw error }
+                if !refusals.contains(error.description) { refusals.append(error.description) }
             }
-            if outcome.result == CKR_OK { return [mechanism.rawValue] + iv + outcome.output }
-            result = outcome.result
-            guard let result, Self.unsupported.contains(result) else { break }
         }
-        try Self.check(result, "C_Encrypt")
-        throw SealError(.unavailable, "the token has no mechanism for this key")
+        let needed = kind == .aes ? "encrypting and decrypting by AES-GCM or AES-CBC" : "decrypting by RSA-OAEP"
+        throw SealError(
+            .unavailable, "the token and its key must allow \(needed) (\(refusals.joined(separator: "; ")))")
     }
 
-    func decrypt(_ wrapped: [UInt8]) throws(SealError) -> [UInt8] {
-        var reader = ByteReader(wrapped)
-        guard let mechanism = reader.integer(UInt8.self).flatMap(Mechanism.init),
-            var iv = reader.take(mechanism.ivSize), let ciphertext = reader.take(reader.remaining)
-        else { throw SealError(.rejected, "the root key was wrapped in a way that this program does not know") }
-        let key = try existing(mechanism.isSymmetric ? CKO_SECRET_KEY : CKO_PRIVATE_KEY)
-        let outcome = mechanism.with(iv: &iv) {
-            transform(ciphertext, &$0, key, begin: functions.C_DecryptInit, finish: functions.C_Decrypt)
+    /// Throws `rejected` where the key or the mechanism may be the cause.
+    func decrypt(_ ciphertext: TokenCiphertext, with key: CK_OBJECT_HANDLE) throws(SealError) -> [UInt8] {
+        var iv = ciphertext.iv
+        let outcome = ciphertext.mechanism.with(iv: &iv) {
+            transform(ciphertext.body, &$0, key, begin: functions.C_DecryptInit, finish: functions.C_Decrypt)
         }
-        do throws(SealError) {
-            try Self.check(outcome.result, "C_Decrypt")
-        } catch {
-            throw SealError(error.code, "the key '\(label)' does not open the root key (\(error))")
-        }
+        try Self.checkOperation(outcome.result, "C_Decrypt")
         return outcome.output
     }
 
-    private func existing(_ kind: CK_OBJECT_CLASS) throws(SealError) -> CK_OBJECT_HANDLE {
-        guard let key = try object(of: kind) else {
-            throw SealError(.unavailable, "the token has no AES key or RSA key pair with the label '\(label)'")
+    private func firstThatOpens(
+        _ candidates: [TokenCiphertext], _ key: CK_OBJECT_HANDLE, giving plaintext: [UInt8]
+    ) throws(SealError) -> TokenCiphertext {
+        var failure = SealError(.rejected, "the token does not give back what was encrypted")
+        for candidate in candidates {
+            do throws(SealError) {
+                var back = try decrypt(candidate, with: key)
+                defer { back.wipe() }
+                if back == plaintext { return candidate }
+            } catch {
+                guard error.code == .rejected else { throw error }
+                failure = error
+            }
         }
-        return key
+        throw failure
+    }
+
+    /// Encrypts once, and returns each reading of the output: tokens differ in where they put an IV of their own.
+    private func encryptions(
+        of plaintext: [UInt8], under key: CK_OBJECT_HANDLE, by method: Method
+    ) throws(SealError) -> [TokenCiphertext] {
+        let mechanism = method.mechanism
+        var encryptingKey = key
+        if mechanism.keyKind == .rsa {
+            if let publicKey = try publicKey(of: key) {
+                let body = try SealError.catching {
+                    try publicKey.encrypt(plaintext, digest: mechanism == .oaepSHA1 ? .sha1 : .sha256)
+                }
+                return [TokenCiphertext(mechanism: mechanism, iv: [], body: body)]
+            }
+            guard let half = try publicHalf(of: key) else {
+                throw SealError(.unavailable, "the token shows no public key of RSA-2048, -3072 or -4096 for this key")
+            }
+            encryptingKey = half
+        }
+        var iv: [UInt8] = []
+        switch method.iv {
+        case .random: iv = try SealError.catching { try SystemRandom().bytes(mechanism.ivSize) }
+        case .zeros: iv = [UInt8](repeating: 0, count: mechanism.ivSize)
+        case .absent: break
+        }
+        let outcome = mechanism.with(iv: &iv) {
+            transform(plaintext, &$0, encryptingKey, begin: functions.C_EncryptInit, finish: functions.C_Encrypt)
+        }
+        try Self.checkOperation(outcome.result, "C_Encrypt")
+        var readings = [TokenCiphertext(mechanism: mechanism, iv: iv, body: outcome.output)]
+        let bodySize = plaintext.count + Mechanism.tagSize
+        for gcm in [Mechanism.aesGCM, .aesGCMLongIV] where outcome.output.count == bodySize + gcm.ivSize {
+            let appended = Array(outcome.output[bodySize...])
+            readings.append(TokenCiphertext(mechanism: gcm, iv: appended, body: Array(outcome.output[..<bodySize])))
+        }
+        // A token that used the zeros, or no IV at all, would repeat its IV at the next rotation.
+        return readings.filter { $0.mechanism.keyKind == .rsa || $0.iv.contains { $0 != 0 } }
+    }
+
+    private static func checkOperation(_ result: CK_RV?, _ function: String) throws(SealError) {
+        do throws(SealError) {
+            try check(result, function)
+        } catch {
+            throw SealError(outages.contains { $0 == result } ? .unavailable : .rejected, error.description)
+        }
     }
 
     /// One operation in a single part.

@@ -5,10 +5,9 @@ import Glibc
 struct TokenSession {
     let functions: CK_FUNCTION_LIST
     let handle: CK_SESSION_HANDLE
-    /// The label of the key that is used.
-    let label: String
+    let slot: CK_SLOT_ID
 
-    init(module: String, token: String, label: String) throws(SealError) {
+    init(module: String, token: String) throws(SealError) {
         guard let library = dlopen(module, RTLD_NOW | RTLD_LOCAL) else {
             let reason = dlerror().map { String(cString: $0) } ?? module
             throw SealError(.unavailable, "the module cannot be loaded: \(reason)")
@@ -31,40 +30,12 @@ struct TokenSession {
         try Self.check(functions.C_OpenSession?(slot, CKF_SERIAL_SESSION, nil, nil, &handle), "C_OpenSession")
         self.functions = functions
         self.handle = handle
-        self.label = label
-    }
-
-    func logIn(pin: [UInt8]) throws(SealError) {
-        let result = pin.withUnsafeBufferPointer {
-            functions.C_Login?(handle, CKU_USER, UnsafeMutablePointer(mutating: $0.baseAddress), CK_ULONG($0.count))
-        }
-        if result != CKR_USER_ALREADY_LOGGED_IN { try Self.check(result, "C_Login") }
+        self.slot = slot
     }
 
     func close() {
         _ = functions.C_CloseSession?(handle)
         _ = functions.C_Finalize?(nil)
-    }
-
-    /// The object of this class with the key's label. It is looked up for each use, as handles do not outlive a device.
-    func object(of kind: CK_OBJECT_CLASS) throws(SealError) -> CK_OBJECT_HANDLE? {
-        var (kind, name) = (kind, Array(label.utf8))
-        let result = withUnsafeMutableBytes(of: &kind) { kind in
-            name.withUnsafeMutableBytes { name in
-                var template = [
-                    CK_ATTRIBUTE(type: CKA_CLASS, pValue: kind.baseAddress, ulValueLen: CK_ULONG(kind.count)),
-                    CK_ATTRIBUTE(type: CKA_LABEL, pValue: name.baseAddress, ulValueLen: CK_ULONG(name.count)),
-                ]
-                return functions.C_FindObjectsInit?(handle, &template, 2)
-            }
-        }
-        try Self.check(result, "C_FindObjectsInit")
-        defer { _ = functions.C_FindObjectsFinal?(handle) }
-        var found: [CK_OBJECT_HANDLE] = [0, 0]
-        var count: CK_ULONG = 0
-        try Self.check(functions.C_FindObjects?(handle, &found, 2, &count), "C_FindObjects")
-        guard count < 2 else { throw SealError(.refused, "the token has several keys with the label '\(label)'") }
-        return count == 1 ? found[0] : nil
     }
 
     private static func slot(of token: String, _ functions: CK_FUNCTION_LIST) throws(SealError) -> CK_SLOT_ID {
@@ -90,11 +61,13 @@ struct TokenSession {
 
     /// Throws unless a function was there and succeeded.
     static func check(_ result: CK_RV?, _ function: String) throws(SealError) {
+        guard result == CKR_OK else { throw SealError(.unavailable, describe(result, function)) }
+    }
+
+    /// A function and its result for a message. Nil stands for a function that the module lacks.
+    static func describe(_ result: CK_RV?, _ function: String) -> String {
         let result = result ?? CKR_FUNCTION_NOT_SUPPORTED
-        guard result != CKR_OK else { return }
-        let name = names[result] ?? "0x" + String(result, radix: 16)
-        let isPIN = [CKR_PIN_INCORRECT, CKR_PIN_INVALID, CKR_PIN_LEN_RANGE].contains(result)
-        throw SealError(isPIN ? .wrongPIN : .unavailable, "\(function): \(name)")
+        return "\(function): \(names[result] ?? "0x" + String(result, radix: 16))"
     }
 
     /// The results that operators meet, by the names that their vendors' manuals use.

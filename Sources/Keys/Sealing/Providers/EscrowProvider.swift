@@ -7,7 +7,7 @@ import SwiftASN1
 struct EscrowProvider: SealProvider {
     let path: String
 
-    func wrap(_ root: SharedSecret) throws(SealError) -> [UInt8] {
+    func wrap(_ root: SharedSecret, replacing _: WrappedRoot?) throws(SealError) -> [UInt8] {
         let key = try publicKey()
         do throws(CryptoError) {
             var bytes: [UInt8] = []
@@ -19,9 +19,9 @@ struct EscrowProvider: SealProvider {
     }
 
     /// Checks only that the file still has the key that the root key was wrapped to.
-    func unwrap(_ wrapped: [UInt8]) throws(SealError) -> SharedSecret? {
+    func unwrap(_ wrapped: WrappedRoot) throws(SealError) -> SharedSecret? {
         let present = try SealError.catching { try publicKey().encoded() }
-        guard EscrowWrap(wrapped)?.publicKey == present else {
+        guard EscrowWrap(wrapped.bytes)?.publicKey == present else {
             throw SealError(.rejected, "the key in \(path) is not the one that sealed")
         }
         return nil

@@ -1,3 +1,4 @@
+import Bytes
 import Files
 import Glibc
 import KeyCrypto
@@ -10,6 +11,10 @@ final class PKCS11Provider: SealProvider {
         /// Each with the version of the PIN's file that it is about.
         var session: (process: ModuleProcess, pin: String, since: ContinuousClock.Instant)?
         var refusedPIN: String?
+        /// Whether a command has asked for one more attempt with the refused PIN.
+        var mayRetryPIN = false
+        /// The CKA_ID of the key that last opened the root key, or empty.
+        var keyID: [UInt8]
     }
 
     /// A session outlives a change of the PIN or of the module, which only a new one finds out about.
@@ -20,6 +25,8 @@ final class PKCS11Provider: SealProvider {
     private let host: ModuleHost
     /// A token locks itself after a few wrong PINs, so a refusal is remembered, also by a node that restarts in a loop.
     private let refusalPath: String
+    /// The key's id is kept beside the keyring, which version 0.2 could not read with an id in it.
+    private let keyIDPath: String
     private let state: Mutex<State>
 
     init(_ key: PKCS11Key, named name: String, settings: SealSettings) {
@@ -27,64 +34,88 @@ final class PKCS11Provider: SealProvider {
         host = settings.host
         pin = CredentialFile(path: key.pinFile, data: settings.data, dropsMark: true)
         refusalPath = "\(settings.directory)/\(name).refused-pin"
-        state = Mutex(State(refusedPIN: try? TextFile.read(refusalPath, limit: 256)))
+        keyIDPath = "\(settings.directory)/\(name).key-id"
+        let keyID = (try? TextFile.read(keyIDPath, limit: 2 * PKCS11Key.idLimit)).flatMap(Hexadecimal.decode)
+        state = Mutex(State(refusedPIN: try? TextFile.read(refusalPath, limit: 256), keyID: keyID ?? []))
     }
 
-    func wrap(_ root: SharedSecret) throws(SealError) -> [UInt8] {
+    func wrap(_ root: SharedSecret, replacing former: WrappedRoot?) throws(SealError) -> [UInt8] {
         try pin.checkIsApart()
-        var bytes = root.revealed()
-        defer { bytes.wipe() }
-        return try call(.encrypt, bytes)
+        return try withKeys { (keys) throws(SealError) in try keys.wrap(root, replacing: former) }
     }
 
-    func unwrap(_ wrapped: [UInt8]) throws(SealError) -> SharedSecret? {
-        var bytes = try call(.decrypt, wrapped)
-        return try SealError.catching { SharedSecret(try SecretBytes(wiping: &bytes)) }
+    func unwrap(_ wrapped: WrappedRoot) throws(SealError) -> SharedSecret? {
+        let opened = try withKeys { (keys) throws(SealError) -> (root: SharedSecret, id: [UInt8]) in
+            let found = try keys.open(wrapped)
+            return (found.root, try keys.id(of: found.key))
+        }
+        if wrapped.isStored { remember(keyID: opened.id) }
+        return opened.root
     }
 
     func reset() {
         state.withLock { state in
-            state = State()
-            unlink(refusalPath)
+            state.session = nil
+            state.mayRetryPIN = state.refusedPIN != nil
         }
     }
 
-    private func call(_ operation: ModuleOperation, _ input: [UInt8]) throws(SealError) -> [UInt8] {
-        try state.withLock { (state) throws(SealError) in
+    private func remember(keyID: [UInt8]) {
+        state.withLock { state in
+            guard state.keyID != keyID, keyID.count <= PKCS11Key.idLimit else { return }
+            do throws(LocatedError) {
+                try PrivateFile.write(Hexadecimal.encode(keyID), to: keyIDPath, replacing: true)
+            } catch {
+                // The next proof writes it again. Until then the seal opens by asking every key with the label.
+                return
+            }
+            state.keyID = keyID
+        }
+    }
+
+    private func withKeys<Value: Sendable>(_ body: (TokenKeys) throws(SealError) -> Value) throws(SealError) -> Value {
+        try state.withLock { (state) throws(SealError) -> Value in
             let version = pin.version
-            let refusal = "the token refused the PIN in \(key.pinFile); correct it, or run `claviger seal prove`"
-            guard state.refusedPIN != version else { throw SealError(.wrongPIN, refusal) }
             // A kept session may have ended unseen, so its failure says nothing about the token.
             if let kept = state.session, kept.pin == version, .now - kept.since < Self.sessionLife,
-                let answer = try? kept.process.call(operation, [input])
+                let answer = try? body(TokenKeys(process: kept.process, definition: key, lastID: state.keyID))
             {
                 return answer
             }
             state.session = nil
-            do throws(SealError) {
-                let process = try logIn()
-                let answer = try process.call(operation, [input])
-                state.session = (process, version, .now)
-                return answer
-            } catch {
-                guard error.code == .wrongPIN else { throw error }
-                state.refusedPIN = version
-                do throws(LocatedError) {
-                    try PrivateFile.write(version, to: refusalPath, replacing: true)
-                } catch {
-                    throw SealError(.wrongPIN, "\(refusal); the next start will try it again, as \(error)")
-                }
-                throw SealError(.wrongPIN, refusal)
-            }
+            let process = try logIn(pinVersion: version, &state)
+            let answer = try body(TokenKeys(process: process, definition: key, lastID: state.keyID))
+            state.session = (process, version, .now)
+            return answer
         }
     }
 
-    private func logIn() throws(SealError) -> ModuleProcess {
-        guard let pin = try pin.read() else { throw SealError(.unavailable, "\(key.pinFile) holds no PIN") }
+    private func logIn(pinVersion: String, _ state: inout State) throws(SealError) -> ModuleProcess {
+        let refusal =
+            "the token refused the PIN in \(key.pinFile), and further attempts with it can lock the token; "
+            + "write the right PIN into that file, and the node tries it by itself"
+        let wasRefused = state.refusedPIN == pinVersion
+        guard !wasRefused || state.mayRetryPIN else { throw SealError(.wrongPIN, refusal) }
+        guard let secret = try pin.read() else { throw SealError(.unavailable, "\(key.pinFile) holds no PIN") }
         let process = try ModuleProcess(host, environment: key.environment)
-        var fields = [key.module, key.token, key.label].map { Array($0.utf8) } + [pin.revealed()]
+        var fields = [Array(key.module.utf8), Array(key.token.utf8), [wasRefused ? 1 : 0], secret.revealed()]
         defer { fields[3].wipe() }
-        _ = try process.call(.logIn, fields)
+        do throws(SealError) {
+            _ = try process.call(.logIn, fields)
+        } catch {
+            guard error.code == .wrongPIN else { throw error }
+            state.refusedPIN = pinVersion
+            state.mayRetryPIN = false
+            do throws(LocatedError) {
+                try PrivateFile.write(pinVersion, to: refusalPath, replacing: true)
+            } catch {
+                throw SealError(.wrongPIN, "\(refusal); the next start will try it again, as \(error)")
+            }
+            throw SealError(.wrongPIN, refusal)
+        }
+        if state.refusedPIN != nil { unlink(refusalPath) }
+        state.refusedPIN = nil
+        state.mayRetryPIN = false
         return process
     }
 }

@@ -27,12 +27,15 @@ final class PassphraseProvider: SealProvider {
         return seal
     }
 
-    func wrap(_ root: SharedSecret) throws(SealError) -> [UInt8] {
+    func wrap(_ root: SharedSecret, replacing _: WrappedRoot?) throws(SealError) -> [UInt8] {
         try file.checkIsApart()
         return try SealError.catching { try seal().seal(root.bytes, label: Self.label) }
     }
 
-    func unwrap(_ wrapped: [UInt8]) throws(SealError) -> SharedSecret? {
+    func unwrap(_ wrapped: WrappedRoot) throws(SealError) -> SharedSecret? { try open(wrapped.bytes) }
+
+    /// Opens a sealed record with the passphrase that is in the file now.
+    func open(_ wrapped: [UInt8]) throws(SealError) -> SharedSecret {
         let seal = try seal()
         do throws(CryptoError) {
             return SharedSecret(try seal.unseal(wrapped, label: Self.label))

@@ -4,10 +4,11 @@ import KeyCrypto
 
 /// Protects a node's root key by something that is not on the node's disk. Calls block, and may come from any thread.
 protocol SealProvider: Sendable {
-    func wrap(_ root: SharedSecret) throws(SealError) -> [UInt8]
+    /// Wraps a root key. `former` is what the seal holds so far, and nil for a seal that is being added.
+    func wrap(_ root: SharedSecret, replacing former: WrappedRoot?) throws(SealError) -> [UInt8]
 
     /// What was wrapped; the caller checks that it is the root key. Nil where only a person can unwrap.
-    func unwrap(_ wrapped: [UInt8]) throws(SealError) -> SharedSecret?
+    func unwrap(_ wrapped: WrappedRoot) throws(SealError) -> SharedSecret?
 
     /// Has the next use begin as a start would, even with a secret that was refused.
     func reset()
@@ -15,6 +16,15 @@ protocol SealProvider: Sendable {
 
 extension SealProvider {
     func reset() {}
+}
+
+/// A root key under one seal.
+struct WrappedRoot {
+    let bytes: [UInt8]
+    /// False while the keyring on disk does not have it yet.
+    let isStored: Bool
+    /// Tells the root key from what a wrong key makes of the bytes.
+    let isRootKey: (SharedSecret) -> Bool
 }
 
 /// A file with a passphrase or a PIN.

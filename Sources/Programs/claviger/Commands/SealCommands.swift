@@ -10,7 +10,7 @@ import UnaryGRPC
 struct SealCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "seal", abstract: "Shows and changes what protects the secrets of the node on this machine.",
-        discussion: "Run it as root or as the node's user. The node must have been started with --seals.",
+        discussion: "Run it as root or as the node's user.",
         subcommands: [List.self, Add.self, Prove.self, Remove.self, Rotate.self, Keygen.self, Unlock.self])
 
     struct List: AsyncParsableCommand {
@@ -55,6 +55,8 @@ struct SealCommand: ParsableCommand {
             guard failing.isEmpty else {
                 throw CommandFailure("not proved: \(failing.map(\.name).joined(separator: ", "))")
             }
+            // A new node that waits for its seals has none to prove yet.
+            guard !answer.sealed else { throw CommandFailure("not proved: the node is sealed, and its log says why") }
         }
     }
 
@@ -106,8 +108,10 @@ struct SealOptions: ParsableArguments {
     ) async throws -> Claviger_V1_SealResponse {
         let client = SealClient(data: data)
         guard access(client.socketPath, W_OK) == 0 else {
-            let advice = errno == EACCES ? "run this as root or as the node's user" : "no node with --seals runs there"
-            throw CommandFailure("\(client.socketPath): \(SystemError.phrase); \(advice)")
+            let code = errno
+            let absence = "no node runs there, or one of version 0.2 or older without --seals; check --data"
+            let advice = code == EACCES ? "run this as root or as the node's user" : absence
+            throw CommandFailure("\(client.socketPath): \(SystemError.phrase(for: code)); \(advice)")
         }
         var request = Claviger_V1_SealRequest()
         (request.names, request.rootKey) = (names, Data(rootKey))
