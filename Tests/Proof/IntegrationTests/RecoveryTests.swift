@@ -48,6 +48,29 @@ struct RecoveryTests {
         }
     }
 
+    @Test("A client that knows a recovery is refused by old disks that have not heard of it")
+    func informedClient() async throws {
+        try await TestFederation.run(of: TestFederation.holders) { federation, client in
+            let shell = OperatorShell(federation: federation)
+            try await federation.completeUpgrade(client)
+            for node in lost { #expect(try federation.process(node).crash()) }
+            try await shell.insist("claviger placement recover --directory --yes")
+            try await shell.insist(recover)
+            // The client asks for the federation every two seconds while a node cannot be reached.
+            try await Task.sleep(for: .seconds(10))
+            #expect(try federation.process("eu-central").crash())
+            for node in lost { try await federation.start(node, untilReady: false) }
+            try await shell.insist("claviger encrypt \(TestFederation.key) <<< uninformed")
+
+            for node in lost {
+                let refusal = await #expect(throws: ClientError.self) {
+                    try await client.encrypt(key: TestFederation.key, plaintext: [1], at: node, timeout: .seconds(5))
+                }
+                #expect(refusal?.code == .stale)
+            }
+        }
+    }
+
     /// Leaves good signatures of ann and bob.
     private func expectRefusals(_ shell: OperatorShell) async throws {
         try await shell.run(

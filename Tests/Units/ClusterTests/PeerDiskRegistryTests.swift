@@ -43,6 +43,29 @@ struct PeerDiskRegistryTests {
         #expect(disks.judge(Self.hello(1, disk: 1)).refusal?.isForOtherDisk == false)
     }
 
+    @Test("Only the disk that was given up is fenced, not the new one of a federation that was set up anew")
+    func fencesOneDisk() {
+        directory.name(1, disk: 1)
+        _ = disks.judge(Self.hello(1, disk: 1))
+        directory.name(2, disk: 2)
+        #expect(disks.judge(Self.hello(1, disk: 1)).refusal?.isFence == true)
+        #expect(disks.judge(Self.hello(1, disk: 3)).refusal?.isFence == false)
+    }
+
+    @Test("A removed node and a disk from before a restore are fenced, in words that read back")
+    func formerMembers() throws {
+        var knowledge = PeerDiskRegistry.Directory { _ in nil }
+        knowledge.isSuperseded = { $0.first == 4 }
+        knowledge.removedNode = { $0 == "n7" ? 7 : nil }
+        disks.consult(knowledge)
+        for refusal in [disks.judge(Self.hello(3, disk: 4)).refusal, disks.judge(formerNode: "n7")] {
+            let refusal = try #require(refusal)
+            #expect(refusal.isFence && DiskRefusal(refusal.text) == refusal)
+        }
+        #expect(disks.judge(formerNode: "n8") == nil)
+        #expect(disks.judge(Self.hello(1, disk: 1)).refusal == nil)
+    }
+
     @Test("A disk that the directory does not name is turned away though nobody here met the other one")
     func unnamed() {
         directory.name(1, disk: 1)

@@ -64,12 +64,8 @@ package final class PeerDiskRegistry: Sendable {
     /// As above, with all that the directory knows.
     package func consult(_ directory: Directory) { state.withLock { $0.directory = directory } }
 
-    /// The store of the latest incarnation of a node that this node has met.
-    package func lastStore(of node: UInt16) -> [UInt8]? {
-        state.withLock { state in
-            state.incarnations[node].flatMap { state.stores[ReplicaID(node: node, incarnation: $0)] }
-        }
-    }
+    /// The store that a replica had when this node met it.
+    package func store(of replica: ReplicaID) -> [UInt8]? { state.withLock { $0.stores[replica] } }
 
     /// What a node is told that has no place in the federation under this name; nil if it never had one.
     package func judge(formerNode name: String) -> DiskRefusal? {

@@ -48,7 +48,7 @@ extension FederationService {
             throw KMSError(
                 .invalidKeyState, "node \(node.name) is not fenced: start it, and it goes on with its stores")
         }
-        guard let store = service.cluster.peerDisks.lastStore(of: node.number) else {
+        guard let store = service.cluster.peerDisks.formerStores(of: node).last else {
             throw KMSError(
                 .invalidKeyState,
                 "node \(service.node) has never met the disk of \(node.name): ask an older node with --endpoint and --only"
@@ -62,7 +62,9 @@ extension FederationService {
     private func nextIncarnation(
         of present: DirectoryNode, with store: [UInt8]?, in context: RequestContext
     ) async throws(KMSError) -> DirectoryNode {
-        if present.incarnation > 1, !present.hasJoined, store ?? present.storeID == present.storeID { return present }
+        let isOffered = present.incarnation > 1 && !present.hasJoined
+        let isSameOffer = store.map { $0 == present.storeID } ?? !service.isReturningWithStores(present)
+        if isOffered, isSameOffer { return present }
         guard present.incarnation < .max else {
             throw KMSError(.quotaExceeded, "node \(present.name) was replaced too often")
         }
@@ -73,5 +75,19 @@ extension FederationService {
         node.sealingKey = []
         _ = try await controller.propose(.renewNode(node), principal: context.principal, deadline: context.deadline)
         return node
+    }
+}
+
+extension KeyService {
+    /// Whether a fenced node may come back with the disk that it had, and has not registered yet.
+    func isReturningWithStores(_ node: DirectoryNode) -> Bool {
+        !node.hasJoined && node.incarnation > 1 && cluster.peerDisks.formerStores(of: node).contains(node.storeID)
+    }
+}
+
+extension PeerDiskRegistry {
+    /// The stores of the node's earlier incarnations that this node has met.
+    fileprivate func formerStores(of node: DirectoryNode) -> [[UInt8]] {
+        (1..<node.incarnation).compactMap { store(of: ReplicaID(node: node.number, incarnation: $0)) }
     }
 }

@@ -34,6 +34,11 @@ struct SurvivorSurvey {
                 if !log.isFenced { working.append(replica) }
             } else if let log, log.isLeader {
                 throw KMSError(.invalidKeyState, "\(name) has a leader at node \(node), and needs no recovery")
+            } else if log == nil, let entry, service.isReturningWithStores(entry) {
+                throw KMSError(
+                    .invalidKeyState,
+                    "node \(node) is coming back with its stores, which may be ahead: wait for it, or give them up "
+                        + "with `claviger node rejoin \(node)`")
             } else if members.voters.contains(replica) || members.votersOutgoing.contains(replica) {
                 guard present != replica || !cluster.network.isConnected(to: replica) else {
                     throw KMSError(

@@ -31,7 +31,7 @@ package struct PlacementMaterial: Sendable {
     private static func files(in data: String) throws -> [String] {
         try FileManager.default.subpathsOfDirectory(atPath: data).sorted().filter { path in
             var isDirectory = false
-            return !path.hasPrefix("audit/") && path != "store/reserve"
+            return !path.hasPrefix("audit/") && !["store/reserve", "control.sock"].contains(path)
                 && FileManager.default.fileExists(atPath: "\(data)/\(path)", isDirectory: &isDirectory) && !isDirectory
         }
     }
