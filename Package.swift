@@ -65,6 +65,7 @@ let package = Package(
         .target(name: "Sovereignty"),
         .target(name: "Addressing"),
         .target(name: "Files"),
+        .target(name: "HTTPClient", dependencies: ["Addressing", nio, nioHTTP1, nioPosix, nioSSL]),
         .target(name: "SQLite", dependencies: ["CSQLite"]),
         .target(
             name: "UnaryGRPC",
@@ -80,7 +81,7 @@ let package = Package(
         .target(name: "Telemetry", dependencies: [logging]),
         // The archive, since machines that run programs need not have the library.
         .target(name: "YAMLGuard", dependencies: ["CYAML"], linkerSettings: [.linkedLibrary(":libyaml.a")]),
-        .target(name: "ObjectStorage", dependencies: ["Files", crypto, nio, nioHTTP1, nioPosix, nioSSL]),
+        .target(name: "ObjectStorage", dependencies: ["Files", "HTTPClient", crypto, nio, nioHTTP1, nioPosix, nioSSL]),
         .target(name: "ProgramSupport", dependencies: [arguments]),
 
         // 2: formats, cryptography, audit, the federation as files
@@ -213,7 +214,7 @@ let package = Package(
                 "Bytes", "Addressing", "Files", "UnaryGRPC", "ClientAPI", "ProgramSupport", "Topology", "Identity",
                 "Authority", "LocalDeployment", "Verification", "Sovereignty", "Telemetry", "Enrollment", "Signer",
                 "KeyCrypto", "SealControl", "AuditFormats", "Backup", "Compliance", "KeyModel", "ObjectStorage", nio,
-                protobuf, logging, arguments, asn1, nioPosix, nioSSL,
+                protobuf, logging, arguments, asn1, nioPosix, nioSSL, "HTTPClient", nioHTTP1,
             ]),
         .executableTarget(
             name: "claviger-kms-plugin",
@@ -358,8 +359,9 @@ let package = Package(
 // The folder of each target. An arrow between rooms points to one that stands above it here.
 let rooms: KeyValuePairs = [
     "Sources/Support": [
-        "Addressing", "Bytes", "CPlatform", "CSQLite", "CYAML", "Files", "ObjectStorage", "ProgramSupport", "SQLite",
-        "Telemetry", "UnaryGRPC", "YAMLGuard",
+        "Addressing", "Bytes", "CPlatform", "CSQLite", "CYAML", "Files", "HTTPClient", "ObjectStorage",
+        "ProgramSupport",
+        "SQLite", "Telemetry", "UnaryGRPC", "YAMLGuard",
     ],
     "Sources/Federation": ["Authority", "Identity", "LocalDeployment", "Sovereignty", "Topology", "Verification"],
     "Sources/Consensus": ["CRocksDB", "Cluster", "Peering", "Raft", "Storage", "Wire"],
