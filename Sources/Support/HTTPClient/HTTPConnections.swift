@@ -1,41 +1,65 @@
+import Addressing
 import NIOCore
-import NIOHTTP1
+package import NIOHTTP1
 import NIOPosix
-import NIOSSL
+package import NIOSSL
 import Synchronization
 
-struct HTTPAnswer: Sendable {
-    let head: HTTPResponseHead
-    var body: [UInt8] = []
+/// Where an HTTP server listens.
+package protocol HTTPEndpoint {
+    var usesTLS: Bool { get }
+    /// A name or an address, without the brackets of an IPv6 address.
+    var host: String { get }
+    var port: Int { get }
 }
 
-enum HTTPFailure: Error {
+/// A server's whole answer to one request.
+package struct HTTPAnswer: Sendable {
+    package let head: HTTPResponseHead
+    package var body: [UInt8] = []
+}
+
+/// Why an exchange has no answer, where neither the socket nor TLS has an error of its own.
+package enum HTTPFailure: Error {
     case tooLarge, tooSlow, closed
 }
 
 /// HTTP/1.1 to one server, over connections that are kept. It follows no redirect: the location names the place.
-final class HTTPConnections: Sendable {
-    private let endpoint: S3Endpoint
+package final class HTTPConnections: Sendable {
+    private let endpoint: any HTTPEndpoint & Sendable
     private let tls: NIOSSLContext?
+    private let requiresCloseNotify: Bool
     private let idle = Mutex<[any Channel]>([])
 
     /// - Parameter authorities: a PEM file to trust in place of the system's authorities.
-    init(endpoint: S3Endpoint, authorities: String?) throws {
-        self.endpoint = endpoint
-        guard endpoint.usesTLS else {
-            tls = nil
-            return
+    package convenience init(endpoint: any HTTPEndpoint & Sendable, authorities: String?) throws {
+        var tls: NIOSSLContext?
+        if endpoint.usesTLS {
+            var configuration = TLSConfiguration.makeClientConfiguration()
+            configuration.minimumTLSVersion = .tlsv12
+            if let authorities {
+                configuration.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(authorities))
+            }
+            tls = try NIOSSLContext(configuration: configuration)
         }
-        var configuration = TLSConfiguration.makeClientConfiguration()
-        configuration.minimumTLSVersion = .tlsv12
-        if let authorities { configuration.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(authorities)) }
-        tls = try NIOSSLContext(configuration: configuration)
+        self.init(endpoint: endpoint, tls: tls, requiresCloseNotify: true)
+    }
+
+    /// - Parameters:
+    ///   - tls: nil for cleartext.
+    ///   - requiresCloseNotify: whether an answer without a stated length needs TLS's closing message, which proves
+    ///     that the body is whole. Many small servers never send it.
+    package init(endpoint: any HTTPEndpoint & Sendable, tls: NIOSSLContext?, requiresCloseNotify: Bool) {
+        self.endpoint = endpoint
+        self.tls = tls
+        self.requiresCloseNotify = requiresCloseNotify
     }
 
     deinit { for channel in idle.withLock({ $0 }) { channel.close(promise: nil) } }
 
+    /// Sends one request and returns its answer.
     /// - Parameter limit: the most bytes of an answer's body.
-    func exchange(_ head: HTTPRequestHead, body: [UInt8], limit: Int) async throws -> HTTPAnswer {
+    package func exchange(_ head: HTTPRequestHead, body: [UInt8], limit: Int) async throws -> HTTPAnswer {
         let kept = idle.withLock { channels in
             channels.removeAll { !$0.isActive }
             return channels.popLast()
@@ -62,21 +86,23 @@ final class HTTPConnections: Sendable {
         }
     }
 
-    func close() {
+    /// Closes the connections that are kept.
+    package func close() {
         for channel in idle.withLock({ Swift.exchange(&$0, with: []) }) { channel.close(promise: nil) }
     }
 
     private func connect() async throws -> any Channel {
         try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connectTimeout(.seconds(10))
-            .channelInitializer { [tls, endpoint] channel in
+            .channelInitializer { [tls, endpoint, requiresCloseNotify] channel in
                 channel.eventLoop.makeCompletedFuture {
                     let pipeline = channel.pipeline.syncOperations
                     if let tls {
-                        let name = endpoint.isAddress ? nil : endpoint.host
+                        // An address is compared with the certificate, but is no name for the handshake.
+                        let name = HostKind(endpoint.host) == .name ? endpoint.host : nil
                         try pipeline.addHandler(NIOSSLClientHandler(context: tls, serverHostname: name))
                     }
                     try pipeline.addHTTPClientHandlers()
-                    try pipeline.addHandler(HTTPExchangeHandler())
+                    try pipeline.addHandler(HTTPExchangeHandler(requiresCloseNotify: requiresCloseNotify))
                 }
             }
             .connect(host: endpoint.host, port: endpoint.port).get()
@@ -91,12 +117,15 @@ private final class HTTPExchangeHandler: ChannelInboundHandler {
     /// 50 kB a second.
     private static let nanosecondsPerByte: Int64 = 20_000
 
+    private let requiresCloseNotify: Bool
     private var promise: EventLoopPromise<HTTPAnswer>?
     private var answer: HTTPAnswer?
     private var failure: (any Error)?
     private var limit = 0
     private var deadline = NIODeadline.now()
     private var timer: Scheduled<Void>?
+
+    init(requiresCloseNotify: Bool) { self.requiresCloseNotify = requiresCloseNotify }
 
     func send(
         _ head: HTTPRequestHead, body: [UInt8], limit: Int, over channel: any Channel
@@ -130,6 +159,7 @@ private final class HTTPExchangeHandler: ChannelInboundHandler {
     func channelInactive(context: ChannelHandlerContext) { fail(HTTPFailure.closed) }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        if case NIOSSLError.uncleanShutdown = error, !requiresCloseNotify { return }
         fail(error)
         context.close(promise: nil)
     }

@@ -1,0 +1,3 @@
+import HTTPClient
+
+extension S3Endpoint: HTTPEndpoint {}
