@@ -2,6 +2,7 @@ import Crypto
 import Files
 import FoundationEssentials
 import Glibc
+import HTTPClient
 import NIOCore
 import NIOHTTP1
 import NIOPosix
