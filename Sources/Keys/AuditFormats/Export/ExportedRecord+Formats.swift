@@ -1,5 +1,6 @@
 import Addressing
 import Bytes
+import KeyModel
 
 extension ExportedRecord {
     /// An RFC 5424 message of the facility `log audit` whose text is the JSON line. It has no structured data, which
@@ -17,9 +18,20 @@ extension ExportedRecord {
             + "\(field(record.action, limit: 32)) - \(message)"
     }
 
+    /// The syslog messages that carry a text in ASCII: one, or its parts if that would have more than `limit` bytes.
+    package func syslog(carrying message: String, limit: Int) -> [String] {
+        let whole = syslog(carrying: message)
+        guard whole.utf8.count > limit else { return [whole] }
+        let room = limit - syslog(carrying: "").utf8.count
+        return RecordPart.split(message, of: self, limit: room).map { syslog(carrying: $0.json) }
+    }
+
     /// An event of the class API Activity (6003) of OCSF 1.3.0.
     package var ocsf: String {
         let isDone = record.outcome == .done
+        let activity = OCSFActivity(of: record)
+        // Unknown, Success and Failure. A change whose outcome is unknown may have been made.
+        let status = record.outcome == AuditOutcome(.outcomeUnknown) ? 0 : isDone ? 1 : 2
         let product: JSONText = ["name": "Claviger", "vendor_name": "Claviger"]
         let metadata: JSONText = [
             "version": "1.3.0", "product": product, "log_name": JSONText(log), "sequence": JSONText(sequence),
@@ -31,27 +43,15 @@ extension ExportedRecord {
         let actor: JSONText = user == nil ? ["app_name": "clavigerd"] : ["user": user]
         let destination: JSONText = ["name": JSONText(record.node), "zone": JSONText(record.region)]
         let event: JSONText = [
-            "category_uid": 6, "class_uid": 6003, "activity_id": JSONText(activity.id),
-            "activity_name": JSONText(activity.name), "type_uid": JSONText(600_300 + activity.id),
+            "category_uid": 6, "class_uid": 6003, "activity_id": JSONText(activity.rawValue),
+            "activity_name": JSONText(activity.caption ?? record.action),
+            "type_uid": JSONText(600_300 + activity.rawValue),
             "time": JSONText(record.time / 1_000_000), "severity_id": JSONText(isDone ? 1 : 2),
-            "status_id": JSONText(isDone ? 1 : 2), "status_code": JSONText(record.outcome.rawValue),
+            "status_id": JSONText(status), "status_code": JSONText(record.outcome.rawValue),
             "message": JSONText(unlessEmpty: record.effect), "metadata": metadata, "api": api, "actor": actor,
             "src_endpoint": sourceEndpoint, "dst_endpoint": destination, "resources": resources, "unmapped": unmapped,
         ]
         return event.text
-    }
-
-    /// Uses of keys are none of the class's four activities; for `Other` it wants the source's own word.
-    private var activity: (id: Int, name: String) {
-        switch String(record.action.prefix { $0.isLowercase }) {
-        case "create", "import": (1, "Create")
-        case "describe", "list", "get", "read", "explain", "export": (2, "Read")
-        case "rotate", "disable", "enable", "tag", "put", "set", "apply", "manage", "deactivate", "compromise",
-            "schedule", "cancel", "transfer", "approve":
-            (3, "Update")
-        case "destroy", "revoke", "prune": (4, "Delete")
-        default: (99, record.action)
-        }
     }
 
     private var sourceEndpoint: JSONText {

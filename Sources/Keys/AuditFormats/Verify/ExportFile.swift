@@ -6,20 +6,24 @@ package enum ExportFile {
     /// Above the longest record with every byte escaped.
     private static let lineLimit = 1 << 20
 
-    /// Gives the body every record in the order of the file. Throws at the first line that is none.
+    /// Gives the body every record in the order of the file. Throws at the first line that is none. A record that
+    /// a syslog collector got in parts stands where its parts are complete.
     package static func read(_ path: String, _ body: (ExportedRecord) -> Void) throws {
         var number = 0
+        var parts = RecordAssembler()
         try lines(of: path) { line in
             number += 1
             var line = line.last == UInt8(ascii: "\r") ? line.dropLast() : line
             if number == 1, line.starts(with: [0xEF, 0xBB, 0xBF]) { line = line.dropFirst(3) }
             guard !line.isEmpty else { return }
-            guard let record = ExportedRecord(json: Array(line)) else {
-                throw LocatedError(
-                    "\(path): line \(number)", "is not a record as `audit export --format json` writes it")
+            if let record = ExportedRecord(json: Array(line)) { return body(record) }
+            let place = "\(path): line \(number)"
+            guard let part = RecordPart(json: Array(line)) else {
+                throw LocatedError(place, "is not a record as `audit export --format json` writes it")
             }
-            body(record)
+            if let record = try parts.add(part, at: place) { body(record) }
         }
+        try parts.finish(path)
     }
 
     private static func lines(of path: String, _ body: (ArraySlice<UInt8>) throws -> Void) throws {
