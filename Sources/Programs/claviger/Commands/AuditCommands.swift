@@ -1,4 +1,3 @@
-import Addressing
 import ArgumentParser
 import AuditFormats
 import ClientAPI
@@ -73,73 +72,79 @@ struct AuditCommand: ParsableCommand {
                 var follower = AuditFollower(
                     client: client, request: selection.conditions.request,
                     destination: ConsoleDestination(format: selection.format))
-                try await follower.catchUp(with: try await selection.scope.sources(by: client))
+                try await follower.catchUp(with: try await selection.scope.sources(by: client)).finish()
             }
         }
     }
 
     struct Export: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "export", abstract: "Writes all records to standard output, a file or a syslog collector.")
+            commandName: "export", abstract: "Writes all records to standard output, a file or a collector.")
 
         @OptionGroup var scope: AuditScope
         @Option(help: "One that the destination is under, repeated for all of them.") var jurisdiction: [String] = []
-        @Option(help: "One record a line. Only json can be verified.") var format = AuditFormat.json
-        @Option(help: "The file to write, or with --cursor to continue.") var file: String?
-        @Option(help: ArgumentHelp("The collector to send to.", valueName: "host:port")) var syslog: String?
-        @Option(help: ArgumentHelp("The authorities of the collector.", valueName: "file")) var syslogCa: String?
-        @Option(help: ArgumentHelp("Has cert.pem and key.pem for the collector.", valueName: "dir"))
-        var syslogIdentity: String?
-        @Flag(help: "Sends to the collector without TLS.") var syslogPlain = false
+        @OptionGroup var target: ExportTarget
         @Option(help: ArgumentHelp("Keeps how far records were delivered.", valueName: "file")) var cursor: String?
         @Flag(help: "Goes on with new records; needs --cursor.") var follow = false
-        @Option(help: ArgumentHelp("Gets the lag, as Prometheus text.", valueName: "file")) var metrics: String?
+        @Option(help: ArgumentHelp("Gets the exporter's state, as Prometheus text.", valueName: "file"))
+        var metrics: String?
 
         func validate() throws {
             try scope.require()
-            let rules = [
-                (!jurisdiction.isEmpty, "--jurisdiction is needed: records stay where their placement allows"),
-                (!follow || cursor != nil, "--follow needs --cursor"),
-                (file == nil || syslog == nil, "--file and --syslog exclude each other"),
-                (syslog == nil || syslogPlain == (syslogCa == nil), "--syslog needs --syslog-ca or --syslog-plain"),
-                (syslog != nil || syslogCa == nil && !syslogPlain, "--syslog-ca and --syslog-plain need --syslog"),
-                (syslogIdentity == nil || syslogCa != nil, "--syslog-identity needs --syslog-ca"),
-                (syslog == nil || format != .text, "a collector gets json or ocsf"),
-            ]
-            if let broken = rules.first(where: { !$0.0 }) { throw ValidationError(broken.1) }
+            guard !jurisdiction.isEmpty else {
+                throw ValidationError("--jurisdiction is needed: records stay where their placement allows")
+            }
+            guard !follow || cursor != nil else { throw ValidationError("--follow needs --cursor") }
         }
 
         func run() async throws {
-            if let cursor { try Self.lock(cursor) }
+            // The metrics belong to the exporter that has the lock.
+            let lockFailure = try cursor.flatMap(Self.lock)
+            let asked = AuditSource(node: scope.node ?? "", placement: scope.placement ?? "")
+            let state = try ExportMetrics(path: metrics, asked: asked)
+            let failures: SourceFailures
+            do {
+                if let lockFailure { throw lockFailure }
+                failures = try await export(reportingTo: state)
+            } catch {
+                state.noteExit()
+                do { try state.write() } catch { Console.complain("claviger: \(error)") }
+                throw error
+            }
+            try state.write()
+            try failures.finish()
+        }
+
+        private func export(reportingTo state: ExportMetrics) async throws -> SourceFailures {
             var place = try cursor.map(AuditCursor.init(reading:)) ?? AuditCursor()
-            try await scope.federation.use { client in
+            return try await scope.federation.use { client in
                 let sources = try await scope.sources(by: client)
-                let destination = try destination(resuming: place.file)
+                state.report(on: sources)
+                let isTracked = cursor != nil || metrics != nil
+                let destination = try target.destination(resuming: place.file, isTracked: isTracked)
                 // A crash in the first delivery must find the file accounted for.
                 place.file = destination.end
                 if let cursor { try place.write(to: cursor) }
+                if target.syslog != nil { Console.complain("claviger: \(ExportTarget.syslogCaveat)") }
                 var request = AuditSource.Request()
                 request.jurisdictions = jurisdiction
                 var follower = AuditFollower(client: client, request: request, destination: destination)
-                (follower.cursor, follower.cursorPath, follower.metricsPath) = (place, cursor, metrics)
-                try await follow ? follower.follow(scope, from: sources) : follower.catchUp(with: sources)
+                follower.cursor = place
+                follower.cursorPath = cursor
+                follower.metrics = state
+                guard follow else { return try await follower.catchUp(with: sources) }
+                try await follower.follow(scope, from: sources)
+                return SourceFailures()
             }
         }
 
-        private func destination(resuming end: AuditCursor.FileEnd?) throws -> any AuditDestination {
-            if let file { return try FileDestination(file, format: format, resuming: end) }
-            guard let syslog else { return ConsoleDestination(format: format) }
-            let collector = try ClientEndpoint(typed: syslog, in: "--syslog")
-            return try SyslogDestination(
-                HostPort(host: collector.host, port: collector.port), format: format, authorities: syslogCa,
-                identity: syslogIdentity)
-        }
-
         /// Until the process ends: two exporters with one cursor would each skip what the other delivered.
-        private static func lock(_ cursor: String) throws {
+        /// Throws if another exporter has the lock, and returns any other failure.
+        private static func lock(_ cursor: String) throws -> LocatedError? {
             let file = open(cursor + ".lock", O_CREAT | O_RDWR | O_CLOEXEC, 0o600)
-            guard file >= 0 else { throw LocatedError(cursor, "cannot be locked: \(SystemError.phrase)") }
+            guard file >= 0 else { return LocatedError(cursor, "cannot be locked: \(SystemError.phrase)") }
             guard flock(file, LOCK_EX | LOCK_NB) == 0 else { throw LocatedError(cursor, "another exporter uses it") }
+            return nil
         }
     }
 

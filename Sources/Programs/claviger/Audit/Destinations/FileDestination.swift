@@ -1,16 +1,7 @@
 import AuditFormats
 import Files
-import FoundationEssentials
 import Glibc
 import ProgramSupport
-
-/// Standard output.
-struct ConsoleDestination: AuditDestination {
-    let format: AuditFormat
-    var end: AuditCursor.FileEnd? { nil }
-
-    func deliver(_ records: [ExportedRecord]) throws { try Console.emit(format.lines(records)) }
-}
 
 /// A file that gets each record once: it is synced before the cursor moves, and what a crash left behind the cursor is
 /// cut off. When it is moved away, the next delivery makes a new one.
@@ -50,12 +41,15 @@ final class FileDestination: AuditDestination {
         let file = open(path, O_WRONLY | O_APPEND | O_CLOEXEC | O_NONBLOCK)
         guard file >= 0 else { throw unwritten }
         defer { close(file) }
-        let facts = try? FileManager.default.attributesOfItem(
-            atPath: URL(filePath: path).resolvingSymlinksInPath().path)
-        guard facts?[.type] as? FileAttributeType == .typeRegular, let inode = facts?[.systemFileNumber] as? UInt64
-        else { throw LocatedError(path, "is no regular file; without --file, records go to standard output") }
+        guard let facts = FileFacts(descriptor: file), facts.kind == .regular else {
+            throw LocatedError(path, "is no regular file; without --file, records go to standard output")
+        }
+        let inode = facts.inode
         try change(file, AuditCursor.FileEnd(inode: inode, length: Int64(lseek(file, 0, SEEK_END))))
         guard fsync(file) == 0 else { throw unwritten }
+        guard FileFacts(descriptor: file)?.isDeleted == false else {
+            throw LocatedError(path, "was deleted while records were written to it; run the export again")
+        }
         end = AuditCursor.FileEnd(inode: inode, length: Int64(lseek(file, 0, SEEK_END)))
     }
 }

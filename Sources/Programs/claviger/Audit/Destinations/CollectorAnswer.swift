@@ -1,0 +1,135 @@
+import AuditFormats
+import FoundationEssentials
+import HTTPClient
+import NIOHTTP1
+
+/// Why a request to a collector has no receipt.
+struct CollectorRefusal: Error {
+    enum Remedy {
+        case none
+        case smallerBatch
+        /// With the pause that the collector asked for.
+        case retry(after: Duration?)
+        /// A server that finds a request too large may close the connection before its answer can be read.
+        case retrySmaller
+    }
+
+    let problem: String
+    var remedy = Remedy.none
+}
+
+/// Judges the answer of an HTTP collector.
+struct CollectorAnswer {
+    /// The fields of a JSON answer by which collectors report an outcome.
+    struct Fields: Decodable {
+        private enum Key: String, CodingKey {
+            case code, ackId, ackID, acks, error, errors, success, ok, status
+        }
+
+        /// Splunk's code, which is 0 for success.
+        let code: Int?
+        /// Splunk's number for asking whether a batch was indexed, and its answers by that number.
+        let acknowledgement: UInt64?
+        let acknowledged: [String: Bool]?
+        let reportsFailure: Bool
+
+        init(from decoder: any Decoder) throws {
+            let fields = try decoder.container(keyedBy: Key.self)
+            func value<Value: Decodable>(_ key: Key, as type: Value.Type) -> Value? {
+                try? fields.decode(type, forKey: key)
+            }
+            func isSet(_ key: Key) -> Bool {
+                guard fields.contains(key), (try? fields.decodeNil(forKey: key)) == false else { return false }
+                if let flag = value(key, as: Bool.self) { return flag }
+                if let count = value(key, as: Int.self) { return count != 0 }
+                if let text = value(key, as: String.self) { return !text.isEmpty }
+                return (try? fields.nestedUnkeyedContainer(forKey: key))?.isAtEnd != true
+            }
+            code = value(.code, as: Int.self)
+            acknowledgement = value(.ackId, as: UInt64.self) ?? value(.ackID, as: UInt64.self)
+            acknowledged = value(.acks, as: [String: Bool].self)
+            let numbers = [Key.code, .status].compactMap { value($0, as: Int.self) }
+            let hasFailureCode = numbers.contains { $0 != 0 && !(200..<300).contains($0) }
+            let status = value(.status, as: String.self)?.lowercased() ?? ""
+            let hasFailureStatus = status.hasPrefix("err") || status.hasPrefix("fail")
+            let deniesSuccess = [Key.success, .ok].contains { value($0, as: Bool.self) == false }
+            reportsFailure = hasFailureCode || hasFailureStatus || deniesSuccess || isSet(.error) || isSet(.errors)
+        }
+    }
+
+    /// The most bytes of an answer's body.
+    static let limit = 64 << 10
+    private static let longestPauseSeconds = 60
+    private static let wordsOfReceipt = ["", "ok", "success", "accepted", "created", "received"]
+
+    let answer: HTTPAnswer
+    /// What the request had that no message may repeat.
+    let secrets: [String]
+
+    /// Returns the fields of a receipt, or nil for one that is no JSON.
+    func receipt() throws(CollectorRefusal) -> Fields? {
+        let status = answer.head.status.code
+        guard [200, 201, 202, 204].contains(status) else { throw refusal }
+        guard status == 204 || !isWebPage else {
+            throw CollectorRefusal(
+                problem: "it answers \(status) with a web page, which is no receipt. Check the URL, and whether a "
+                    + "proxy asks for a login")
+        }
+        if let fields = try? JSONDecoder().decode(Fields.self, from: Data(answer.body)) {
+            guard fields.reportsFailure else { return fields }
+            throw CollectorRefusal(problem: "it answers \(status), but reports an error\(quotation)")
+        }
+        let word = text.lowercased().filter { !$0.isWhitespace && !".\"".contains($0) }
+        guard Self.wordsOfReceipt.contains(word) else {
+            throw CollectorRefusal(problem: "it answers \(status) with a text that is no receipt\(quotation)")
+        }
+        return nil
+    }
+
+    private var refusal: CollectorRefusal {
+        let status = answer.head.status.code
+        let problem = "it answers \(status)\(quotation)"
+        let unexplained = quotation.isEmpty ? "\(problem). Its log may say why" : problem
+        switch status {
+        case 300..<400:
+            return CollectorRefusal(
+                problem: "it answers \(status), and redirects are not followed. Give --https the collector's own URL")
+        case 401, 403, 407:
+            // The text of such an answer may quote the credentials in any encoding.
+            return CollectorRefusal(
+                problem: "it answers \(status). Check --https-token-file, --https-header-file and --https-identity")
+        case 404, 405: return CollectorRefusal(problem: "\(problem). Check the path in --https")
+        case 413: return CollectorRefusal(problem: problem, remedy: .smallerBatch)
+        case 408, 429, 500, 502...599:
+            let asked = answer.head.headers.first(name: "retry-after").flatMap { Int($0) }
+            let pause = asked.map { Duration.seconds(min(max($0, 0), Self.longestPauseSeconds)) }
+            return CollectorRefusal(problem: unexplained, remedy: .retry(after: pause))
+        default: return CollectorRefusal(problem: unexplained)
+        }
+    }
+
+    private var text: String { String(decoding: answer.body, as: UTF8.self) }
+
+    private var isWebPage: Bool {
+        let types = answer.head.headers["content-type"].flatMap { $0.lowercased().split { "; ".contains($0) } }
+        let first = text.first { !$0.isWhitespace && $0 != "\u{FEFF}" }
+        return types.contains { $0.hasSuffix("html") || $0.hasSuffix("html+xml") } || first == "<"
+    }
+
+    /// The beginning of the body after a colon. Empty if there is none, or if it has a piece of a secret.
+    private var quotation: String {
+        let shown = Array(answer.body.prefix(200))
+        // The look goes beyond the cut, so that the first bytes of a secret are not shown either.
+        let examined = answer.body.prefix(shown.count + 8)
+        let quotesSecret = secrets.contains { secret in
+            let bytes = Array(secret.utf8)
+            let width = min(bytes.count, 6)
+            guard width > 0, examined.count >= width else { return false }
+            let pieces = Set((0...bytes.count - width).map { bytes[$0..<$0 + width] })
+            return (0...examined.count - width).contains { pieces.contains(examined[$0..<$0 + width]) }
+        }
+        let words = String(decoding: shown, as: UTF8.self).split(whereSeparator: \.isWhitespace)
+        guard !quotesSecret, !isWebPage, !words.isEmpty else { return "" }
+        return ": " + PrintableText.escaped(String(words.joined(separator: " ").map { $0 == "\"" ? "'" : $0 }))
+    }
+}

@@ -1,0 +1,55 @@
+import Files
+import NIOCore
+import NIOPosix
+import NIOSSL
+
+/// The files for TLS with a collector. They are read for each connection, so a renewed certificate needs no restart.
+struct CollectorTLS {
+    /// A PEM file; nil for the system's authorities.
+    let authorities: String?
+    /// A directory with cert.pem and key.pem.
+    let identity: String?
+
+    func context() throws -> NIOSSLContext {
+        var configuration = TLSConfiguration.makeClientConfiguration()
+        configuration.minimumTLSVersion = .tlsv12
+        if let authorities {
+            configuration.trustRoots = .certificates(try Self.read(authorities, NIOSSLCertificate.fromPEMBytes))
+        }
+        guard let identity else { return try NIOSSLContext(configuration: configuration) }
+        let chain = try Self.read("\(identity)/cert.pem", NIOSSLCertificate.fromPEMBytes)
+        configuration.certificateChain = chain.map { .certificate($0) }
+        configuration.privateKey = .privateKey(
+            try Self.read("\(identity)/key.pem") { try NIOSSLPrivateKey(bytes: $0, format: .pem) })
+        guard let context = try? NIOSSLContext(configuration: configuration) else {
+            throw LocatedError(identity, "key.pem is not the key of the first certificate in cert.pem")
+        }
+        return context
+    }
+
+    private static func read<Content>(_ path: String, _ parse: ([UInt8]) throws -> Content) throws -> Content {
+        let text = try TextFile.read(path, limit: 4 << 20, droppingMark: true)
+        guard let content = try? parse(Array(text.utf8)) else { throw LocatedError(path, "is not the PEM it must be") }
+        return content
+    }
+}
+
+/// Words for what goes wrong with a connection to a collector.
+enum ConnectionTrouble {
+    static func isOfTLS(_ error: any Error) -> Bool {
+        if case NIOSSLError.uncleanShutdown = error { return false }
+        return error is NIOSSLError || error is BoringSSLError || error is NIOSSLExtraError
+    }
+
+    /// - Parameter option: the destination's option, such as `--syslog`, whose name its TLS options begin with.
+    static func cause(of error: any Error, option: String) -> String {
+        if isOfTLS(error) { return "no TLS with this \(option)-ca and \(option)-identity: \(error)" }
+        switch error {
+        case let error as NIOConnectionError:
+            return error.connectionErrors.first.map { cause(of: $0.error, option: option) }
+                ?? "its name does not resolve"
+        case let error as IOError: return SystemError.phrase(for: error.errnoCode)
+        default: return "\(error)"
+        }
+    }
+}

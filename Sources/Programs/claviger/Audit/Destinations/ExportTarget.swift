@@ -1,0 +1,98 @@
+import Addressing
+import ArgumentParser
+import ClientAPI
+
+/// The options of `audit export` that say where records go.
+struct ExportTarget: ParsableArguments {
+    @Option(help: "One record a line. Only json can be verified.") var format = AuditFormat.json
+    @Option(help: "The file to write, or with --cursor to continue.") var file: String?
+
+    @Option(help: ArgumentHelp("The collector to post to. It gives receipts.", valueName: "url")) var https: String?
+    @Option(help: ArgumentHelp("Its authorities (default: the system's).", valueName: "file")) var httpsCa: String?
+    @Option(help: ArgumentHelp("Has cert.pem and key.pem for it.", valueName: "dir")) var httpsIdentity: String?
+    @Option(help: ArgumentHelp("Has its token; read for each request.", valueName: "file")) var httpsTokenFile: String?
+    @Option(help: ArgumentHelp("Has a `Name: value` a line; read for each request.", valueName: "file"))
+    var httpsHeaderFile: String?
+    @Option(help: ArgumentHelp("The size of a request (default: 524288).", valueName: "bytes")) var httpsMaxBytes: Int?
+    @Flag(help: "Allows an http:// URL, which sends records and credentials without TLS.") var httpsPlain = false
+
+    @Option(help: ArgumentHelp("The collector to send to. Syslog has no receipts.", valueName: "host:port"))
+    var syslog: String?
+    @Option(help: ArgumentHelp("The authorities of the collector.", valueName: "file")) var syslogCa: String?
+    @Option(help: ArgumentHelp("Has cert.pem and key.pem for the collector.", valueName: "dir"))
+    var syslogIdentity: String?
+    @Flag(help: "Sends to the collector without TLS.") var syslogPlain = false
+    @Option(help: ArgumentHelp("Larger records are sent in parts (default: 8096).", valueName: "bytes"))
+    var syslogMaxBytes: Int?
+    @Option(help: ArgumentHelp("How long the collector has to refuse records (default: 3.5).", valueName: "seconds"))
+    var syslogHold: Double?
+
+    /// What an exit code of 0 does not prove with syslog.
+    static let syslogCaveat =
+        "syslog has no receipts: records count as delivered when the collector keeps the connection open and then "
+        + "closes it in order. Whether it stored them is not known; --https gets receipts"
+
+    func validate() throws {
+        let isOneTarget = [file, syslog, https].count { $0 != nil } <= 1
+        try Self.require(isOneTarget, "--file, --syslog and --https exclude each other")
+        try validateSyslog()
+        try validateHTTPS()
+    }
+
+    /// - Parameter isTracked: whether a cursor or metrics record what was delivered.
+    func destination(resuming end: AuditCursor.FileEnd?, isTracked: Bool) throws -> any AuditDestination {
+        if let file { return try FileDestination(file, format: format, resuming: end) }
+        if let https {
+            return try HTTPSDestination(
+                CollectorURL(https), format: format, tls: CollectorTLS(authorities: httpsCa, identity: httpsIdentity),
+                tokenFile: httpsTokenFile, headerFile: httpsHeaderFile,
+                batchLimit: httpsMaxBytes ?? HTTPSDestination.defaultBatchLimit)
+        }
+        guard let syslog else { return ConsoleDestination(format: format, isChecked: isTracked) }
+        let collector = try ClientEndpoint(typed: syslog, in: "--syslog")
+        return try SyslogDestination(
+            HostPort(host: collector.host, port: collector.port), format: format,
+            tls: syslogPlain ? nil : CollectorTLS(authorities: syslogCa, identity: syslogIdentity),
+            messageLimit: syslogMaxBytes ?? SyslogDestination.defaultMessageLimit,
+            hold: .seconds(syslogHold ?? SyslogDestination.defaultHoldSeconds))
+    }
+
+    private func validateSyslog() throws {
+        try Self.require(syslogIdentity == nil || syslogCa != nil, "--syslog-identity needs --syslog-ca")
+        guard syslog != nil else {
+            try Self.require(syslogCa == nil && !syslogPlain, "--syslog-ca and --syslog-plain need --syslog")
+            let hasTuning = syslogMaxBytes != nil || syslogHold != nil
+            return try Self.require(!hasTuning, "--syslog-max-bytes and --syslog-hold need --syslog")
+        }
+        try Self.require(syslogPlain == (syslogCa == nil), "--syslog needs --syslog-ca or --syslog-plain")
+        try Self.require(format != .text, "a collector gets json or ocsf")
+        try Self.require(syslogMaxBytes, in: 1024...1_048_576, "--syslog-max-bytes is from 1024 to 1048576")
+        let isHoldValid = syslogHold.map { $0 >= 0.1 && $0 <= 120 } ?? true
+        try Self.require(isHoldValid, "--syslog-hold is from 0.1 to 120 seconds")
+    }
+
+    private func validateHTTPS() throws {
+        let hasTLSOption = httpsCa != nil || httpsIdentity != nil
+        guard let https else {
+            let hasCredentials = httpsTokenFile != nil || httpsHeaderFile != nil
+            let hasOption = hasTLSOption || hasCredentials || httpsMaxBytes != nil || httpsPlain
+            return try Self.require(!hasOption, "the options that begin with --https- need --https")
+        }
+        if try CollectorURL(https).usesTLS {
+            try Self.require(!httpsPlain, "--https-plain needs an http:// URL")
+        } else {
+            try Self.require(httpsPlain, "an http:// URL has no TLS; use https://, or allow it with --https-plain")
+            try Self.require(!hasTLSOption, "--https-ca and --https-identity need an https:// URL")
+        }
+        try Self.require(format == .json || format == .ocsf, "a collector gets json or ocsf")
+        try Self.require(httpsMaxBytes, in: 1024...16_777_216, "--https-max-bytes is from 1024 to 16777216")
+    }
+
+    private static func require(_ condition: Bool, _ rule: String) throws {
+        guard condition else { throw ValidationError(rule) }
+    }
+
+    private static func require(_ value: Int?, in range: ClosedRange<Int>, _ rule: String) throws {
+        try require(value.map { range.contains($0) } ?? true, rule)
+    }
+}

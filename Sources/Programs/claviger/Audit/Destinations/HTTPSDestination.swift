@@ -1,0 +1,172 @@
+import AuditFormats
+import Files
+import HTTPClient
+import NIOHTTP1
+import NIOSSL
+
+/// A collector that gets batches of lines by POST. A batch counts when the collector has answered it with a receipt.
+final class HTTPSDestination: AuditDestination {
+    static let defaultBatchLimit = 512 << 10
+    private static let attempts = 5
+    /// How long Splunk may take to index a batch.
+    private static let indexingPatience = Duration.seconds(300)
+
+    private let url: CollectorURL
+    private let format: AuditFormat
+    private let tls: CollectorTLS?
+    private let credentials: CollectorCredentials
+    private let splunk: SplunkCollector?
+    /// The most bytes of a request with more than one record. An answer 413 lowers it for the rest of the run.
+    private var batchLimit: Int
+
+    init(
+        _ url: CollectorURL, format: AuditFormat, tls: CollectorTLS, tokenFile: String?, headerFile: String?,
+        batchLimit: Int
+    ) throws {
+        let splunk = SplunkCollector(url)
+        self.url = url
+        self.format = format
+        self.tls = url.usesTLS ? tls : nil
+        self.splunk = splunk
+        self.batchLimit = batchLimit
+        credentials = CollectorCredentials(
+            tokenFile: tokenFile, headerFile: headerFile, scheme: splunk == nil ? "Bearer" : "Splunk")
+        _ = try self.tls?.context()
+        _ = try credentials.headers()
+    }
+
+    func deliver(_ records: [ExportedRecord]) async throws {
+        var rest = records[...]
+        do {
+            let connections = HTTPConnections(endpoint: url, tls: try tls?.context(), requiresCloseNotify: false)
+            defer { connections.close() }
+            while !rest.isEmpty { rest = rest.dropFirst(try await deliverBatch(from: rest, over: connections)) }
+        } catch {
+            let problem = (error as? CollectorRefusal)?.problem ?? "\(error)"
+            throw DeliveryFailure(
+                description: "the collector at \(url) gave no receipt: \(problem)",
+                receivedThrough: records.dropLast(rest.count).last?.sequence)
+        }
+    }
+
+    /// Delivers the first records, and returns how many.
+    private func deliverBatch(from records: ArraySlice<ExportedRecord>, over connections: HTTPConnections) async throws
+        -> Int
+    {
+        var limit = batchLimit
+        var failures = 0
+        while true {
+            let (body, count) = batch(from: records, limit: limit)
+            do {
+                try await post(body, over: connections)
+                return count
+            } catch let refusal as CollectorRefusal {
+                var pause = Duration.milliseconds(Int.random(in: 150...250) << failures)
+                switch refusal.remedy {
+                case .none: throw refusal
+                case .smallerBatch:
+                    guard count > 1 else { throw Self.tooLarge(records[records.startIndex], bytes: body.count) }
+                    limit = body.count / 2
+                    batchLimit = limit
+                    continue
+                case .retrySmaller: limit = body.count / 4
+                case .retry(let asked): pause = max(pause, asked ?? .zero)
+                }
+                failures += 1
+                guard failures < Self.attempts else { throw refusal }
+                try await Task.sleep(for: pause)
+            }
+        }
+    }
+
+    private static func tooLarge(_ record: ExportedRecord, bytes: Int) -> CollectorRefusal {
+        CollectorRefusal(
+            problem: "it answers 413 to record \(PrintableText.escaped(record.log)):\(record.sequence) alone, which "
+                + "has \(bytes) bytes. Raise its limit for a request; the export continues with that record")
+    }
+
+    /// At least one record, and as many more as the limit allows.
+    private func batch(from records: ArraySlice<ExportedRecord>, limit: Int) -> (body: [UInt8], count: Int) {
+        var body: [UInt8] = []
+        var count = 0
+        for record in records {
+            let json = format.line(record)
+            let line = (splunk?.line(json, of: record) ?? json) + "\n"
+            guard count == 0 || body.count + line.utf8.count <= limit else { break }
+            body += line.utf8
+            count += 1
+        }
+        return (body, count)
+    }
+
+    // MARK: - Requests
+
+    private func post(_ body: [UInt8], over connections: HTTPConnections) async throws {
+        let receipt = try await call(url.path + url.query, body: body, over: connections)
+        guard let splunk else { return }
+        guard receipt?.code == 0 else {
+            throw CollectorRefusal(problem: "its answer lacks the code 0 by which Splunk accepts events. Check the URL")
+        }
+        guard let number = receipt?.acknowledgement else { return }
+        try await waitUntilIndexed(number, at: splunk.acknowledgementPath, over: connections)
+    }
+
+    /// With indexer acknowledgement, Splunk's first answer says only that the batch was well-formed.
+    private func waitUntilIndexed(_ number: UInt64, at path: String, over connections: HTTPConnections) async throws {
+        let deadline = ContinuousClock.now + Self.indexingPatience
+        var pause = Duration.milliseconds(50)
+        while ContinuousClock.now < deadline {
+            try await Task.sleep(for: pause)
+            pause = min(pause * 2, .seconds(5))
+            do {
+                let answer = try await call(path, body: Array(#"{"acks":[\#(number)]}"#.utf8), over: connections)
+                guard let acknowledged = answer?.acknowledged else {
+                    throw CollectorRefusal(problem: "its answer has no `acks`")
+                }
+                if acknowledged["\(number)"] == true { return }
+            } catch let refusal as CollectorRefusal {
+                guard case .none = refusal.remedy else { continue }
+                throw CollectorRefusal(problem: "asked whether a batch was indexed, \(refusal.problem)")
+            }
+        }
+        throw CollectorRefusal(problem: "it did not index a batch within 5 minutes. Look at Splunk's queues")
+    }
+
+    private func call(_ target: String, body: [UInt8], over connections: HTTPConnections) async throws
+        -> CollectorAnswer.Fields?
+    {
+        var headers = try credentials.headers()
+        let secrets = url.secrets + headers.flatMap { $0.value.split(separator: " ").map(String.init) }
+        let defaults = [
+            "content-type": splunk == nil ? "application/x-ndjson" : "application/json", "user-agent": "claviger",
+            "x-splunk-request-channel": splunk?.channel, "host": url.authority, "content-length": "\(body.count)",
+        ]
+        for (name, value) in defaults.sorted(by: { $0.key < $1.key }) {
+            if let value, !headers.contains(name: name) { headers.add(name: name, value: value) }
+        }
+        let head = HTTPRequestHead(version: .http1_1, method: .POST, uri: target, headers: headers)
+        let answer: HTTPAnswer
+        do {
+            answer = try await connections.exchange(head, body: body, limit: CollectorAnswer.limit)
+        } catch {
+            throw Self.refusal(for: error)
+        }
+        return try CollectorAnswer(answer: answer, secrets: secrets).receipt()
+    }
+
+    private static func refusal(for error: any Error) -> CollectorRefusal {
+        switch error {
+        case HTTPFailure.tooLarge:
+            return CollectorRefusal(problem: "its answer has more than \(CollectorAnswer.limit) bytes. Check the URL")
+        case HTTPFailure.tooSlow:
+            return CollectorRefusal(problem: "it does not answer in time", remedy: .retry(after: nil))
+        case HTTPFailure.closed, HTTPParserError.invalidEOFState:
+            return CollectorRefusal(problem: "it closed the connection without a whole answer", remedy: .retrySmaller)
+        case is HTTPParserError:
+            return CollectorRefusal(problem: "its answer is not HTTP. Check the port, and whether it expects TLS")
+        default:
+            let cause = ConnectionTrouble.cause(of: error, option: "--https")
+            return CollectorRefusal(problem: cause, remedy: ConnectionTrouble.isOfTLS(error) ? .none : .retrySmaller)
+        }
+    }
+}
