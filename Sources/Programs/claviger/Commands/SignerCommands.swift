@@ -115,8 +115,9 @@ extension NodeCommand {
 
     struct Join: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "join", abstract: "Makes a new node's key in --identity, and gets its certificate for a token."
-        )
+            commandName: "join",
+            abstract: "Makes a new node's key in --identity, and gets its certificate for a token.",
+            discussion: "A node that has joined keeps its identity, and no longer needs the token file.")
 
         @OptionGroup var options: GlobalOptions
 
@@ -131,12 +132,12 @@ extension NodeCommand {
 
         func run() async throws {
             let directory = try options.identityDirectory()
-            let path = tokenFile == "-" ? "standard input" : tokenFile
-            let text =
-                tokenFile == "-"
-                ? try TextFile.decode(Input.read(), source: path, droppingMark: true)
-                : try TextFile.read(path, limit: CertificateFile.limit, droppingMark: true)
-            let token = try JoinToken(parsing: text, source: path)
+            let token: JoinToken
+            do {
+                token = try readToken()
+            } catch let problem as LocatedError where !replace && tokenFile != "-" {
+                return try keep(directory, despite: problem)
+            }
             if let present = try? directory.summary().identity, present != token.identity {
                 throw LocatedError(directory.path, "holds \(present), and the token is for \(token.identity)")
             }
@@ -149,6 +150,35 @@ extension NodeCommand {
             }
             try await SignerClient(signer ?? token.signer, for: directory).join(with: token)
             try options.report(directory)
+        }
+
+        private func readToken() throws -> JoinToken {
+            let path = tokenFile == "-" ? "standard input" : tokenFile
+            let text =
+                tokenFile == "-"
+                ? try TextFile.decode(Input.read(), source: path, droppingMark: true)
+                : try TextFile.read(path, limit: CertificateFile.limit, droppingMark: true)
+            return try JoinToken(parsing: text, source: path)
+        }
+
+        /// Succeeds without a token if the directory holds a node's valid identity. A pod runs this command before each
+        /// start, long after its spent token was removed or blanked.
+        private func keep(_ directory: IdentityDirectory, despite problem: LocatedError) throws {
+            let advice = "get a token with 'claviger node add'"
+            guard TextFile.exists(directory.certificatePath) else {
+                throw CommandFailure("\(problem); \(directory.path) has not joined yet, so \(advice)")
+            }
+            guard let identity = try directory.summary().identity, identity.nodeName != nil else {
+                throw CommandFailure(
+                    "\(problem); \(directory.path) holds no node's identity, so name another directory")
+            }
+            do {
+                _ = try IdentityMaterial(reading: directory).check(expecting: identity)
+            } catch {
+                throw CommandFailure("\(error); \(advice) and join with --replace (\(problem))")
+            }
+            if TextFile.exists(tokenFile) { Console.complain("warning: \(problem)") }
+            try options.report(directory, note: "it has joined before, and needs no token")
         }
     }
 }
