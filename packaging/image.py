@@ -16,6 +16,7 @@ from pathlib import Path
 
 USER = 65532
 DATA = Path("var/lib/claviger")
+ROOTS_PACKAGE = "ca-certificates"
 EPOCH = int(os.environ["SOURCE_DATE_EPOCH"])
 
 
@@ -41,12 +42,24 @@ def archive(files: Mapping[str, bytes], folders: Iterable[Path] = ()) -> bytes:
     return buffer.getvalue()
 
 
+def root_certificates() -> bytes:
+    """The public authorities of Debian's package. The bundle in /etc would add those that only this machine trusts."""
+    listing = subprocess.run(["dpkg-query", "--listfiles", ROOTS_PACKAGE], capture_output=True, text=True, check=False)
+    listed = re.findall(r"^/usr/share/ca-certificates/.*\.crt$", listing.stdout, re.MULTILINE)
+    # An administrator may have deleted authorities that they distrust.
+    paths = sorted(path for path in listed if Path(path).is_file())
+    if not paths:
+        sys.exit(f"the image needs root certificates: install the package {ROOTS_PACKAGE}")
+    return b"".join(Path(path).read_bytes().rstrip() + b"\n" for path in paths)
+
+
 def base(programs: Iterable[str]) -> dict[str, bytes]:
-    """The libraries, with their licences and with the package records that vulnerability scanners read."""
+    """The libraries and root certificates, with their licences and the package records that scanners read."""
     libraries = set(re.findall(r"(/\S+) \(0x", run("ldd", *programs)))
     files = {path[1:]: Path(path).read_bytes() for path in [*libraries, "/etc/os-release", "/etc/debian_version"]}
+    files["etc/ssl/certs/ca-certificates.crt"] = root_certificates()
     owners = run("dpkg-query", "--search", *("*" + path.removeprefix("/usr") for path in libraries))
-    for package in set(re.findall(r"^(\S+): /", owners, re.MULTILINE)):
+    for package in {ROOTS_PACKAGE, *re.findall(r"^(\S+): /", owners, re.MULTILINE)}:
         name = package.split(":")[0]
         files[f"var/lib/dpkg/status.d/{name}"] = run("dpkg-query", "--status", package).encode()
         files[f"usr/share/doc/{name}/copyright"] = Path(f"/usr/share/doc/{name}/copyright").read_bytes()
