@@ -140,8 +140,8 @@ $(PROMTOOL):
 
 test-monitoring: $(PROMTOOL) ## check and test the alert rules, and parse the dashboard's queries
 	@tools/install-packages jq
-	$(PROMTOOL) check rules monitoring/alerts.yaml
-	$(PROMTOOL) test rules monitoring/alerts.test.yaml
+	$(PROMTOOL) check rules monitoring/alerts.yaml monitoring/jobs.yaml
+	$(PROMTOOL) test rules monitoring/alerts.test.yaml monitoring/jobs.test.yaml
 	jq '{groups: [{name: "dashboard", rules: [.panels[] | .id as $$id | .targets[] | {record: "p\($$id)\(.refId)", expr}]}]}' \
 		monitoring/dashboard.json | sed 's/$$__rate_interval/5m/g' | $(PROMTOOL) check rules /dev/stdin
 

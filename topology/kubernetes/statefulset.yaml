@@ -6,9 +6,19 @@ kind: PodDisruptionBudget
 metadata:
   name: claviger-nodes
 spec:
-  maxUnavailable: 1
+  # All nodes in this cluster but one. maxUnavailable would not count a node whose StatefulSet is scaled to zero.
+  minAvailable: 2
   selector:
     matchLabels: {app.kubernetes.io/name: clavigerd, app.kubernetes.io/instance: "claviger"}
+---
+# Source: claviger/templates/nodes.yaml
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: claviger-eu-1-seals
+  labels: {app.kubernetes.io/name: clavigerd, app.kubernetes.io/instance: "claviger", claviger/node: "eu-1"}
+data:
+  seals.yaml: "seals: {}"
 ---
 # Source: claviger/templates/nodes.yaml
 apiVersion: v1
@@ -73,6 +83,7 @@ spec:
             - --node=eu-1
             - --data=/var/lib/claviger
             - --seal-passphrase-file=/etc/claviger/secret/passphrase
+            - --seals=/etc/claviger/seals/seals.yaml
             - --profile=production
             - --identity=/etc/claviger/secret
           image: "registry.example/claviger:0.3.0"
@@ -91,6 +102,8 @@ spec:
             - {name: audit, mountPath: /var/lib/claviger/audit}
             - {name: topology, mountPath: /etc/claviger/topology, readOnly: true}
             - {name: secret, mountPath: /etc/claviger/secret, readOnly: true}
+            # No subPath: a kubelet brings changes only to a whole directory, and `claviger seal add` needs them.
+            - {name: seals, mountPath: /etc/claviger/seals, readOnly: true}
           ports:
             - {name: api, containerPort: 7201}
             - {name: metrics, containerPort: 7301}
@@ -101,6 +114,8 @@ spec:
       volumes:
         - name: topology
           configMap: {name: claviger-topology}
+        - name: seals
+          configMap: {name: claviger-eu-1-seals}
         - name: secret
           # Mode 0440.
           secret: {secretName: claviger-eu-1, defaultMode: 288}

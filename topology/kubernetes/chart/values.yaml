@@ -9,12 +9,12 @@ image:
 # The nodes of the topology that run in this cluster. Each needs the Secret RELEASE-NAME and gets a Service of that name.
 #   - name: eu-1
 #     region: eu-west-1     # topology.kubernetes.io/region of the machines that may hold its keys
-#     zone: eu-west-1a      # optional, as are nodeSelector and tolerations
+#     zone: eu-west-1a      # optional, as are nodeSelector, tolerations and seals
 nodes: []
 # The text of the topology file (--set-file). If empty, make the ConfigMap RELEASE-topology with the key topology.yaml.
 topology: ""
 # HOST:PORT. With it a node joins by the `token` of its Secret and renews by itself; without it the Secret holds ca.pem,
-# cert.pem and key.pem. The Secret always holds the `passphrase`.
+# cert.pem and key.pem. The Secret also holds the `passphrase`, and PINs and passphrases of further seals.
 signer: ""
 # As in the topology.
 ports: {peer: 7101, api: 7201, metrics: 7301}
@@ -26,6 +26,39 @@ storage: {className: "", data: 10Gi, audit: 20Gi}
 resources:
   requests: {cpu: "1", memory: 1Gi}
   limits: {memory: 4Gi}
+disruptionBudget:
+  # How many nodes must stay ready when one is evicted. All of `nodes` but one if null.
+  minAvailable: null
+
+# See docs/kubernetes.md. Each field under `seals` of a node replaces the one here.
+seals:
+  # Whether `passphrase` of the node's Secret is a seal. Turn it off only after `claviger seal remove passphrase`.
+  passphrase: true
+  # Further seals, as under `seals:` in docs/seals.md. The node's Secret is mounted at /etc/claviger/secret.
+  definitions: {}
+  # Public files by name, such as an escrow's key. They appear in /etc/claviger/seals.
+  files: {}
+  # What a PKCS #11 module needs, in the syntax of a pod. The mounts are those of the node's container.
+  volumes: []
+  volumeMounts: []
+  initContainers: []
+  supplementalGroups: []
+
+# CronJobs, one entry for each placement; see docs/jobs.md. No task runs unless it is enabled.
+#   - placement: eu
+#     identitySecret: eu-backup          # with ca.pem, cert.pem and key.pem
+#     to: s3://backups/eu?endpoint=https://s3.example&region=eu-west-1
+#     shares: s3://shares/eu?endpoint=https://s3.example&region=eu-west-1
+#     backupsCredentials: eu-backups     # Secrets with the key `credentials`, in AWS's format
+#     sharesCredentials: eu-shares
+#     backup: {enabled: true, every: 1h}
+#     prune: {enabled: true}
+#     drill: {enabled: true}
+jobs: []
+# A PrometheusRule of the Prometheus Operator with the alerts for these CronJobs. It needs kube-state-metrics.
+jobAlerts:
+  enabled: false
+  labels: {}
 
 # Reads plugin.yaml and its identity from /etc/claviger of each control-plane host.
 plugin:

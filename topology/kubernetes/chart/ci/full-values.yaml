@@ -3,7 +3,7 @@ image: {tag: next, pullSecrets: [{name: registry}]}
 nodes:
   - {name: eu-1, region: eu-west-1, zone: eu-west-1a}
   - {name: eu-2, region: eu-west-1, nodeSelector: {pool: keys}, tolerations: [{key: keys, operator: Exists}]}
-  - {name: "3", region: eu-north-1}
+  - {name: "3", region: eu-north-1, seals: {passphrase: false}}
 topology: |
   cluster: {name: shop}
   trustDomain: keys.example
@@ -11,3 +11,43 @@ signer: admin:7401
 service: {type: LoadBalancer, annotations: {example.org/internal: "true"}}
 storage: {className: fast}
 plugin: {enabled: true}
+seals:
+  definitions:
+    hsm:
+      pkcs11: {module: /opt/hsm/libvendor.so, token: claviger, key: root, pinFile: /etc/claviger/secret/pin}
+    safe: {escrow: /etc/claviger/seals/safe.pub}
+  files: {safe.pub: "-----BEGIN PUBLIC KEY-----\n"}
+  volumes: [{name: module, emptyDir: {}}]
+  volumeMounts: [{name: module, mountPath: /opt/hsm, readOnly: true}]
+  initContainers:
+    - name: module
+      image: registry.example/hsm-client:1
+      command: [cp, -r, /opt/hsm/., /module]
+      volumeMounts: [{name: module, mountPath: /module}]
+      securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+  supplementalGroups: [105]
+jobs:
+  - placement: eu
+    identityClaim: eu-backup
+    to: s3://backups/eu?endpoint=https://s3.example&region=eu-west-1
+    shares: s3://shares/eu?endpoint=https://s3.example&region=eu-west-1
+    backupsCredentials: eu-backups
+    sharesCredentials: eu-shares
+    nodeSelector: {topology.kubernetes.io/region: eu-west-1}
+    tolerations: [{key: keys, operator: Exists}]
+    env: [{name: AWS_CA_BUNDLE, value: /etc/s3/ca.pem}]
+    volumes: [{name: s3, configMap: {name: s3-authority}}]
+    volumeMounts: [{name: s3, mountPath: /etc/s3}]
+    backup: {enabled: true, every: 15m}
+    prune: {enabled: true, schedule: 20 3 * * 0}
+    drill: {enabled: true}
+    auditExport: {enabled: true, args: [--jurisdiction=EU, --syslog=siem.example:514, --syslog-plain]}
+    renew: {enabled: true}
+  - placement: eu
+    name: eu-ann
+    endpoints: [eu-1.keys.example:7201]
+    identitySecret: ann
+    shares: s3://shares/eu?endpoint=https://s3.example&region=eu-west-1
+    sharesCredentials: ann-shares
+    resources: {limits: {memory: 256Mi}}
+    wipe: {enabled: true}

@@ -1,7 +1,30 @@
+{{- /* `helm upgrade --reuse-values` brings no defaults for values that the former chart lacked. */}}
+{{- $seals := .Values.seals | default dict }}
 {{- range .Values.nodes }}
 {{- $name := printf "%s-%s" $.Release.Name .name }}
 {{- if gt (len $name) 52 }}{{ fail (printf "%s: a StatefulSet's name has 52 characters at most" $name) }}{{ end }}
 {{- $labels := printf "{%s, claviger/node: %q}" (include "claviger.nodeLabels" $) .name }}
+{{- $own := deepCopy (.seals | default dict) }}
+{{- /* A node's own value replaces the common one whole, so that an empty one switches the common one off. */}}
+{{- range $key, $value := $seals }}{{ if not (hasKey $own $key) }}{{ $_ := set $own $key $value }}{{ end }}{{ end }}
+{{- $usesPassphrase := dig "passphrase" true $own }}
+{{- $definitions := $own.definitions | default dict }}
+{{- $startsAlone := $usesPassphrase }}
+{{- range $definitions }}{{ if not .escrow }}{{ $startsAlone = true }}{{ end }}{{ end }}
+{{- if not $startsAlone }}
+{{- fail (printf "node %s: without seals.passphrase, seals.definitions needs a pkcs11 or a passphraseFile" .name) }}
+{{- end }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-seals
+  labels: {{ $labels }}
+data:
+  seals.yaml: {{ dict "seals" $definitions | toYaml | toJson }}
+  {{- range $file, $text := $own.files }}
+  {{ quote $file }}: {{ toJson $text }}
+  {{- end }}
 ---
 apiVersion: v1
 kind: Service
@@ -60,8 +83,14 @@ spec:
         # Otherwise each start would open the node's files to the group.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
-      {{- if $.Values.signer }}
+        {{- with $own.supplementalGroups }}
+        supplementalGroups: {{ toJson . }}
+        {{- end }}
+      {{- if or $.Values.signer $own.initContainers }}
       initContainers:
+        {{- with $own.initContainers }}{{ toYaml . | nindent 8 }}{{ end }}
+      {{- end }}
+      {{- if $.Values.signer }}
         - name: join
           command: [claviger, node, join]
           args:
@@ -77,7 +106,10 @@ spec:
             - --topology=/etc/claviger/topology/topology.yaml
             - --node={{ .name }}
             - --data=/var/lib/claviger
+            {{- if $usesPassphrase }}
             - --seal-passphrase-file=/etc/claviger/secret/passphrase
+            {{- end }}
+            - --seals=/etc/claviger/seals/seals.yaml
             - --profile=production
             {{- if $.Values.signer }}
             - --identity=/var/lib/claviger/identity
@@ -86,6 +118,9 @@ spec:
             - --identity=/etc/claviger/secret
             {{- end }}
           {{- include "claviger.nodeContainer" $ | nindent 10 }}
+            # No subPath: a kubelet brings changes only to a whole directory, and `claviger seal add` needs them.
+            - {name: seals, mountPath: /etc/claviger/seals, readOnly: true}
+            {{- with $own.volumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
             {{- range $port, $number := $.Values.ports }}
             - {name: {{ $port }}, containerPort: {{ $number }}}
@@ -96,9 +131,17 @@ spec:
       volumes:
         - name: topology
           configMap: {name: {{ $.Release.Name }}-topology}
+        - name: seals
+          configMap: {name: {{ $name }}-seals}
         - name: secret
           # Mode 0440.
+          {{- if $.Values.signer }}
+          # Optional: a node that has joined can start without it, by another seal.
+          secret: {secretName: {{ $name }}, defaultMode: 288, optional: true}
+          {{- else }}
           secret: {secretName: {{ $name }}, defaultMode: 288}
+          {{- end }}
+        {{- with $own.volumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     {{- range list "data" "audit" }}
     - metadata: {name: {{ . }}}
@@ -112,13 +155,16 @@ spec:
     {{- end }}
 {{- end }}
 {{- if .Values.nodes }}
+{{- $minimum := (.Values.disruptionBudget | default dict).minAvailable }}
+{{- if kindIs "invalid" $minimum }}{{ $minimum = sub (len .Values.nodes) 1 }}{{ end }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ .Release.Name }}-nodes
 spec:
-  maxUnavailable: 1
+  # All nodes in this cluster but one. maxUnavailable would not count a node whose StatefulSet is scaled to zero.
+  minAvailable: {{ int $minimum }}
   selector:
     matchLabels: { {{- include "claviger.nodeLabels" . -}} }
 {{- end }}

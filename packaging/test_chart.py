@@ -1,0 +1,150 @@
+"""What the chart must render, and what it must refuse. packaging/test-kubernetes runs this, with helm and PyYAML."""
+
+import json
+import re
+import subprocess
+import unittest
+from pathlib import Path
+from typing import Any
+
+import yaml  # type: ignore[import-untyped]
+
+ROOT = Path(__file__).resolve().parent.parent
+KUBERNETES = ROOT / "topology/kubernetes"
+FULL = yaml.safe_load((KUBERNETES / "chart/ci/full-values.yaml").read_text())
+JOB = {"placement": "eu", "endpoints": ["eu-1:7201"], "identitySecret": "id", "to": "/b", "shares": "/s"}
+ON = {"enabled": True}
+
+
+def helm(values: dict[str, Any], release: str = "claviger") -> subprocess.CompletedProcess[str]:
+    command = ["helm", "template", release, str(KUBERNETES / "chart"), "--namespace", "keys", "--values", "-"]
+    return subprocess.run(command, input=json.dumps(values), capture_output=True, text=True, check=False)
+
+
+def of_kind(kind: str, text: str) -> dict[str, Any]:
+    return {item["metadata"]["name"]: item for item in yaml.safe_load_all(text) if item and item["kind"] == kind}
+
+
+def render(kind: str, values: dict[str, Any], release: str = "claviger") -> dict[str, Any]:
+    result = helm(values, release)
+    if result.returncode != 0:
+        raise AssertionError(result.stderr)
+    return of_kind(kind, result.stdout)
+
+
+def nodes(count: int) -> dict[str, Any]:
+    return {"nodes": [{"name": f"n{number}", "region": "r"} for number in range(count)]}
+
+
+def named(items: list[Any], name: str) -> Any:
+    return next(item for item in items if item["name"] == name)
+
+
+def pod(workload: Any) -> Any:
+    return workload["spec"].get("jobTemplate", workload)["spec"]["template"]["spec"]
+
+
+class Nodes(unittest.TestCase):
+    def test_the_budget_requires_all_nodes_but_one(self) -> None:
+        for count in (1, 2, 3, 5):
+            budget = render("PodDisruptionBudget", nodes(count))["claviger-nodes"]["spec"]
+            self.assertEqual((budget["minAvailable"], budget.get("maxUnavailable")), (count - 1, None))
+
+    def test_the_budget_can_be_set_even_to_zero(self) -> None:
+        budgets = render("PodDisruptionBudget", nodes(3) | {"disruptionBudget": {"minAvailable": 0}})
+        self.assertEqual(budgets["claviger-nodes"]["spec"]["minAvailable"], 0)
+
+    def test_the_plain_manifest_has_seals_and_protects_three_nodes(self) -> None:
+        text = (KUBERNETES / "statefulset.yaml").read_text()
+        self.assertEqual(of_kind("PodDisruptionBudget", text)["claviger-nodes"]["spec"]["minAvailable"], 2)
+        self.assertIn("--seals=/etc/claviger/seals/seals.yaml", text)
+        self.assertEqual(of_kind("ConfigMap", text)["claviger-eu-1-seals"]["data"], {"seals.yaml": "seals: {}"})
+
+    def test_seals_reach_the_node_with_their_files_and_module(self) -> None:
+        files = render("ConfigMap", FULL)["claviger-eu-1-seals"]["data"]
+        self.assertEqual(yaml.safe_load(files["seals.yaml"]), {"seals": FULL["seals"]["definitions"]})
+        self.assertIn("safe.pub", files)
+        node = pod(render("StatefulSet", FULL)["claviger-eu-1"])
+        mounts = node["containers"][0]["volumeMounts"]
+        self.assertEqual({mount["name"] for mount in mounts} - {"data", "audit"}, {v["name"] for v in node["volumes"]})
+        self.assertEqual([mount for mount in mounts if "subPath" in mount], [])
+        self.assertEqual([container["name"] for container in node["initContainers"]], ["module", "join"])
+
+    def test_one_node_can_give_its_passphrase_up(self) -> None:
+        sets = render("StatefulSet", FULL)
+        having = [name for name, item in sets.items() if "--seal-passphrase-file" in json.dumps(item)]
+        self.assertEqual(sorted(having), ["claviger-eu-1", "claviger-eu-2"])
+
+    def test_a_node_needs_a_seal_that_opens_without_a_person(self) -> None:
+        seals = {"passphrase": False, "definitions": {"safe": {"escrow": "/safe.pub"}}}
+        self.assertIn("needs a pkcs11 or a passphraseFile", helm(nodes(1) | {"seals": seals}).stderr)
+
+    def test_a_joining_pod_requires_neither_its_token_nor_its_secret(self) -> None:
+        secret = named(pod(render("StatefulSet", FULL)["claviger-eu-1"])["volumes"], "secret")["secret"]
+        self.assertEqual((secret["optional"], secret.get("items")), (True, None))
+
+    def test_the_values_of_an_earlier_chart_are_enough(self) -> None:
+        absent = dict.fromkeys(["seals", "disruptionBudget", "jobs", "jobAlerts"])
+        self.assertEqual(render("StatefulSet", nodes(3) | absent), render("StatefulSet", nodes(3)))
+
+
+class Jobs(unittest.TestCase):
+    def test_no_task_runs_unless_it_is_enabled(self) -> None:
+        self.assertEqual(render("CronJob", nodes(3) | {"jobs": [JOB | {"backup": {"enabled": False}}]}), {})
+
+    def test_no_task_runs_twice_at_once(self) -> None:
+        jobs = render("CronJob", FULL)
+        self.assertEqual(len(jobs), 6)
+        for job in jobs.values():
+            self.assertEqual(job["spec"]["concurrencyPolicy"], "Forbid")
+            self.assertEqual(job["spec"]["jobTemplate"]["spec"]["podReplacementPolicy"], "Failed")
+
+    def test_a_backup_runs_as_often_as_it_declares(self) -> None:
+        for every, schedule in {"15m": "*/15 * * * *", "120m": "0 */2 * * *", "24h": "0 0 * * *"}.items():
+            job = render("CronJob", {"jobs": [JOB | {"backup": ON | {"every": every}}]})["claviger-backup-eu"]
+            self.assertEqual(job["spec"]["schedule"], schedule)
+            self.assertIn(f"--every={every}", pod(job)["containers"][0]["args"])
+
+    def test_a_task_gets_only_the_credentials_of_its_locations(self) -> None:
+        secrets = {
+            name: [volume["secret"]["secretName"] for volume in pod(job)["volumes"] if "secret" in volume]
+            for name, job in render("CronJob", FULL).items()
+        }
+        self.assertEqual(secrets["claviger-backup-eu"], ["eu-backups", "eu-shares"])
+        self.assertEqual(secrets["claviger-drill-eu"], ["eu-backups"])
+        self.assertEqual(secrets["claviger-wipe-eu-ann"], ["ann", "ann-shares"])
+        self.assertEqual(secrets["claviger-audit-export-eu"], [])
+
+    def test_tasks_that_cannot_work_are_refused(self) -> None:
+        cases: list[tuple[list[dict[str, Any]], str]] = [
+            ([JOB | {"backup": ON | {"every": "45m"}}], "divides neither"),
+            ([JOB | {"backup": ON | {"schedule": "0 0 * * 0"}}], "longest gap"),
+            ([JOB | {"backup": ON | {"evry": "1h"}}], "evry"),
+            ([JOB | {"drill": ON | {"args": ["--every=1h"]}}], "out of args"),
+            ([JOB | {"auditExport": ON | {"args": ["--jurisdiction=EU"]}}], "needs a destination"),
+            ([JOB | {"renew": ON}], "cannot write to a Secret"),
+            ([JOB | {"prune": ON, "endpoints": []}], "set `endpoints`"),
+            ([JOB | {"wipe": ON}] * 2, "is there twice"),
+            ([{"placement": "eu", "wipe": ON}], "identitySecret"),
+            ([{"placement": "eu", "identitySecret": "id", "wipe": ON}], "location `shares`"),
+        ]
+        for jobs, words in cases:
+            with self.subTest(words):
+                self.assertIn(words, helm({"jobs": jobs}).stderr)
+
+    def test_every_alert_covers_every_task_whatever_the_release_is_called(self) -> None:
+        values = FULL | {"jobAlerts": ON}
+        for release in ("claviger", "shop"):
+            (group,) = render("PrometheusRule", values, release)[f"{release}-jobs"]["spec"]["groups"]
+            names = list(render("CronJob", values, release))
+            for rule in group["rules"]:
+                (pattern,) = re.findall(r'\{namespace="keys",cronjob=~"([^"]+)"', rule["expr"])
+                self.assertEqual([name for name in names if not re.fullmatch(pattern, name)], [])
+
+    def test_the_examples_of_the_manual_render(self) -> None:
+        for page in ("jobs.md", "kubernetes.md"):
+            (example,) = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs" / page).read_text(), re.DOTALL)
+            self.assertEqual(helm(nodes(3) | yaml.safe_load(example)).stderr, "")
+
+
+unittest.main()

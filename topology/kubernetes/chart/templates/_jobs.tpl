@@ -1,0 +1,69 @@
+{{/*
+What the tasks differ in. `minute` and `hour` keep them apart when they run hourly or daily. The drill fails between a
+turnover and the next backup, so its retries last more than an hour.
+*/}}
+{{- define "claviger.tasks" -}}
+backup: {name: backup, every: 1h, minute: 0, hour: 0, retries: 6, locations: [to, shares]}
+prune: {name: prune, every: 1d, minute: 20, hour: 3, retries: 6, locations: [to]}
+drill: {name: drill, every: 1d, minute: 20, hour: 4, retries: 16, locations: [to]}
+wipe: {name: wipe, every: 1d, minute: 20, hour: 5, retries: 6, locations: [shares]}
+auditExport: {name: audit-export, every: 5m, minute: 0, hour: 0, retries: 1, locations: []}
+renew: {name: renew, every: 1h, minute: 40, hour: 0, retries: 2, locations: []}
+{{- end }}
+
+{{/* The cron schedule for `every`. Only intervals that divide an hour or a day give even gaps. */}}
+{{- define "claviger.schedule" -}}
+{{- $count := regexFind "[0-9]+" .every | int }}
+{{- $minutes := mul $count (get (dict "m" 1 "h" 60 "d" 1440) (regexFind "[mhd]" .every)) }}
+{{- if and (lt $minutes 60) (eq (mod 60 $minutes) 0) -}}
+*/{{ $minutes }} * * * *
+{{- else if eq $minutes 1440 -}}
+{{ .minute }} {{ .hour }} * * *
+{{- else if and (eq (mod $minutes 60) 0) (eq (mod 1440 $minutes) 0) -}}
+{{ .minute }} */{{ div $minutes 60 }} * * *
+{{- else }}
+{{- fail (printf "%s: every: %s divides neither an hour nor a day; add a `schedule`" .place .every) }}
+{{- end }}
+{{- end }}
+
+{{/* The arguments of `claviger` for a task, as JSON. */}}
+{{- define "claviger.taskArguments" -}}
+{{- $placement := .job.placement }}
+{{- $from := printf "--from=%s" .job.to }}
+{{- $shares := printf "--shares=%s" .job.shares }}
+{{- $all := dict
+  "backup" (list "backup" "create" $placement (printf "--to=%s" .job.to) $shares (printf "--every=%s" .task.every))
+  "prune" (list "backup" "prune" $placement $from)
+  "drill" (list "drill" "restore" $placement $from)
+  "wipe" (list "custodian" "wipe" $placement $shares)
+  "audit-export" (list "audit" "export" $placement "--cursor=/var/lib/claviger/cursor")
+  "renew" (list "ca" "renew" (printf "--signer=%s" .signer) "--if-due") }}
+{{- concat (get $all .task.name) (.task.args | default list) | toJson }}
+{{- end }}
+
+{{/* Fails for a task that could never succeed, or whose success would mean nothing. */}}
+{{- define "claviger.checkTask" -}}
+{{- $job := .job }}
+{{- $place := .task.place }}
+{{- if eq (empty $job.identitySecret) (empty $job.identityClaim) }}
+{{- fail (printf "%s: set one of identitySecret and identityClaim" $place) }}
+{{- end }}
+{{- range .task.locations }}
+{{- if not (get $job .) }}{{ fail (printf "%s: set the location `%s`" $place .) }}{{ end }}
+{{- end }}
+{{- $arguments := .task.args | default list | join " " }}
+{{- if eq .task.name "audit-export" }}
+{{- if not (regexMatch "(^| )--(file|syslog|https)[ =]" $arguments) }}
+{{- fail (printf "%s: args needs a destination: --https, --syslog or --file" $place) }}
+{{- end }}
+{{- if not (regexMatch "(^| )--jurisdiction[ =]" $arguments) }}
+{{- fail (printf "%s: args needs the destination's --jurisdiction" $place) }}
+{{- end }}
+{{- end }}
+{{- if regexMatch "(^| )--(follow|every)($|[ =])" $arguments }}
+{{- fail (printf "%s: take --follow and --every out of args; `every` repeats the task" $place) }}
+{{- end }}
+{{- if and (eq .task.name "renew") (not (and .signer $job.identityClaim)) }}
+{{- fail (printf "%s: renewing needs `signer`, and an identityClaim since a pod cannot write to a Secret" $place) }}
+{{- end }}
+{{- end }}
