@@ -77,7 +77,8 @@ groups:
     rules:
       - alert: ClavigerCronJobFailing
         expr: >-
-          kube_cronjob_status_last_schedule_time{cronjob=~".*claviger.*-(backup|prune|drill|wipe|audit-export|renew)-.+"}
+          kube_cronjob_status_last_schedule_time{
+          cronjob=~".*claviger.*-(backup|prune|drill|wipe|audit-export|renew)-.+"}
           > on (namespace, cronjob) kube_cronjob_status_last_successful_time
           unless on (namespace, cronjob) kube_cronjob_status_active > 0
         for: 10m
@@ -91,7 +92,8 @@ groups:
         # The next time is counted from the last one, so their difference is the interval.
         expr: >-
           time() -
-          kube_cronjob_status_last_successful_time{cronjob=~".*claviger.*-(backup|prune|drill|wipe|audit-export|renew)-.+"}
+          kube_cronjob_status_last_successful_time{
+          cronjob=~".*claviger.*-(backup|prune|drill|wipe|audit-export|renew)-.+"}
           > on (namespace, cronjob) 900 +
           2 * (kube_cronjob_next_schedule_time - on (namespace, cronjob) kube_cronjob_status_last_schedule_time)
         for: 5m
@@ -104,7 +106,8 @@ groups:
       - alert: ClavigerCronJobNeverSucceeded
         expr: >-
           kube_cronjob_created{cronjob=~".*claviger.*-(backup|prune|drill|wipe|audit-export|renew)-.+"}
-          and on (namespace, cronjob) (kube_cronjob_status_last_schedule_time or kube_cronjob_next_schedule_time < time())
+          and on (namespace, cronjob)
+          (kube_cronjob_status_last_schedule_time or kube_cronjob_next_schedule_time < time())
           unless on (namespace, cronjob) kube_cronjob_status_last_successful_time
         for: 1h
         labels: {severity: critical}

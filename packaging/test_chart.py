@@ -115,6 +115,10 @@ class Jobs(unittest.TestCase):
         self.assertEqual(secrets["claviger-wipe-eu-ann"], ["ann", "ann-shares"])
         self.assertEqual(secrets["claviger-audit-export-eu"], [])
 
+    def test_a_drill_that_counts_the_shares_gets_their_credentials(self) -> None:
+        job = JOB | {"sharesCredentials": "shares", "drill": ON | {"args": ["--shares=/s"]}}
+        self.assertIn("CLAVIGER_SHARES_CREDENTIALS", json.dumps(render("CronJob", {"jobs": [job]})))
+
     def test_tasks_that_cannot_work_are_refused(self) -> None:
         cases: list[tuple[list[dict[str, Any]], str]] = [
             ([JOB | {"backup": ON | {"every": "45m"}}], "divides neither"),
@@ -138,7 +142,7 @@ class Jobs(unittest.TestCase):
             (group,) = render("PrometheusRule", values, release)[f"{release}-jobs"]["spec"]["groups"]
             names = list(render("CronJob", values, release))
             for rule in group["rules"]:
-                (pattern,) = re.findall(r'\{namespace="keys",cronjob=~"([^"]+)"', rule["expr"])
+                (pattern,) = re.findall(r'namespace="keys",cronjob=~"([^"]+)"', rule["expr"])
                 self.assertEqual([name for name in names if not re.fullmatch(pattern, name)], [])
 
     def test_the_examples_of_the_manual_render(self) -> None:

@@ -7,6 +7,6 @@ metadata:
   labels: {{ toJson ($alerts.labels | default dict) }}
 spec:
   {{- /* Each release watches its own namespace. */}}
-  {{- $scope := printf "{namespace=%q,cronjob=~" .Release.Namespace }}
-  {{- .Files.Get "files/cronjob-alerts.yaml" | replace "{cronjob=~" $scope | nindent 2 }}
+  {{- $scope := printf "namespace=%q,cronjob=~" .Release.Namespace }}
+  {{- .Files.Get "files/cronjob-alerts.yaml" | replace "cronjob=~" $scope | nindent 2 }}
 {{- end }}

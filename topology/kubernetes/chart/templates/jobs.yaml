@@ -2,7 +2,8 @@
 {{- $prefix := ternary .Release.Name (printf "%s-claviger" .Release.Name) (contains "claviger" .Release.Name) }}
 {{- $nodes := list }}
 {{- range .Values.nodes }}
-{{- $nodes = append $nodes (printf "%s-%s.%s.svc:%d" $.Release.Name .name $.Release.Namespace (int $.Values.ports.api)) }}
+{{- $host := printf "%s-%s.%s.svc" $.Release.Name .name $.Release.Namespace }}
+{{- $nodes = append $nodes (printf "%s:%d" $host (int $.Values.ports.api)) }}
 {{- end }}
 {{- $names := dict }}
 {{- range $job := .Values.jobs }}
@@ -17,7 +18,7 @@
 {{- fail (printf "%s: with a `schedule`, set `every` to its longest gap, which the nodes watch" $task.place) }}
 {{- end }}
 {{- $name := printf "%s-%s-%s" $prefix $task.name $entry }}
-{{- if gt (len $name) 52 }}{{ fail (printf "%s: a CronJob's name has 52 characters at most; set `name`" $name) }}{{ end }}
+{{- if gt (len $name) 52 }}{{ fail (printf "%s: the name has more than 52 characters; set `name`" $name) }}{{ end }}
 {{- if hasKey $names $name }}{{ fail (printf "%s: it is there twice; give one entry a `name`" $task.place) }}{{ end }}
 {{- $_ := set $names $name true }}
 {{- $endpoints := $job.endpoints | default $nodes }}
@@ -26,7 +27,8 @@
 {{- if and (has "to" $task.locations) $job.backupsCredentials }}
 {{- $_ := set $credentials "backups" $job.backupsCredentials }}
 {{- end }}
-{{- if and (has "shares" $task.locations) $job.sharesCredentials }}
+{{- $usesShares := or (has "shares" $task.locations) (regexMatch "--shares[ =]" (join " " $task.args)) }}
+{{- if and $usesShares $job.sharesCredentials }}
 {{- $_ := set $credentials "shares" $job.sharesCredentials }}
 {{- end }}
 {{- $labels := dict "app.kubernetes.io/name" "claviger-job" "app.kubernetes.io/instance" $.Release.Name
