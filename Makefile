@@ -116,7 +116,7 @@ demo-kubernetes: deps-test ## Secrets of a real kube-apiserver outlive a region,
 	CLAVIGER_BIN=$(QUICK) $(TOOL) kubernetes_demo
 
 package: programs ## Debian packages and an OCI image, into DIST
-	@tools/install-packages dpkg-dev python3
+	@tools/install-packages dpkg-dev python3 ca-certificates
 	packaging/build $(BIN) $(DIST)
 
 test-package: ## as root: install what is in DIST on bare Debian machines by docs/operating.md, and run the demo there

@@ -34,5 +34,7 @@ package struct RecoveryPlan: Sendable {
     /// Of the directory: the subjects that are revoked here, and the date of the last command.
     package var revoked: [String] = []
     package var lastCommandAt: Int64 = 0
+    /// Sentences for the operator.
+    package var warnings: [String] = []
     package var isDone = false
 }

@@ -33,6 +33,12 @@ package final class RecoveryService: Sendable {
             var plan = plan(survey, of: group, at: runtime)
             if let runtime { plan.count(request.approvals, at: runtime, of: service, requester: context.principal) }
             let best = plan.survivors[0]
+            if let runtime, best.node == service.node, let problem = missingEpochKey(at: runtime, survey) {
+                guard request.opening.holds else {
+                    throw KMSError(.sealed, "\(problem); or recover with --hold, and see which keys open")
+                }
+                plan.warnings.append(problem)
+            }
             let verb = request.shownIndex == nil ? "plan" : "recovery"
             record.effect = "\(verb) from entry \(best.log.last.index.rawValue) of \(best.node)"
             record.effect += ", lost: \(plan.lost.joined(separator: ", ")), approved by: \(plan.approvedBy)"
@@ -134,6 +140,19 @@ package final class RecoveryService: Sendable {
         try await service.confirmDirectoryForRecovery()
     }
 
+    /// An epoch begins to wrap once a majority has its key, and that majority may be the lost one.
+    private func missingEpochKey(at runtime: PlacementRuntime, _ survey: SurvivorSurvey) -> String? {
+        let state = federation.directory
+        let stored = service.materials.epochs.list(of: runtime.name.rawValue).map(\.checkValue)
+        for epoch in runtime.view.openEpochs where epoch.tenantKeys > 0 && !stored.contains(epoch.keyCheckValue) {
+            let holders = epoch.receipts.compactMap { state.node(ReplicaID($0.replica).node)?.name }
+            if survey.survivors.contains(where: { $0.node != service.node && holders.contains($0.node) }) { continue }
+            return "no survivor has the key of epoch \(epoch.number), which wraps \(epoch.tenantKeys) tenant keys: "
+                + "bring one of \(holders.joined(separator: ", ")) back, or empty the survivors' disks and restore a backup"
+        }
+        return nil
+    }
+
     private func revocations(of request: RecoveryRequest) -> [Revocation] {
         let now = service.wallClock()
         return request.revocations.map { Revocation(subject: $0, reason: "repeated after a recovery", revokedAt: now) }
@@ -145,6 +164,10 @@ package final class RecoveryService: Sendable {
         plan.lost = survey.lost.map(\.node)
         plan.confirmedAt =
             service.cluster.freshness(of: group).map { service.wallClock() - Int64($0 / .milliseconds(1)) } ?? 0
+        plan.warnings = survey.silentLearners.map { node in
+            "node \(node) does not answer and is not fenced; if it went on with the lost majority, its replica halts "
+                + "when it returns, and it has to rejoin"
+        }
         guard let runtime else {
             plan.revoked = federation.directory.cluster?.revocations.map(\.subject) ?? []
             plan.lastCommandAt = federation.directory.cluster?.clock ?? 0

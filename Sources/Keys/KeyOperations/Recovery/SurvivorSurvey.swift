@@ -10,6 +10,8 @@ struct SurvivorSurvey {
     private(set) var survivors: [(node: String, log: LogReport)] = []
     /// Voters that do not answer.
     private(set) var lost: [(node: String, replica: ReplicaID)] = []
+    /// Learners that do not answer. They are not fenced, since they cannot form a majority.
+    private(set) var silentLearners: [String] = []
     private(set) var hasMajority = false
 
     /// `name` names the group in errors.
@@ -45,6 +47,8 @@ struct SurvivorSurvey {
                         .invalidKeyState, "node \(node) runs, and its replica does not answer: stop it first")
                 }
                 lost.append((node, replica))
+            } else if log == nil, present == replica {
+                silentLearners.append(node)
             }
         }
         hasMajority = [members.voters, members.votersOutgoing].allSatisfy { voters in

@@ -23,6 +23,7 @@ struct RecoverCommand: AsyncParsableCommand {
         let lost: [String]
         @Nullable var confirmed: String?
         let later: [LostChange]
+        var warnings: [String] = []
         var newestBackup: BackupComparison?
         var recovered = false
     }
@@ -91,6 +92,7 @@ struct RecoverCommand: AsyncParsableCommand {
                 .init(node: $0.node, lastTerm: $0.lastTerm, lastIndex: $0.lastIndex, commit: $0.commit)
             }, lost: plan.lost, confirmed: Timestamp.text(plan.confirmed),
             later: try evidence.changes(of: plan.group, afterTerm: best.lastTerm, index: best.lastIndex))
+        result.warnings = plan.warnings
         if !directory {
             let end = LogEnd(generation: plan.generation, term: best.lastTerm, index: best.lastIndex)
             result.newestBackup = try await BackupComparison(
@@ -165,7 +167,7 @@ struct RecoverCommand: AsyncParsableCommand {
             "lost are the writes behind entry \(rows[0][2]), if any: those that \(since)", fence,
             result.newestBackup?.text, LostChange.text(result.later, areKnown: !evidence.audit.isEmpty),
         ]
-        return lines.compactMap(\.self).joined(separator: "\n")
+        return (lines.compactMap(\.self) + result.warnings.map { "WARNING: \($0)" }).joined(separator: "\n")
     }
 
     private func outcome(_ result: Result) -> String {

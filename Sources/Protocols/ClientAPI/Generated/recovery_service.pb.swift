@@ -117,6 +117,9 @@ package nonisolated struct Claviger_V1_RecoverResponse: Sendable {
   /// Whether the node knows the fields from `redo` on. One that does not would ignore them.
   package var knowsOptions: Bool = false
 
+  /// What the operator should know before deciding, as sentences.
+  package var warnings: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct Survivor: Sendable {
@@ -245,7 +248,7 @@ nonisolated extension Claviger_V1_RecoverRequest.Approval: SwiftProtobuf.Message
 
 nonisolated extension Claviger_V1_RecoverResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RecoverResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}group\0\u{1}survivors\0\u{1}lost\0\u{1}confirmed\0\u{1}request\0\u{1}threshold\0\u{3}approved_by\0\u{1}done\0\u{1}generation\0\u{3}backup_locations\0\u{1}revoked\0\u{3}last_command\0\u{3}knows_options\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}group\0\u{1}survivors\0\u{1}lost\0\u{1}confirmed\0\u{1}request\0\u{1}threshold\0\u{3}approved_by\0\u{1}done\0\u{1}generation\0\u{3}backup_locations\0\u{1}revoked\0\u{3}last_command\0\u{3}knows_options\0\u{1}warnings\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -266,6 +269,7 @@ nonisolated extension Claviger_V1_RecoverResponse: SwiftProtobuf.Message, SwiftP
       case 11: try { try decoder.decodeRepeatedStringField(value: &self.revoked) }()
       case 12: try { try decoder.decodeSingularInt64Field(value: &self.lastCommand) }()
       case 13: try { try decoder.decodeSingularBoolField(value: &self.knowsOptions) }()
+      case 14: try { try decoder.decodeRepeatedStringField(value: &self.warnings) }()
       default: break
       }
     }
@@ -311,6 +315,9 @@ nonisolated extension Claviger_V1_RecoverResponse: SwiftProtobuf.Message, SwiftP
     if self.knowsOptions != false {
       try visitor.visitSingularBoolField(value: self.knowsOptions, fieldNumber: 13)
     }
+    if !self.warnings.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.warnings, fieldNumber: 14)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -328,6 +335,7 @@ nonisolated extension Claviger_V1_RecoverResponse: SwiftProtobuf.Message, SwiftP
     if lhs.revoked != rhs.revoked {return false}
     if lhs.lastCommand != rhs.lastCommand {return false}
     if lhs.knowsOptions != rhs.knowsOptions {return false}
+    if lhs.warnings != rhs.warnings {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -59,6 +59,7 @@ extension RecoveryPlan {
         message.backupLocations = backupLocations
         message.revoked = revoked
         message.lastCommand = lastCommandAt
+        message.warnings = warnings
         message.knowsOptions = true
         message.survivors = survivors.map { node, log in
             .with {
