@@ -1,4 +1,5 @@
 import FoundationEssentials
+import HTTPClient
 import NIOHTTP1
 
 /// One version of an object, or a delete marker.
