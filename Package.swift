@@ -141,8 +141,8 @@ let package = Package(
             name: "NodeEndpoints",
             dependencies: [
                 "Bytes", "Sovereignty", "Addressing", "UnaryGRPC", "KeyModel", "ClientAPI", "Telemetry", "YAMLGuard",
-                "Files", "Topology", "Identity", "KeyOperations", "AuditFormats", "Compliance", "Raft", nio, nioPosix,
-                nioHTTP1, protobuf,
+                "Files", "Topology", "Identity", "KeyOperations", "AuditFormats", "Compliance", "Raft", "Verification",
+                nio, nioPosix, nioHTTP1, protobuf,
             ]),
         .target(
             name: "KubernetesKMS",
@@ -206,7 +206,7 @@ let package = Package(
                 "CPlatform", "Bytes", "Addressing", "Files", "UnaryGRPC", "Raft", "KeyModel", "Telemetry",
                 "ProgramSupport", "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Storage", "Peering", "Cluster",
                 "KeyReplication", "KeyOperations", "NodeEndpoints", "Enrollment", "Sealing", "SealControl",
-                "Compliance", nio, nioPosix, protobuf, logging, lifecycle, signals, arguments,
+                "Compliance", "Verification", nio, nioPosix, protobuf, logging, lifecycle, signals, arguments,
             ]),
         .executableTarget(
             name: "claviger",
