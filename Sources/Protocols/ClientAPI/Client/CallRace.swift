@@ -30,6 +30,8 @@ final class CallRace {
     private var attempts: UInt64 = 0
     private var timers: [Scheduled<Void>] = []
     private var lastStatus: GRPCStatus?
+    /// The latest refusal of each node that has not failed otherwise since, the most recent last.
+    private var refusals: [(link: NodeLink, status: GRPCStatus)] = []
     /// Why there was no node to ask.
     private var lastError: ClientError?
     private var mayHaveHappened = false
@@ -134,6 +136,7 @@ final class CallRace {
             if status.metadata[ErrorMetadata.code] != nil, verdict != .final || status.code == .permissionDenied {
                 core.refreshSoon()
             }
+            note(status, of: link)
             if waitsForLimit(status) { return }
             if verdict == .final {
                 answeredBy = link.endpoint.node
@@ -146,6 +149,15 @@ final class CallRace {
             // The call's own timer may fire a moment after its last attempt has ended.
             if request.deadline <= .now() { expire() } else { attemptNext() }
         }
+    }
+
+    private func note(_ status: GRPCStatus, of link: NodeLink) {
+        // A refusal still stands when the next attempt there has too little time.
+        guard status.code != .deadlineExceeded else { return }
+        refusals.removeAll { $0.link === link }
+        let isRefusal =
+            status.metadata[ErrorMetadata.code] != nil || status.code == .unavailable && !status.wasProcessed
+        if isRefusal { refusals.append((link, status)) }
     }
 
     /// Begins anew when a rate limit has room again, if the deadline allows. The next holder is not asked: limits count
@@ -178,12 +190,15 @@ final class CallRace {
 
     /// The error of a call that nobody answered: what a node said, or else why nodes were not reached.
     private var leftOver: ClientError {
-        if request.isWrite, mayHaveHappened || running.contains(where: wasSent) {
-            return ClientError(.outcomeUnknown, "no node said in time whether the change was made")
-        }
-        if let lastStatus, lastStatus.metadata[ErrorMetadata.code] != nil { return ClientError(lastStatus) }
         let asked = candidates.isEmpty ? core.knownLinks : candidates
         let unreached = asked.compactMap(\.failure)
+        let refusal = refusal(beside: unreached)
+        if request.isWrite, mayHaveHappened || running.contains(where: wasSent) {
+            let cause = refusal.map { $0.code == .outcomeUnknown ? "" : "; the last answer was \($0)" } ?? ""
+            return ClientError(.outcomeUnknown, "no node said in time whether the change was made\(cause)")
+        }
+        if let refusal { return refusal }
+        if let lastStatus, lastStatus.metadata[ErrorMetadata.code] != nil { return ClientError(lastStatus) }
         // If one node was reached and kept silent, the others are not the reason.
         if !unreached.isEmpty, unreached.count == asked.count { return ClientError(unreached: unreached) }
         if let lastStatus, lastStatus.code != .deadlineExceeded { return ClientError(lastStatus) }
@@ -192,6 +207,15 @@ final class CallRace {
         return ClientError(
             .deadlineExceeded,
             "no node answered in time" + (tried.isEmpty ? "" : ": tried \(tried.joined(separator: ", "))"))
+    }
+
+    /// What a node that runs has said comes first, and then the nodes that were not reached, which are often its cause.
+    private func refusal(beside unreached: [ConnectionFailure]) -> ClientError? {
+        let named = refusals.last { $0.status.metadata[ErrorMetadata.code] != nil }
+        guard let status = (named ?? refusals.last { $0.link.failure == nil })?.status else { return nil }
+        var error = ClientError(status)
+        if !unreached.isEmpty { error.message += "; other nodes: \(ConnectionFailure.summary(of: unreached))" }
+        return error
     }
 
     /// Whether a node may have seen the attempt: it does not wait for a connection any more.
