@@ -255,3 +255,284 @@ tests:
       - expr: count(ALERTS{alertname="ClavigerPrincipalFlagged",alertstate="firing"})
         eval_time: 2h
         exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_group_leader{job="claviger",instance="a",group="2"}', values: 1x150}
+      - {series: 'claviger_group_leader{job="claviger",instance="b",group="2"}', values: 0x59 2x90}
+      - {series: 'claviger_group_leader{job="claviger",instance="c",group="2"}', values: 1x150}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerRivalLeaders"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerRivalLeaders",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_health{job="claviger",instance="a",check="serving",placement="eu"}', values: 1x150}
+      - {series: 'claviger_health{job="claviger",instance="b",check="serving",placement="eu"}', values: 0x59 2x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerPlacementNotServing"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerPlacementNotServing",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_health{job="claviger",instance="a",check="shares",placement="eu"}', values: 2x59 3x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerHealthFailure"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerHealthFailure",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_health{job="claviger",instance="a",check="backup",placement="eu"}', values: 1x59 2x90}
+      - {series: 'claviger_health{job="claviger",instance="a",check="disk"}', values: 2x150}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerHealthWarning"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerHealthWarning",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+
+  # Outages, with the series that the nodes a, b and c show in them. Each begins after ten minutes, and the test names all
+  # alerts that fire five minutes later. Group 1 is the directory, and group 2 the placement eu.
+  - name: two of three nodes are dead (majority-loss, majority-lost, power-loss-behind)
+    interval: 1m
+    input_series:
+      - {series: 'up{job="claviger",instance="a"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="a",group="1"}', values: 1x9 0x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="a",group="2"}', values: 1x9 0x10}
+      - {series: 'claviger_group_freshness_seconds{job="claviger",instance="a",group="2"}', values: 0x9 60+60x10}
+      - {series: 'claviger_health{job="claviger",instance="a",check="node",placement="eu"}', values: _x10 2x10}
+      - {series: 'claviger_health{job="claviger",instance="a",check="serving",placement="eu"}', values: 0x9 2x10}
+      - {series: 'up{job="claviger",instance="b"}', values: 1x9 0x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="b",group="2"}', values: 1x9 stale}
+      - {series: 'claviger_health{job="claviger",instance="b",check="serving",placement="eu"}', values: 0x9 stale}
+      - {series: 'up{job="claviger",instance="c"}', values: 1x9 0x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="c",group="2"}', values: 1x9 stale}
+      - {series: 'claviger_health{job="claviger",instance="c",check="serving",placement="eu"}', values: 0x9 stale}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 9m, exp_samples: []}
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="ClavigerNodeDown"}', value: 1}
+          - {labels: '{alertname="ClavigerNoLeader"}', value: 1}
+          - {labels: '{alertname="ClavigerReplicaStale"}', value: 1}
+          - {labels: '{alertname="ClavigerPlacementNotServing"}', value: 1}
+  - name: all nodes are down (cold-start, cold-start-crash, power-loss)
+    interval: 1m
+    input_series:
+      - {series: 'up{job="claviger",instance="a"}', values: 1x9 0x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="a",group="2"}', values: 1x9 stale}
+      - {series: 'claviger_health{job="claviger",instance="a",check="serving",placement="eu"}', values: 0x9 stale}
+      - {series: 'up{job="claviger",instance="b"}', values: 1x9 0x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="b",group="2"}', values: 1x9 stale}
+      - {series: 'claviger_health{job="claviger",instance="b",check="serving",placement="eu"}', values: 0x9 stale}
+      - {series: 'up{job="claviger",instance="c"}', values: 1x9 0x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="c",group="2"}', values: 1x9 stale}
+      - {series: 'claviger_health{job="claviger",instance="c",check="serving",placement="eu"}', values: 0x9 stale}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 9m, exp_samples: []}
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="ClavigerNodeDown"}', value: 1}
+          - {labels: '{alertname="ClavigerNoNodes"}', value: 1}
+  - name: all holders are dead, and other nodes run (restore)
+    interval: 1m
+    input_series:
+      - {series: 'up{job="claviger",instance="a"}', values: 1x9 0x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="a",group="2"}', values: 1x9 stale}
+      - {series: 'claviger_health{job="claviger",instance="a",check="serving",placement="eu"}', values: 0x9 stale}
+      - {series: 'up{job="claviger",instance="b"}', values: 1x9 0x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="b",group="2"}', values: 1x9 stale}
+      - {series: 'claviger_health{job="claviger",instance="b",check="serving",placement="eu"}', values: 0x9 stale}
+      - {series: 'up{job="claviger",instance="c"}', values: 1x9 0x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="c",group="2"}', values: 1x9 stale}
+      - {series: 'claviger_health{job="claviger",instance="c",check="serving",placement="eu"}', values: 0x9 stale}
+      - {series: 'up{job="claviger",instance="us"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="us",group="1"}', values: 4x9 4x10}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 9m, exp_samples: []}
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="ClavigerNodeDown"}', value: 1}
+  - name: all holders run with empty disks and are turned away (restore)
+    interval: 1m
+    input_series:
+      - {series: 'up{job="claviger",instance="a"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="a",group="2"}', values: 1x9 stale}
+      - {series: 'claviger_health{job="claviger",instance="a",check="serving",placement="eu"}', values: 0x9 stale}
+      - {series: 'claviger_health{job="claviger",instance="a",check="membership"}', values: 0x9 3x10}
+      - {series: 'up{job="claviger",instance="b"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="b",group="2"}', values: 1x9 stale}
+      - {series: 'claviger_health{job="claviger",instance="b",check="serving",placement="eu"}', values: 0x9 stale}
+      - {series: 'claviger_health{job="claviger",instance="b",check="membership"}', values: 0x9 3x10}
+      - {series: 'up{job="claviger",instance="c"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="c",group="2"}', values: 1x9 stale}
+      - {series: 'claviger_health{job="claviger",instance="c",check="serving",placement="eu"}', values: 0x9 stale}
+      - {series: 'claviger_health{job="claviger",instance="c",check="membership"}', values: 0x9 3x10}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 9m, exp_samples: []}
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="ClavigerHealthFailure"}', value: 1}
+  - name: all holders have rejoined, and wait for the restore (restore)
+    interval: 1m
+    input_series:
+      - {series: 'up{job="claviger",instance="a"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="a",group="2"}', values: 1x9 0x10}
+      - {series: 'claviger_health{job="claviger",instance="a",check="node",placement="eu"}', values: _x10 2x10}
+      - {series: 'claviger_health{job="claviger",instance="a",check="serving",placement="eu"}', values: 0x9 2x10}
+      - {series: 'up{job="claviger",instance="b"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="b",group="2"}', values: 1x9 0x10}
+      - {series: 'claviger_health{job="claviger",instance="b",check="node",placement="eu"}', values: _x10 2x10}
+      - {series: 'claviger_health{job="claviger",instance="b",check="serving",placement="eu"}', values: 0x9 2x10}
+      - {series: 'up{job="claviger",instance="c"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="c",group="2"}', values: 1x9 0x10}
+      - {series: 'claviger_health{job="claviger",instance="c",check="node",placement="eu"}', values: _x10 2x10}
+      - {series: 'claviger_health{job="claviger",instance="c",check="serving",placement="eu"}', values: 0x9 2x10}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 9m, exp_samples: []}
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="ClavigerNoLeader"}', value: 1}
+          - {labels: '{alertname="ClavigerPlacementNotServing"}', value: 1}
+  - name: a restore is under way or was interrupted (restore)
+    interval: 1m
+    input_series:
+      - {series: 'up{job="claviger",instance="a"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="a",group="2"}', values: 1x9 1x10}
+      - {series: 'claviger_health{job="claviger",instance="a",check="restore",placement="eu"}', values: 0x9 3x10}
+      - {series: 'claviger_health{job="claviger",instance="a",check="serving",placement="eu"}', values: 0x9 2x10}
+      - {series: 'up{job="claviger",instance="b"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="b",group="2"}', values: 1x9 1x10}
+      - {series: 'claviger_health{job="claviger",instance="b",check="restore",placement="eu"}', values: 0x9 3x10}
+      - {series: 'claviger_health{job="claviger",instance="b",check="serving",placement="eu"}', values: 0x9 2x10}
+      - {series: 'up{job="claviger",instance="c"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="c",group="2"}', values: 1x9 1x10}
+      - {series: 'claviger_health{job="claviger",instance="c",check="restore",placement="eu"}', values: 0x9 3x10}
+      - {series: 'claviger_health{job="claviger",instance="c",check="serving",placement="eu"}', values: 0x9 2x10}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 9m, exp_samples: []}
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="ClavigerHealthFailure"}', value: 1}
+          - {labels: '{alertname="ClavigerPlacementNotServing"}', value: 1}
+  - name: all audit disks are full (disk-full-audit-all)
+    interval: 1m
+    input_series:
+      - {series: 'up{job="claviger",instance="a"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="a",group="2"}', values: 1x9 1x10}
+      - {series: 'claviger_health{job="claviger",instance="a",check="audit"}', values: 0x9 3x10}
+      - {series: 'claviger_health{job="claviger",instance="a",check="disk"}', values: 0x9 3x10}
+      - {series: 'claviger_health{job="claviger",instance="a",check="serving",placement="eu"}', values: 0x9 2x10}
+      - {series: 'claviger_audit_refused_records_total{job="claviger",instance="a"}', values: 0x9 8+8x10}
+      - {series: 'up{job="claviger",instance="b"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="b",group="2"}', values: 1x9 1x10}
+      - {series: 'claviger_health{job="claviger",instance="b",check="audit"}', values: 0x9 3x10}
+      - {series: 'claviger_health{job="claviger",instance="b",check="disk"}', values: 0x9 3x10}
+      - {series: 'claviger_health{job="claviger",instance="b",check="serving",placement="eu"}', values: 0x9 2x10}
+      - {series: 'claviger_audit_refused_records_total{job="claviger",instance="b"}', values: 0x9 8+8x10}
+      - {series: 'up{job="claviger",instance="c"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="c",group="2"}', values: 1x9 1x10}
+      - {series: 'claviger_health{job="claviger",instance="c",check="audit"}', values: 0x9 3x10}
+      - {series: 'claviger_health{job="claviger",instance="c",check="disk"}', values: 0x9 3x10}
+      - {series: 'claviger_health{job="claviger",instance="c",check="serving",placement="eu"}', values: 0x9 2x10}
+      - {series: 'claviger_audit_refused_records_total{job="claviger",instance="c"}', values: 0x9 8+8x10}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 9m, exp_samples: []}
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="ClavigerAuditRefusing"}', value: 1}
+          - {labels: '{alertname="ClavigerHealthFailure"}', value: 1}
+          - {labels: '{alertname="ClavigerPlacementNotServing"}', value: 1}
+  - name: all stores are full, so only writes fail (disk-full-data)
+    interval: 1m
+    input_series:
+      - {series: 'up{job="claviger",instance="a"}', values: 1x9 1x10}
+      - {series: 'claviger_health{job="claviger",instance="a",check="disk"}', values: 0x9 3x10}
+      - {series: 'claviger_health{job="claviger",instance="a",check="serving",placement="eu"}', values: 0x9 0x10}
+      - {series: 'claviger_storage_space_level{job="claviger",instance="a"}', values: 0x9 2x10}
+      - {series: 'up{job="claviger",instance="b"}', values: 1x9 1x10}
+      - {series: 'claviger_health{job="claviger",instance="b",check="disk"}', values: 0x9 3x10}
+      - {series: 'claviger_health{job="claviger",instance="b",check="serving",placement="eu"}', values: 0x9 0x10}
+      - {series: 'claviger_storage_space_level{job="claviger",instance="b"}', values: 0x9 2x10}
+      - {series: 'up{job="claviger",instance="c"}', values: 1x9 1x10}
+      - {series: 'claviger_health{job="claviger",instance="c",check="disk"}', values: 0x9 3x10}
+      - {series: 'claviger_health{job="claviger",instance="c",check="serving",placement="eu"}', values: 0x9 0x10}
+      - {series: 'claviger_storage_space_level{job="claviger",instance="c"}', values: 0x9 2x10}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 9m, exp_samples: []}
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="ClavigerHealthFailure"}', value: 1}
+          - {labels: '{alertname="ClavigerStoreDiskFull"}', value: 1}
+  - name: the directory has no voter, so only its changes fail (directory-down, directory-down-restart)
+    interval: 1m
+    input_series:
+      - {series: 'up{job="claviger",instance="a"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="a",group="1"}', values: 4x9 0x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="a",group="2"}', values: 1x9 1x10}
+      - {series: 'claviger_health{job="claviger",instance="a",check="node"}', values: 0x9 2x10}
+      - {series: 'claviger_health{job="claviger",instance="a",check="serving",placement="eu"}', values: 0x9 0x10}
+      - {series: 'up{job="claviger",instance="b"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="b",group="1"}', values: 4x9 0x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="b",group="2"}', values: 1x9 1x10}
+      - {series: 'claviger_health{job="claviger",instance="b",check="node"}', values: 0x9 2x10}
+      - {series: 'claviger_health{job="claviger",instance="b",check="serving",placement="eu"}', values: 0x9 0x10}
+      - {series: 'up{job="claviger",instance="c"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="c",group="1"}', values: 4x9 0x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="c",group="2"}', values: 1x9 1x10}
+      - {series: 'claviger_health{job="claviger",instance="c",check="node"}', values: 0x9 2x10}
+      - {series: 'claviger_health{job="claviger",instance="c",check="serving",placement="eu"}', values: 0x9 0x10}
+      - {series: 'up{job="claviger",instance="us"}', values: 1x9 0x10}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 9m, exp_samples: []}
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="ClavigerNodeDown"}', value: 1}
+          - {labels: '{alertname="ClavigerNoLeader"}', value: 1}
+  - name: one node runs with an empty disk and is turned away (disk-replaced, disk-replaced-leader)
+    interval: 1m
+    input_series:
+      - {series: 'up{job="claviger",instance="a"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="a",group="2"}', values: 1x9 1x10}
+      - {series: 'claviger_health{job="claviger",instance="a",check="serving",placement="eu"}', values: 0x9 0x10}
+      - {series: 'up{job="claviger",instance="b"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="b",group="2"}', values: 1x9 1x10}
+      - {series: 'claviger_health{job="claviger",instance="b",check="serving",placement="eu"}', values: 0x9 0x10}
+      - {series: 'up{job="claviger",instance="c"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="c",group="2"}', values: 1x9 stale}
+      - {series: 'claviger_health{job="claviger",instance="c",check="serving",placement="eu"}', values: 0x9 stale}
+      - {series: 'claviger_health{job="claviger",instance="c",check="membership"}', values: 0x9 3x10}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 9m, exp_samples: []}
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="ClavigerHealthFailure"}', value: 1}
+  - name: a fenced node has returned after a recovery
+    interval: 1m
+    input_series:
+      - {series: 'up{job="claviger",instance="a"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="a",group="2"}', values: 1x9 1x10}
+      - {series: 'claviger_health{job="claviger",instance="a",check="serving",placement="eu"}', values: 0x9 0x10}
+      - {series: 'up{job="claviger",instance="b"}', values: 1x9 1x10}
+      - {series: 'claviger_group_leader{job="claviger",instance="b",group="2"}', values: 1x9 0x10}
+      - {series: 'claviger_group_halted{job="claviger",instance="b",group="2"}', values: 0x9 1x10}
+      - {series: 'claviger_health{job="claviger",instance="b",check="membership"}', values: 0x9 3x10}
+      - {series: 'claviger_health{job="claviger",instance="b",check="serving",placement="eu"}', values: 0x9 2x10}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 9m, exp_samples: []}
+      - expr: group by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="ClavigerHealthFailure"}', value: 1}
+          - {labels: '{alertname="ClavigerReplicaStopped"}', value: 1}

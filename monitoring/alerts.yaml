@@ -1,4 +1,5 @@
-# Prometheus alert rules for nodes that are scraped as the job `claviger`. The runbook is docs/operating.md.
+# Prometheus alert rules for nodes that are scraped as the job `claviger`. The runbook is docs/operating.md,
+# and docs/health.md explains the metric claviger_health.
 groups:
   - name: claviger
     rules:
@@ -37,6 +38,42 @@ groups:
           reason: Elections take a second or two. Writes fail now, and Encrypt and Decrypt after maxStaleness.
           action: Bring a majority of its voters back; claviger doctor names them.
 
+      - alert: ClavigerRivalLeaders
+        expr: max by (job, group) (claviger_group_leader > 0) != min by (job, group) (claviger_group_leader > 0)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The replicas of group {{ $labels.group }} follow different leaders"
+          reason: After an election they agree within seconds. Two leaders for longer may write two histories.
+          action: Run claviger doctor, and keep every disk.
+
+      - alert: ClavigerPlacementNotServing
+        expr: min by (job, placement) (claviger_health{check="serving"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No holder serves placement {{ $labels.placement }}"
+          reason: Every holder that answers would refuse an Encrypt, as its /healthz says.
+          action: Run claviger doctor, which names the cause and the next command.
+
+      - alert: ClavigerHealthFailure
+        expr: claviger_health == 3
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} fails the check {{ $labels.check }} {{ $labels.placement }}"
+          reason: The node reports what makes claviger doctor exit with 1. Two minutes outlast a join or a rejoin.
+          action: Run claviger doctor, which names the cause and the next command.
+
+      - alert: ClavigerHealthWarning
+        expr: claviger_health{check!~"disk|limits|certificate"} == 2
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} warns in the check {{ $labels.check }} {{ $labels.placement }}"
+          reason: A quarter of an hour outlasts a drill or a first backup. Other rules watch the checks left out.
+          action: Run claviger doctor, which names the cause and the next command.
+
       - alert: ClavigerReplicaStale
         expr: claviger_group_freshness_seconds > 30
         labels: {severity: warning}
@@ -51,8 +88,8 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Group {{ $labels.group }} has stopped on {{ $labels.instance }}"
-          reason: A replica stops on damage or on a feature level that it does not know, and does not recover.
-          action: claviger cluster status says why; upgrade the node, or treat it as a lost disk.
+          reason: A replica stops on damage, on a fence, or on a feature level that it does not know.
+          action: Run claviger doctor. Keep the disk while a group that the node holds lacks its majority.
 
       - alert: ClavigerFrequentElections
         expr: max by (job, group) (delta(claviger_group_term[15m])) > 10
@@ -81,7 +118,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has read damaged data"
           reason: Once is too often for key material.
-          action: Read its log, and treat it as a lost disk.
+          action: Read its log. Treat it as a lost disk only if claviger doctor shows that the other holders work.
 
       - alert: ClavigerAuditSlow
         expr: histogram_quantile(0.99, rate(claviger_audit_commit_duration_seconds_bucket[5m])) > 0.1
@@ -107,7 +144,7 @@ groups:
         annotations:
           summary: "The audit disk of {{ $labels.instance }} is filling up"
           reason: There is room for less than two more files, or for less than a day.
-          action: Run claviger audit prune, or move audit files away.
+          action: Move audit files away, or run claviger audit prune once they are exported.
 
       - alert: ClavigerAuditUnanchored
         expr: claviger_audit_unanchored_seconds > 300
@@ -152,7 +189,7 @@ groups:
         annotations:
           summary: "The certificate of {{ $labels.instance }} ends within a week"
           reason: Nodes that joined together end together. Lower this for terms of less than a month.
-          action: Run claviger ca renew there.
+          action: Run claviger ca renew there. Once it has expired, issue a new one.
 
       - alert: ClavigerAuthorityEnding
         expr: min by (job) (claviger_authority_days_left) < 90

@@ -28,7 +28,7 @@ extension Node {
         }
         metrics.observe(
             MetricName.groupLeader, help: "Node number of the group's leader, 0 for none.",
-            perGroup { Double($0.leader.node) })
+            perGroup { $0.isStopped ? 0 : Double($0.leader.node) })
         metrics.observe(MetricName.groupTerm, help: "Election term.", perGroup { Double($0.term.rawValue) })
         metrics.observe(MetricName.groupCommit, help: "Committed index.", perGroup { Double($0.commit.rawValue) })
         metrics.observe(MetricName.groupApplied, help: "Applied index.", perGroup { Double($0.applied.rawValue) })
@@ -60,6 +60,7 @@ extension Node {
         seals.register(in: metrics)
         registerCertificateMetrics()
         registerPlacementMetrics()
+        registerHealthMetric()
     }
 
     private func registerPlacementMetrics() {
@@ -121,14 +122,18 @@ extension Node {
         return state
     }
 
-    /// What an operator does about a node that its peers turn away.
+    /// What an operator does about a node that its peers turn away. Only the doctor sees whether a recovery needs its
+    /// replicas.
     var recovery: String {
         guard cluster.fence == nil else { return fence.advice }
         return cluster.publishedStatuses.isEmpty
-            ? "run `claviger node rejoin \(settings.node.name)`" : settings.recovery
+            ? "run `claviger node rejoin \(settings.node.name)`"
+            : "keep its disk and run `claviger doctor`, which says how to prepare for "
+                + "`claviger node rejoin \(settings.node.name)`"
     }
 
-    /// Ready when the node is in the directory and every group that it holds serves.
+    /// Ready when the node is in the directory, and a quorum has confirmed each of its placements once. It stays ready
+    /// without a quorum, since rolling upgrades and Services depend on that; `refusal(in:)` says whether it serves.
     func readiness() -> Readiness {
         var reasons: [String] = []
         if let refusal = cluster.fence ?? cluster.diskAcceptance.refusal?.text {

@@ -41,6 +41,8 @@ final class Node: Sendable {
     /// What the server shows first; `identityReloader` replaces it.
     let credentials: TLSCredentials
     let identityReloader: IdentityReloader
+    let certificateEnd: CertificateEnd
+    private let reporter = HealthReporter()
     let drainFlag = Latch()
     /// Set when callers are let in.
     let openFlag = Latch()
@@ -80,19 +82,21 @@ final class Node: Sendable {
         compliance = try NodeCompliance(settings, on: resources, keys: keys, metrics: metrics, logger: logger)
         loops = MultiThreadedEventLoopGroup(numberOfThreads: settings.threads.eventLoops)
         let refusals = RefusalLog(logger: logger)
-        let end = CertificateEnd(credentials)
+        certificateEnd = CertificateEnd(credentials)
         server = Self.server(
             settings, keys: keys, federation: federation, fence: fence, metrics: metrics, loops: loops,
-            drainFlag: drainFlag, certificateEnd: end, admission: admission, onRefusal: { refusals.tell($0) },
+            drainFlag: drainFlag, certificateEnd: certificateEnd, admission: admission, reporter: reporter,
+            onRefusal: { refusals.tell($0) },
             further: { [backups, auditing, compliance] in
                 backups.services($0) + auditing.services($0) + compliance.services($0)
             })
         endpoints = AssignedEndpoints(
             of: settings.node, directory: controllers.directory, network: network, server: server, logger: logger)
-        identityReloader = Self.reloader(settings, watch, on: resources, logger: logger) { [server] in
+        identityReloader = Self.reloader(settings, watch, on: resources, logger: logger) { [server, certificateEnd] in
             try server.replaceCredentials($0)
-            end.change(to: $0)
+            certificateEnd.change(to: $0)
         }
+        reporter.attach(self)
         registerMetrics()
         if settings.descriptors.isShort {
             logger.warning(
@@ -126,7 +130,7 @@ final class Node: Sendable {
     private static func server(
         _ settings: NodeSettings, keys: KeyService, federation: FederationService, fence: NodeFence,
         metrics: MetricsRegistry, loops: any EventLoopGroup, drainFlag: Latch, certificateEnd: CertificateEnd,
-        admission: CertificateAdmission,
+        admission: CertificateAdmission, reporter: HealthReporter,
         onRefusal: @escaping @Sendable (ConnectionFailure) -> Void, further: (OperationMetrics) -> [any UnaryService]
     ) -> UnaryServer {
         let operations = OperationMetrics(
@@ -153,7 +157,7 @@ final class Node: Sendable {
                 FederationHandler(
                     federation: federation, metrics: operations, version: version, startedAt: wallClock(),
                     isDraining: { drainFlag.isSet }, certificateEnds: { certificateEnd.milliseconds },
-                    host: { hostState(settings, keys.cluster) })),
+                    host: { hostState(settings, keys.cluster) }, health: { reporter.report(for: $0, groups: $1) })),
             AsyncUnaryAdapter(
                 CertificateHandler(federation: federation, admission: admission, metrics: operations)),
         ]

@@ -59,6 +59,8 @@ final class NodeAudit: Sendable {
         }
     }
 
+    var exports: ExportProgress { service.exports }
+
     func services(_ metrics: OperationMetrics) -> [any UnaryService] {
         [AsyncUnaryAdapter(AuditHandler(service: service, node: node, metrics: metrics))]
     }

@@ -91,8 +91,9 @@ struct NodeService {
         do {
             let probes = try await MetricsServer.open(
                 on: probeLoop, watching: Array(node.loops.makeIterator()), host: host, port: Int(place.metricsPort),
-                metrics: { [metrics = node.metrics] in metrics.exposition() }, readiness: { [node] in node.readiness() }
-            )
+                metrics: { [metrics = node.metrics] in metrics.exposition() },
+                readiness: { [node] in node.readiness() },
+                refusal: { [node] in node.refusal(in: $0) })
             node.cluster.start()
             try await node.network.start(delegate: node.cluster)
             await awaitPeersAndReplicas()

@@ -5,35 +5,15 @@ import Verification
 @Suite struct DiagnosisTests {
     private static let day: Int64 = 86_400_000
 
-    private static var host: HostState {
-        var host = HostState()
-        host.store = .init(free: 50 << 30, total: 100 << 30)
-        host.audit = host.store
-        host.descriptorLimit = 16_384
-        host.lockLimit = 8 << 20
-        return host
-    }
-
-    /// Nodes n0, n1, … in these regions, each region in a cloud of its own, all voters of one group.
     private func health(_ regions: [String] = ["a", "b", "c"], down: Set<String> = [], cloud: String? = nil)
-        -> FederationHealth
+        -> SampleFederation
     {
-        let names = regions.indices.map { "n\($0)" }
-        let nodes = zip(names, regions).map { name, region in
-            var node = FederationHealth.Node(name, region: region, cloud: cloud ?? region)
-            node.host = Self.host
-            if down.contains(name) { node.condition = .silent("refused") }
-            return node
-        }
-        let group = FederationHealth.Group("eu", voters: names, working: Set(names).subtracting(down))
-        return FederationHealth(nodes: nodes, groups: [group], featureLevel: 1)
+        SampleFederation(regions, down: down, cloud: cloud)
     }
 
-    private func complaints(_ health: FederationHealth, without: [String] = []) -> [String] {
-        var diagnosis = Diagnosis()
-        diagnosis.examine(health, without: without, now: 0)
-        #expect(diagnosis.findings.allSatisfy { ($0.severity == .ok) == ($0.advice ?? "").isEmpty })
-        return diagnosis.findings.filter { $0.severity != .ok }.map { "\($0.severity) \($0.check) \($0.subject)" }
+    private func complaints(_ health: SampleFederation, without: [String] = []) -> [String] {
+        #expect(health.findings(without: without).allSatisfy { ($0.severity == .ok) == ($0.advice ?? "").isEmpty })
+        return health.complaints(without: without)
     }
 
     private func complaints(_ change: (inout FederationHealth.Node) -> Void) -> [String] {
@@ -79,26 +59,26 @@ import Verification
     }
 
     @Test("Disks fail where the node refuses, and warn before") func disks() {
-        #expect(complaints { $0.host?.store?.free = 10 << 30 } == [])
-        #expect(complaints { $0.host?.store?.free = 512 << 20 } == ["warning disk n0"])
-        #expect(complaints { $0.host?.store?.free = 511 << 20 } == ["failure disk n0"])
-        #expect(complaints { $0.host?.audit?.free = 64 << 20 } == ["warning disk n0"])
-        #expect(complaints { $0.host?.audit?.free = 63 << 20 } == ["failure disk n0"])
-        #expect(complaints { $0.host?.audit = nil } == ["warning disk n0"])
-        #expect(complaints { $0.host?.isAuditBesideStore = true } == ["note disk n0"])
+        #expect(complaints { $0.facts.host?.store?.free = 10 << 30 } == [])
+        #expect(complaints { $0.facts.host?.store?.free = 512 << 20 } == ["warning disk n0"])
+        #expect(complaints { $0.facts.host?.store?.free = 511 << 20 } == ["failure disk n0"])
+        #expect(complaints { $0.facts.host?.audit?.free = 64 << 20 } == ["warning disk n0"])
+        #expect(complaints { $0.facts.host?.audit?.free = 63 << 20 } == ["failure disk n0"])
+        #expect(complaints { $0.facts.host?.audit = nil } == ["warning disk n0"])
+        #expect(complaints { $0.facts.host?.isAuditBesideStore = true } == ["note disk n0"])
     }
 
     @Test("Limits that are low or nearly reached are warned of") func limits() {
-        #expect(complaints { $0.host?.descriptorLimit = 1024 } == ["warning limits n0"])
-        #expect(complaints { $0.host?.openDescriptors = 14_000 } == ["warning limits n0"])
-        #expect(complaints { $0.host?.lockLimit = 65_536 } == ["warning limits n0"])
-        #expect(complaints { $0.host?.descriptorLimit = .max } == [])
+        #expect(complaints { $0.facts.host?.descriptorLimit = 1024 } == ["warning limits n0"])
+        #expect(complaints { $0.facts.host?.openDescriptors = 14_000 } == ["warning limits n0"])
+        #expect(complaints { $0.facts.host?.lockLimit = 65_536 } == ["warning limits n0"])
+        #expect(complaints { $0.facts.host?.descriptorLimit = .max } == [])
     }
 
     @Test("Certificates are warned of a week before their end, authorities a quarter of a year") func certificates() {
-        #expect(complaints { $0.certificateEnds = 7 * Self.day }.isEmpty)
-        #expect(complaints { $0.certificateEnds = 6 * Self.day } == ["warning certificate n0"])
-        #expect(complaints { $0.certificateEnds = .min } == ["failure certificate n0"])
+        #expect(complaints { $0.facts.certificateEnds = 7 * Self.day }.isEmpty)
+        #expect(complaints { $0.facts.certificateEnds = 6 * Self.day } == ["warning certificate n0"])
+        #expect(complaints { $0.facts.certificateEnds = .min } == ["failure certificate n0"])
         var diagnosis = Diagnosis()
         for days: Int64 in [90, 89, -1] {
             diagnosis.examine(certificateEnd: days * Self.day, isAuthority: true, of: "ca", now: 0)
@@ -107,14 +87,18 @@ import Verification
     }
 
     @Test("A program that does not know the federation's level is a failure") func outdated() {
-        var nodes = health().nodes
-        for index in 1..<3 { nodes[index].highestLevel = 2 }
-        let upgraded = FederationHealth(nodes: nodes, groups: health().groups, featureLevel: 2)
+        var upgraded = health()
+        for index in 1..<3 { upgraded.nodes[index].highestLevel = 2 }
+        upgraded.featureLevel = 2
         #expect(complaints(upgraded) == ["failure version n0"])
     }
 
     @Test("Older programs and an unfinished upgrade are notes") func versions() {
-        #expect(complaints { $0.host = nil } == ["note version n0"])
+        var older = health()
+        older.older = ["n0"]
+        #expect(complaints(older) == ["note version n0"])
+        older.older = ["n0", "n1", "n2"]
+        #expect(complaints(older).suffix(2) == ["note serving eu", "note backup eu"])
         #expect(complaints { $0.version = "0.1.0" } == ["note version federation"])
         #expect(complaints { $0.highestLevel = 2 }.isEmpty)
         var health = health()

@@ -44,6 +44,7 @@ extension AuditService {
             try authorize(query, in: context, record: &record)
             let last = service.audit.statistics.sequence
             let page = try await archive.perform { try $0.page(for: query, last: last) }
+            exports.note(query, by: context.principal, hasRecords: !page.records.isEmpty)
             let isIdle = page.records.allSatisfy { [record.action, HeadStatement.action].contains($0.subject?.action) }
             if isIdle, continuations.withLock({ $0.contains(query, of: context.principal) }) {
                 continuations.withLock { $0.note(page, for: query, of: context.principal) }

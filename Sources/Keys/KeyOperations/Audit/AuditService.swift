@@ -21,6 +21,8 @@ package final class AuditService: Sendable {
         }
     }
 
+    /// How far exporters have read.
+    package let exports = ExportProgress()
     let service: KeyService
     let archive: AuditArchive
     let continuations = Mutex(ReadContinuations())

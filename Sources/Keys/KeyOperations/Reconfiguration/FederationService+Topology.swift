@@ -7,10 +7,11 @@ import Topology
 /// Changes of the federation. Each returns the steps that are left; all of them for a rehearsal.
 extension FederationService {
     /// Brings the federation as near to a topology as it can be without waiting. `policyProblem` says what is wrong
-    /// with the text of a policy.
+    /// with the text of a policy. With `allowedRemovals`, nothing is changed if another removal is needed.
     package func apply(
         topology text: String, isRehearsal: Bool, repeats: Bool = false, abandoning: [String] = [],
-        in context: RequestContext, policyProblem: @escaping @Sendable (String) -> String? = { _ in nil }
+        allowedRemovals: [String]? = nil, in context: RequestContext,
+        policyProblem: @escaping @Sendable (String) -> String? = { _ in nil }
     ) async throws(KMSError) -> TopologySteps {
         try await service.audited(.applyTopology, in: context) { record in
             try self.authorize(.applyTopology, in: context, record: &record)
@@ -27,6 +28,7 @@ extension FederationService {
                 try TopologySteps(from: $0, to: topology, for: caller, policyProblem: policyProblem)
             }
             record.effect = isRehearsal ? "rehearsal" : "\(plan.lines.count) changes"
+            if let allowedRemovals { try plan.checkRemovals(among: allowedRemovals) }
             guard !isRehearsal else { return plan }
             return try await self.carryOut(plan, in: context)
         }

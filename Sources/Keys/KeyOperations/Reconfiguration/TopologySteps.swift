@@ -77,6 +77,8 @@ package struct TopologySteps: Sendable {
     /// The latter alone. While there is one, nothing may be changed.
     package private(set) var obstacles: [String] = []
     package internal(set) var steps: [Step] = []
+    /// What of the differences cannot be undone. Callers name these texts to allow them, so they stay as they are.
+    package private(set) var removals: [String] = []
     /// The groups on whose reports the steps depend.
     private(set) var groupsToAsk: [DirectoryGroup] = []
     let seen: Observation
@@ -100,6 +102,16 @@ package struct TopologySteps: Sendable {
 
     /// The voters that the directory has, or is on its way to.
     var voters: [UInt16] { cluster.voters.isEmpty ? Set(seen.members.voters).sorted() : cluster.voters }
+
+    /// Throws `invalidKeyState` if the steps would make a removal that the caller has not allowed.
+    package func checkRemovals(among allowed: [String]) throws(KMSError) {
+        let further = removals.filter { !allowed.contains($0) }
+        guard !further.isEmpty else { return }
+        throw KMSError(
+            .invalidKeyState,
+            "nothing was changed, because the topology would \(further.joined(separator: ", ")), which the caller has "
+                + "not allowed: compare it by `claviger topology plan`")
+    }
 
     // MARK: Writing down
 
@@ -196,6 +208,7 @@ package struct TopologySteps: Sendable {
             if caller.abandoned.contains(node.name) {
                 let text = "abandon node \(node.name): its disk may still hold keys, so destroy it"
                 add(.wipe, text, .propose(.abandonNode(number: node.number)))
+                if !removals.contains("abandon node \(node.name)") { removals.append("abandon node \(node.name)") }
             } else {
                 let hint = seen.unreachable.contains(node.number) ? " (it does not answer; see --abandon)" : ""
                 add(.wipe, "placement \(group.placement): wipe the replica at \(node.name)\(hint)")
@@ -209,6 +222,7 @@ package struct TopologySteps: Sendable {
             return refuse("placements.\(placement): missing in the file", "it has keys, which would be lost")
         }
         guard reconfigure("-", "placement \(placement)") else { return }
+        removals.append("remove placement \(placement)")
         guard let group else {
             return add(.move, "remove placement \(placement)", .propose(.removePlacement(placement, group: 0)))
         }
@@ -233,6 +247,7 @@ package struct TopologySteps: Sendable {
     /// Removes nodes once they hold nothing. Only those may be abandoned, and only while they cannot wipe themselves.
     mutating func remove(_ nodes: [DirectoryNode]) {
         for node in nodes where reconfigure("-", "node \(node.name)") {
+            removals.append("remove node \(node.name)")
             add(.finish, "remove node \(node.name)", .propose(.removeNode(number: node.number)))
         }
         for name in caller.abandoned {

@@ -20,7 +20,12 @@ struct ClusterCommand: ParsableCommand {
             let status = ClusterStatus(try await federation.survey())
             let nodes = Output.table(ClusterStatus.nodeColumns, of: status.nodes)
             let groups = Output.table(ClusterStatus.groupColumns, of: status.groups)
-            try federation.output.item(status, text: "\(nodes)\n\n\(groups)")
+            var parts = [nodes, groups]
+            if !status.findings.isEmpty {
+                parts.append(Output.table(ClusterStatus.findingColumns, of: status.findings))
+                parts.append("'claviger doctor' says what to do.")
+            }
+            try federation.output.item(status, text: parts.joined(separator: "\n\n"))
         }
     }
 

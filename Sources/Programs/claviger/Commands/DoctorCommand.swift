@@ -11,8 +11,9 @@ struct DoctorCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "doctor", abstract: "Checks a federation or this machine, and says what to do.",
         discussion: """
-            Asks every node for its clock, disks, certificate, limits and replicas, and works out what the loss of \
-            each region would do now. Changes nothing. Exits with 1 if a finding is a failure.
+            Asks every node for its clock, disks, certificate, limits, seals, exporters, replicas, restores and \
+            backups, and works out what the loss of each region would do now. Changes nothing. \
+            Exits with 1 if a finding is a failure.
             """)
 
     @OptionGroup var options: FederationOptions
@@ -57,9 +58,13 @@ struct DoctorCommand: AsyncParsableCommand {
         do {
             health = try await options.use { try await ask($0) }
         } catch  where error is ClientError || error is CommandFailure || error is LocatedError {
+            let isRefused = (error as? ClientError)?.code == .stale
             return diagnosis.add(
                 .failure, .node, "federation", "\(error)",
-                advice: "name a running node and an operator's identity, or run 'claviger doctor --host' at a node")
+                advice: isRefused
+                    ? "the nodes that answer take no part in the federation: keep their disks, read their /readyz, and "
+                        + "start the others or name one with --endpoint"
+                    : "name a running node and an operator's identity, or run 'claviger doctor --host' at a node")
         }
         diagnosis.examine(health, without: without, now: Date().milliseconds)
     }
@@ -75,9 +80,9 @@ struct DoctorCommand: AsyncParsableCommand {
             let known = survey.federation.regions.map(\.name).joined(separator: ", ")
             throw ValidationError("--without: there is no region '\(unknown)'; known are \(known)")
         }
-        var health = FederationHealth(survey)
+        var health = survey.health
         // Clocks are read by calls of their own, on connections that are open by now.
-        for (index, node) in survey.federation.nodes.enumerated() where health.nodes[index].host != nil {
+        for (index, node) in survey.federation.nodes.enumerated() where health.nodes[index].facts.host != nil {
             let asked = Date().milliseconds
             let status = try? await client.nodeStatus(node: node.name, timeout: .seconds(3))
             guard let status, status.hasHost else { continue }
@@ -121,62 +126,16 @@ struct DoctorCommand: AsyncParsableCommand {
         for severity in Diagnosis.Severity.allCases.reversed() {
             let alike = findings.filter { $0.severity == severity }
             for advice in alike.compactMap(\.advice) {
-                let subjects = alike.filter { $0.advice == advice }.map(\.subject).joined(separator: ", ")
-                let step = "  \(severity.rawValue) (\(subjects)): \(advice)"
+                var subjects: [String] = []
+                for finding in alike where finding.advice == advice && !subjects.contains(finding.subject) {
+                    subjects.append(finding.subject)
+                }
+                let step = "  \(severity.rawValue) (\(subjects.joined(separator: ", "))): \(advice)"
                 if !steps.contains(step) { steps.append(step) }
             }
         }
         let table = Output.table(["result", "check", "of", "finding"], rows)
         return ([table, "", steps.isEmpty ? "Nothing to do." : "What to do:"] + steps).joined(separator: "\n")
-    }
-}
-
-extension FederationHealth {
-    fileprivate init(_ survey: FederationSurvey) {
-        let status = ClusterStatus(survey)
-        var groups = status.groups.map { row in
-            let voters = row.replicas.filter(\.isVoter).map(\.node)
-            let working = voters.filter { node in
-                let replica = survey.answer(of: node)?.status.groups.first { $0.id == row.group }
-                return replica.map { $0.stopped.isEmpty && !$0.leader.isEmpty } ?? false
-            }
-            return Group(row.name, voters: voters, working: Set(working))
-        }
-        // A placement whose holders are all silent is known to the directory alone.
-        for placement in survey.federation.placements
-        where !status.groups.contains(where: { $0.group == placement.group }) {
-            groups.append(Group(placement.name, voters: placement.holders, working: []))
-        }
-        self.init(
-            nodes: status.nodes.map { Node($0, survey.answer(of: $0.node)?.status) }, groups: groups,
-            featureLevel: survey.featureLevel)
-    }
-}
-
-extension FederationHealth.Node {
-    fileprivate init(_ row: ClusterStatus.NodeRow, _ status: Claviger_V1_NodeStatusResponse?) {
-        self.init(row.node, region: row.region, cloud: row.cloud ?? "")
-        guard let status else {
-            condition = .silent(row.problem ?? "it does not answer")
-            return
-        }
-        if row.health != .good { condition = .impaired(row.problem ?? "it is \(row.health.rawValue)") }
-        version = status.version
-        highestLevel = max(1, status.highestFeatureLevel)
-        certificateEnds = status.certificateEnds > 0 ? status.certificateEnds : nil
-        host = status.hasHost ? HostState(status.host) : nil
-    }
-}
-
-extension HostState {
-    fileprivate init(_ host: Claviger_V1_Host) {
-        self.init()
-        if host.hasStore { store = Disk(free: host.store.freeBytes, total: host.store.totalBytes) }
-        if host.hasAudit { audit = Disk(free: host.audit.freeBytes, total: host.audit.totalBytes) }
-        isAuditBesideStore = host.isAuditBesideStore
-        if host.hasDescriptorLimit { descriptorLimit = host.descriptorLimit }
-        if host.hasOpenDescriptors { openDescriptors = host.openDescriptors }
-        if host.hasLockLimitBytes { lockLimit = host.lockLimitBytes }
     }
 }
 

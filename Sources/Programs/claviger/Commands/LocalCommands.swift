@@ -18,6 +18,7 @@ struct LocalCommand: ParsableCommand {
 
         @OptionGroup var local: LocalOptions
         @OptionGroup var daemon: DaemonOptions
+        @OptionGroup var consent: RemovalConsent
 
         @Option(parsing: .upToNextOption, help: ArgumentHelp("Starts these nodes only.", valueName: "node"))
         var only: [String] = []
@@ -28,7 +29,7 @@ struct LocalCommand: ParsableCommand {
         func run() async throws {
             let federation = try local.federation()
             if apply, only.isEmpty {
-                try await LocalApply(federation: federation, daemon: daemon).run()
+                try await LocalApply(federation: federation, daemon: daemon, consent: consent).run()
             } else {
                 try daemon.start(only, of: federation)
             }

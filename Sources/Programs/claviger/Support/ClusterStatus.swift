@@ -1,4 +1,5 @@
 import ClientAPI
+import Verification
 
 /// What `cluster status` shows.
 struct ClusterStatus: Encodable {
@@ -42,12 +43,17 @@ struct ClusterStatus: Encodable {
     let answeredBy: String
     let nodes: [NodeRow]
     let groups: [GroupRow]
+    /// The warnings and failures of `claviger doctor`, without those about clocks and the caller's own identity.
+    let findings: [Diagnosis.Finding]
 
     init(_ survey: FederationSurvey) {
         answeredBy = survey.federation.answeredBy
-        nodes = survey.federation.nodes.map { Self.row(of: $0, survey) }
+        let health = survey.health
+        let now = Diagnosis.now
+        nodes = zip(survey.federation.nodes, health.nodes).map { Self.row(of: $0, $1.findings(now: now), survey) }
+        findings = Self.findings(of: health, survey, now: now).filter { $0.severity >= .warning }
         var views: [UInt64: [(node: String, group: Claviger_V1_Group)]] = [:]
-        for node in survey.federation.nodes {
+        for node in survey.federation.nodes where survey.takesPart(node) {
             for group in survey.answer(of: node.name)?.status.groups ?? [] {
                 views[group.id, default: []].append((node.name, group))
             }
@@ -59,10 +65,26 @@ struct ClusterStatus: Encodable {
         }
     }
 
-    private static func row(of node: Claviger_V1_Node, _ survey: FederationSurvey) -> NodeRow {
+    /// With `--only`, majorities cannot be judged, so the one node's own findings stand alone.
+    private static func findings(of health: FederationHealth, _ survey: FederationSurvey, now: Int64)
+        -> [Diagnosis.Finding]
+    {
+        let isAnswered = { (node: FederationHealth.Node) in survey.answer(of: node.name) != nil }
+        // A caller without the right to ask learns nothing, which must not read as an outage.
+        guard survey.answers.count == health.nodes.count, health.nodes.contains(where: isAnswered) else {
+            return health.nodes.filter(isAnswered).flatMap { $0.findings(now: now) }
+        }
+        var diagnosis = Diagnosis()
+        diagnosis.examine(health, now: now)
+        return diagnosis.findings
+    }
+
+    private static func row(of node: Claviger_V1_Node, _ findings: [Diagnosis.Finding], _ survey: FederationSurvey)
+        -> NodeRow
+    {
         let region = survey.region(named: node.region)
         let status = survey.answer(of: node.name)?.status
-        var complaints = status.map { NodeHealth.complaints(of: $0, survey.federation.placements) } ?? []
+        var complaints = status == nil ? [] : NodeHealth.complaints(among: findings)
         if let status, max(1, status.highestFeatureLevel) < survey.featureLevel {
             complaints.append("its program does not know feature level \(survey.featureLevel)")
         }
@@ -71,7 +93,8 @@ struct ClusterStatus: Encodable {
             jurisdictions: region?.jurisdictions ?? [],
             health: NodeHealth(status, wasAsked: survey.answers[node.name] != nil, complaints: complaints),
             version: status?.version.unlessEmpty, started: status.flatMap { Timestamp.text($0.started) },
-            problem: survey.silence(of: node.name) ?? complaints.joined(separator: "; ").unlessEmpty)
+            problem: survey.silence(of: node.name).map(Diagnosis.printable)
+                ?? complaints.joined(separator: "; ").unlessEmpty)
     }
 
     private static func row(
@@ -79,7 +102,8 @@ struct ClusterStatus: Encodable {
         _ survey: FederationSurvey
     ) -> GroupRow? {
         // The newest term says who leads, and the leader's own answer which replicas there are.
-        let newest = views.max { $0.group.term < $1.group.term }?.group ?? described
+        let running = views.filter { $0.group.stopped.isEmpty }
+        let newest = (running.isEmpty ? views : running).max { $0.group.term < $1.group.term }?.group ?? described
         guard let newest else { return nil }
         let ofLeader = views.first { $0.node == newest.leader }?.group ?? newest
         let placement = survey.federation.placements.first { $0.group == id }
@@ -94,7 +118,8 @@ struct ClusterStatus: Encodable {
         let freshness = views.map(\.group.freshnessMilliseconds).max() ?? newest.freshnessMilliseconds
         return GroupRow(
             group: id, name: placement?.name ?? (newest.placement.isEmpty ? "directory" : newest.placement),
-            leader: newest.leader.unlessEmpty, term: newest.term, commit: commit, applied: applied,
+            leader: newest.stopped.isEmpty ? newest.leader.unlessEmpty : nil, term: newest.term, commit: commit,
+            applied: applied,
             lag: commit > applied ? commit - applied : 0,
             freshnessMilliseconds: freshness == .max ? nil : freshness, replicas: members)
     }
@@ -119,6 +144,11 @@ extension ClusterStatus {
         Column("replicas") { $0.replicas.map(text).joined(separator: ", ") },
     ]
 
+    static let findingColumns: [Column<Diagnosis.Finding>] = [
+        Column("result") { $0.severity.rawValue }, Column("check") { $0.check.rawValue }, Column("of") { $0.subject },
+        Column("finding") { $0.text },
+    ]
+
     private static func text(_ replica: ReplicaRow) -> String {
         let applied = replica.applied.map { "\($0)" } ?? "?"
         return
@@ -129,7 +159,9 @@ extension ClusterStatus {
 /// The health of a node according to its own answer.
 enum NodeHealth: String, Encodable {
     case good, sealed, draining, isolated
-    /// It answers, and a replica on it does not serve, or will stop at the next command.
+    /// The federation has gone on without its disk, and it refuses all calls.
+    case fenced
+    /// It answers, and does not serve all that it should, or will not after its next start or the next command.
     case degraded
     case unreachable
     /// It was not asked.
@@ -140,6 +172,7 @@ enum NodeHealth: String, Encodable {
         self =
             switch status {
             case nil: wasAsked ? .unreachable : .unknown
+            case .some(let status) where !status.fence.isEmpty || status.health.standing == .fenced: .fenced
             case .some(let status) where status.isSealed: .sealed
             case .some(let status) where status.isDraining: .draining
             case .some(let status) where status.isolatedSeconds > 0: .isolated
@@ -147,19 +180,20 @@ enum NodeHealth: String, Encodable {
             }
     }
 
-    /// What is wrong with the node's replicas, a phrase for each.
-    static func complaints(
-        of status: Claviger_V1_NodeStatusResponse, _ placements: [Claviger_V1_Placement]
-    ) -> [String] {
-        status.groups.compactMap { group in
-            let placement = placements.first { $0.group == group.id }
-            let name = placement?.name ?? group.placement.unlessEmpty ?? "directory"
-            if !group.stopped.isEmpty { return "\(name) stopped here: \(group.stopped)" }
-            if group.leader.isEmpty { return "\(name) has no leader here" }
-            guard let placement, placement.maximumStalenessMilliseconds > 0 else { return nil }
-            if group.freshnessMilliseconds == .max { return "\(name) was never confirmed by a quorum here" }
-            guard group.freshnessMilliseconds > placement.maximumStalenessMilliseconds else { return nil }
-            return "\(name) was last confirmed \(group.freshnessMilliseconds) ms ago here"
+    /// What is wrong with a node, a phrase for each. Backups, exports and a host's reserves say nothing of its service.
+    static func complaints(among findings: [Diagnosis.Finding]) -> [String] {
+        let isAboutService = { (finding: Diagnosis.Finding) in
+            switch finding.check {
+            case .node, .membership, .seal, .audit, .serving: finding.severity >= .warning
+            case .disk, .certificate: finding.severity == .failure
+            default: false
+            }
         }
+        var phrases: [String] = []
+        for finding in findings where isAboutService(finding) {
+            let phrase = finding.text
+            if !phrases.contains(phrase) { phrases.append(phrase) }
+        }
+        return phrases
     }
 }

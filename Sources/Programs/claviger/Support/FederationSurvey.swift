@@ -65,8 +65,9 @@ struct FederationSurvey: Sendable {
 
     /// The leader of a group according to its replicas; the newest term counts. Empty for none.
     func leader(ofGroup group: UInt64) -> String {
-        let views = federation.nodes.flatMap { node in
-            (answer(of: node.name)?.status.groups ?? []).filter { $0.id == group && !$0.leader.isEmpty }
+        let views = federation.nodes.filter(takesPart).flatMap { node in
+            let groups = answer(of: node.name)?.status.groups ?? []
+            return groups.filter { $0.id == group && !$0.leader.isEmpty && $0.stopped.isEmpty }
         }
         return views.max { $0.term < $1.term }?.leader ?? ""
     }

@@ -67,6 +67,69 @@ package nonisolated enum Claviger_V1_Health: SwiftProtobuf.Enum, Swift.CaseItera
 
 }
 
+/// Whether the federation counts a node as one of its own.
+package nonisolated enum Claviger_V1_Standing: SwiftProtobuf.Enum, Swift.CaseIterable {
+  package typealias RawValue = Int
+  case unspecified // = 0
+  case member // = 1
+
+  /// The directory's entry for it is not up to date.
+  case unregistered // = 2
+
+  /// It has no replica at all.
+  case notJoined // = 3
+
+  /// Its peers have no node of this name.
+  case unknown // = 4
+
+  /// Its peers know it with another disk.
+  case turnedAway // = 5
+  case fenced // = 6
+  case UNRECOGNIZED(Int)
+
+  package init() {
+    self = .unspecified
+  }
+
+  package init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .member
+    case 2: self = .unregistered
+    case 3: self = .notJoined
+    case 4: self = .unknown
+    case 5: self = .turnedAway
+    case 6: self = .fenced
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  package var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .member: return 1
+    case .unregistered: return 2
+    case .notJoined: return 3
+    case .unknown: return 4
+    case .turnedAway: return 5
+    case .fenced: return 6
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  package static let allCases: [Claviger_V1_Standing] = [
+    .unspecified,
+    .member,
+    .unregistered,
+    .notJoined,
+    .unknown,
+    .turnedAway,
+    .fenced,
+  ]
+
+}
+
 package nonisolated struct Claviger_V1_DescribeFederationRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -229,9 +292,21 @@ package nonisolated struct Claviger_V1_Group: Sendable {
 
   package var lastIndex: UInt64 = 0
 
+  /// Counts the restores in the replica's history up to `applied`. In NodeStatus only.
+  package var generation: UInt64 {
+    get {_generation ?? 0}
+    set {_generation = newValue}
+  }
+  /// Returns true if `generation` has been explicitly set.
+  package var hasGeneration: Bool {self._generation != nil}
+  /// Clears the value of `generation`. Subsequent reads from it will return its default value.
+  package mutating func clearGeneration() {self._generation = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
+
+  fileprivate var _generation: UInt64? = nil
 }
 
 package nonisolated struct Claviger_V1_DescribeFederationResponse: Sendable {
@@ -278,6 +353,12 @@ package nonisolated struct Claviger_V1_ApplyTopologyRequest: Sendable {
 
   /// Nodes that are gone for good: their wipes are not waited for.
   package var abandon: [String] = []
+
+  /// Nothing is changed if the topology needs a removal that is not among `allowed_removals`. Versions 0.1 and 0.2 ignore it.
+  package var limitsRemovals: Bool = false
+
+  /// As ApplyTopologyResponse.removals has them.
+  package var allowedRemovals: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -332,6 +413,9 @@ package nonisolated struct Claviger_V1_ApplyTopologyResponse: Sendable {
 
   /// What is left to do, in order.
   package var steps: [Claviger_V1_TopologyStep] = []
+
+  /// What of the difference cannot be undone: "remove node NAME", "abandon node NAME", "remove placement NAME".
+  package var removals: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -474,6 +558,46 @@ package nonisolated struct Claviger_V1_Host: Sendable {
   fileprivate var _lockLimitBytes: UInt64? = nil
 }
 
+/// One thing that a node has looked at.
+package nonisolated struct Claviger_V1_HealthFinding: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// ok, note, warning or failure.
+  package var severity: String = String()
+
+  /// Later versions may add checks.
+  package var check: String = String()
+
+  /// Empty for what concerns the whole node.
+  package var placement: String = String()
+
+  package var text: String = String()
+
+  package var advice: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// A node's judgement of itself. Findings about backups need describeBackups, and those about exports readAudit; a note
+/// stands in their place otherwise.
+package nonisolated struct Claviger_V1_HealthReport: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var standing: Claviger_V1_Standing = .unspecified
+
+  package var findings: [Claviger_V1_HealthFinding] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 package nonisolated struct Claviger_V1_NodeStatusResponse: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -537,6 +661,21 @@ package nonisolated struct Claviger_V1_NodeStatusResponse: @unchecked Sendable {
     get {_storage._fence}
     set {_uniqueStorage()._fence = newValue}
   }
+
+  /// Of the node's disk. This and `health` are absent from versions 0.1 and 0.2.
+  package var incarnation: UInt32 {
+    get {_storage._incarnation}
+    set {_uniqueStorage()._incarnation = newValue}
+  }
+
+  package var health: Claviger_V1_HealthReport {
+    get {_storage._health ?? Claviger_V1_HealthReport()}
+    set {_uniqueStorage()._health = newValue}
+  }
+  /// Returns true if `health` has been explicitly set.
+  package var hasHealth: Bool {_storage._health != nil}
+  /// Clears the value of `health`. Subsequent reads from it will return its default value.
+  package mutating func clearHealth() {_uniqueStorage()._health = nil}
 
   /// Absent from version 0.1.
   package var host: Claviger_V1_Host {
@@ -689,6 +828,10 @@ fileprivate nonisolated let _protobuf_package = "claviger.v1"
 
 nonisolated extension Claviger_V1_Health: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0HEALTH_UNSPECIFIED\0\u{1}HEALTH_GOOD\0\u{1}HEALTH_SUSPECT\0\u{1}HEALTH_DOWN\0")
+}
+
+nonisolated extension Claviger_V1_Standing: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0STANDING_UNSPECIFIED\0\u{1}STANDING_MEMBER\0\u{1}STANDING_UNREGISTERED\0\u{1}STANDING_NOT_JOINED\0\u{1}STANDING_UNKNOWN\0\u{1}STANDING_TURNED_AWAY\0\u{1}STANDING_FENCED\0")
 }
 
 nonisolated extension Claviger_V1_DescribeFederationRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -977,7 +1120,7 @@ nonisolated extension Claviger_V1_Replica: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Group"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}leader\0\u{1}term\0\u{1}commit\0\u{1}applied\0\u{1}replicas\0\u{3}freshness_milliseconds\0\u{3}feature_level\0\u{1}stopped\0\u{3}is_fenced\0\u{3}last_term\0\u{3}last_index\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}leader\0\u{1}term\0\u{1}commit\0\u{1}applied\0\u{1}replicas\0\u{3}freshness_milliseconds\0\u{3}feature_level\0\u{1}stopped\0\u{3}is_fenced\0\u{3}last_term\0\u{3}last_index\0\u{2}\u{7}generation\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -998,12 +1141,17 @@ nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._M
       case 11: try { try decoder.decodeSingularBoolField(value: &self.isFenced) }()
       case 12: try { try decoder.decodeSingularUInt64Field(value: &self.lastTerm) }()
       case 13: try { try decoder.decodeSingularUInt64Field(value: &self.lastIndex) }()
+      case 20: try { try decoder.decodeSingularUInt64Field(value: &self._generation) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.id != 0 {
       try visitor.visitSingularUInt64Field(value: self.id, fieldNumber: 1)
     }
@@ -1043,6 +1191,9 @@ nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._M
     if self.lastIndex != 0 {
       try visitor.visitSingularUInt64Field(value: self.lastIndex, fieldNumber: 13)
     }
+    try { if let v = self._generation {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 20)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1060,6 +1211,7 @@ nonisolated extension Claviger_V1_Group: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.isFenced != rhs.isFenced {return false}
     if lhs.lastTerm != rhs.lastTerm {return false}
     if lhs.lastIndex != rhs.lastIndex {return false}
+    if lhs._generation != rhs._generation {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1127,7 +1279,7 @@ nonisolated extension Claviger_V1_DescribeFederationResponse: SwiftProtobuf.Mess
 
 nonisolated extension Claviger_V1_ApplyTopologyRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ApplyTopologyRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}topology\0\u{3}dry_run\0\u{3}idempotency_key\0\u{3}consistency_token\0\u{1}repeats\0\u{1}abandon\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}topology\0\u{3}dry_run\0\u{3}idempotency_key\0\u{3}consistency_token\0\u{1}repeats\0\u{1}abandon\0\u{3}limits_removals\0\u{3}allowed_removals\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1141,6 +1293,8 @@ nonisolated extension Claviger_V1_ApplyTopologyRequest: SwiftProtobuf.Message, S
       case 4: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.repeats) }()
       case 6: try { try decoder.decodeRepeatedStringField(value: &self.abandon) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.limitsRemovals) }()
+      case 8: try { try decoder.decodeRepeatedStringField(value: &self.allowedRemovals) }()
       default: break
       }
     }
@@ -1165,6 +1319,12 @@ nonisolated extension Claviger_V1_ApplyTopologyRequest: SwiftProtobuf.Message, S
     if !self.abandon.isEmpty {
       try visitor.visitRepeatedStringField(value: self.abandon, fieldNumber: 6)
     }
+    if self.limitsRemovals != false {
+      try visitor.visitSingularBoolField(value: self.limitsRemovals, fieldNumber: 7)
+    }
+    if !self.allowedRemovals.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.allowedRemovals, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1175,6 +1335,8 @@ nonisolated extension Claviger_V1_ApplyTopologyRequest: SwiftProtobuf.Message, S
     if lhs.consistencyToken != rhs.consistencyToken {return false}
     if lhs.repeats != rhs.repeats {return false}
     if lhs.abandon != rhs.abandon {return false}
+    if lhs.limitsRemovals != rhs.limitsRemovals {return false}
+    if lhs.allowedRemovals != rhs.allowedRemovals {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1262,7 +1424,7 @@ nonisolated extension Claviger_V1_TopologyStep: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Claviger_V1_ApplyTopologyResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ApplyTopologyResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}diff\0\u{3}consistency_token\0\u{1}obstacles\0\u{1}steps\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}diff\0\u{3}consistency_token\0\u{1}obstacles\0\u{1}steps\0\u{1}removals\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1274,6 +1436,7 @@ nonisolated extension Claviger_V1_ApplyTopologyResponse: SwiftProtobuf.Message, 
       case 2: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.obstacles) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.steps) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.removals) }()
       default: break
       }
     }
@@ -1292,6 +1455,9 @@ nonisolated extension Claviger_V1_ApplyTopologyResponse: SwiftProtobuf.Message, 
     if !self.steps.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.steps, fieldNumber: 4)
     }
+    if !self.removals.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.removals, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1300,6 +1466,7 @@ nonisolated extension Claviger_V1_ApplyTopologyResponse: SwiftProtobuf.Message, 
     if lhs.consistencyToken != rhs.consistencyToken {return false}
     if lhs.obstacles != rhs.obstacles {return false}
     if lhs.steps != rhs.steps {return false}
+    if lhs.removals != rhs.removals {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1527,9 +1694,94 @@ nonisolated extension Claviger_V1_Host: SwiftProtobuf.Message, SwiftProtobuf._Me
   }
 }
 
+nonisolated extension Claviger_V1_HealthFinding: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".HealthFinding"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}severity\0\u{1}check\0\u{1}placement\0\u{1}text\0\u{1}advice\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.severity) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.check) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.placement) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.text) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.advice) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.severity.isEmpty {
+      try visitor.visitSingularStringField(value: self.severity, fieldNumber: 1)
+    }
+    if !self.check.isEmpty {
+      try visitor.visitSingularStringField(value: self.check, fieldNumber: 2)
+    }
+    if !self.placement.isEmpty {
+      try visitor.visitSingularStringField(value: self.placement, fieldNumber: 3)
+    }
+    if !self.text.isEmpty {
+      try visitor.visitSingularStringField(value: self.text, fieldNumber: 4)
+    }
+    if !self.advice.isEmpty {
+      try visitor.visitSingularStringField(value: self.advice, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_HealthFinding, rhs: Claviger_V1_HealthFinding) -> Bool {
+    if lhs.severity != rhs.severity {return false}
+    if lhs.check != rhs.check {return false}
+    if lhs.placement != rhs.placement {return false}
+    if lhs.text != rhs.text {return false}
+    if lhs.advice != rhs.advice {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_HealthReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".HealthReport"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}standing\0\u{1}findings\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularEnumField(value: &self.standing) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.findings) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.standing != .unspecified {
+      try visitor.visitSingularEnumField(value: self.standing, fieldNumber: 1)
+    }
+    if !self.findings.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.findings, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_HealthReport, rhs: Claviger_V1_HealthReport) -> Bool {
+    if lhs.standing != rhs.standing {return false}
+    if lhs.findings != rhs.findings {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatusResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}region\0\u{1}version\0\u{3}is_sealed\0\u{3}is_draining\0\u{1}started\0\u{1}groups\0\u{3}isolated_seconds\0\u{3}highest_feature_level\0\u{3}certificate_ends\0\u{1}fence\0\u{2}1host\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}region\0\u{1}version\0\u{3}is_sealed\0\u{3}is_draining\0\u{1}started\0\u{1}groups\0\u{3}isolated_seconds\0\u{3}highest_feature_level\0\u{3}certificate_ends\0\u{1}fence\0\u{2}\u{9}incarnation\0\u{1}health\0\u{2}'host\0")
 
   fileprivate class _StorageClass {
     var _node: String = String()
@@ -1543,6 +1795,8 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
     var _highestFeatureLevel: UInt32 = 0
     var _certificateEnds: Int64 = 0
     var _fence: String = String()
+    var _incarnation: UInt32 = 0
+    var _health: Claviger_V1_HealthReport? = nil
     var _host: Claviger_V1_Host? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -1565,6 +1819,8 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
       _highestFeatureLevel = source._highestFeatureLevel
       _certificateEnds = source._certificateEnds
       _fence = source._fence
+      _incarnation = source._incarnation
+      _health = source._health
       _host = source._host
     }
   }
@@ -1595,6 +1851,8 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
         case 9: try { try decoder.decodeSingularUInt32Field(value: &_storage._highestFeatureLevel) }()
         case 10: try { try decoder.decodeSingularInt64Field(value: &_storage._certificateEnds) }()
         case 11: try { try decoder.decodeSingularStringField(value: &_storage._fence) }()
+        case 20: try { try decoder.decodeSingularUInt32Field(value: &_storage._incarnation) }()
+        case 21: try { try decoder.decodeSingularMessageField(value: &_storage._health) }()
         case 60: try { try decoder.decodeSingularMessageField(value: &_storage._host) }()
         default: break
         }
@@ -1641,6 +1899,12 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
       if !_storage._fence.isEmpty {
         try visitor.visitSingularStringField(value: _storage._fence, fieldNumber: 11)
       }
+      if _storage._incarnation != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._incarnation, fieldNumber: 20)
+      }
+      try { if let v = _storage._health {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 21)
+      } }()
       try { if let v = _storage._host {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 60)
       } }()
@@ -1664,6 +1928,8 @@ nonisolated extension Claviger_V1_NodeStatusResponse: SwiftProtobuf.Message, Swi
         if _storage._highestFeatureLevel != rhs_storage._highestFeatureLevel {return false}
         if _storage._certificateEnds != rhs_storage._certificateEnds {return false}
         if _storage._fence != rhs_storage._fence {return false}
+        if _storage._incarnation != rhs_storage._incarnation {return false}
+        if _storage._health != rhs_storage._health {return false}
         if _storage._host != rhs_storage._host {return false}
         return true
       }

@@ -1,4 +1,5 @@
 import Addressing
+package import KeyModel
 package import NIOCore
 import NIOHTTP1
 import NIOPosix
@@ -16,8 +17,8 @@ package struct Readiness: Sendable {
     }
 }
 
-/// `GET /metrics`, `/livez` and `/readyz` over plain HTTP/1.1, for scrapers and probes. It tells no names of tenants or
-/// keys.
+/// `GET /metrics`, `/livez`, `/readyz` and `/healthz/PLACEMENT` over plain HTTP/1.1, for scrapers and probes. It tells
+/// no names of tenants or keys.
 package final class MetricsServer: Sendable {
     private let channel: any Channel
 
@@ -27,10 +28,17 @@ package final class MetricsServer: Sendable {
     /// - Parameters:
     ///   - group: best a loop of its own, because whoever reaches the port can keep it busy.
     ///   - watched: the loops that serve callers. The node is alive while they run tasks.
+    ///   - refusal: why the node would not serve an Encrypt in a placement, or nil. Without it the node serves none,
+    ///     as while it is sealed.
     package static func open(
         on group: any EventLoopGroup, watching watched: [any EventLoop] = [], host: String, port: Int,
-        metrics: @escaping @Sendable () -> String, readiness: @escaping @Sendable () -> Readiness
+        metrics: @escaping @Sendable () -> String, readiness: @escaping @Sendable () -> Readiness,
+        refusal: (@Sendable (PlacementName) -> String?)? = nil
     ) async throws -> MetricsServer {
+        let servesNone: @Sendable (PlacementName) -> String? = { _ in
+            readiness().reasons.first ?? "this node serves no placement"
+        }
+        let refusal = refusal ?? servesNone
         let metrics = RecentText(metrics)
         let room = ChannelLimit(limit: mostConnections)
         let bootstrap = ServerBootstrap(group: group)
@@ -44,7 +52,8 @@ package final class MetricsServer: Sendable {
                     try pipeline.addHandler(BackPressureHandler())
                     try pipeline.addHandler(IdleStateHandler(allTimeout: .seconds(30)))
                     try pipeline.configureHTTPServerPipeline(withErrorHandling: true)
-                    try pipeline.addHandler(ProbeHandler(metrics: metrics, readiness: readiness, watched: watched))
+                    try pipeline.addHandler(
+                        ProbeHandler(metrics: metrics, readiness: readiness, refusal: refusal, watched: watched))
                 }
             }
             // All requests of one read are answered before the next one, so a small read bounds them.
@@ -90,15 +99,22 @@ private final class ProbeHandler: ChannelInboundHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias OutboundOut = HTTPServerResponsePart
 
+    private static let healthPrefix = "/healthz/"
+
     private let metrics: RecentText
     private let readiness: @Sendable () -> Readiness
+    private let refusal: @Sendable (PlacementName) -> String?
     private let watched: [any EventLoop]
     private var request: HTTPRequestHead?
     private var bodyBytes = 0
 
-    init(metrics: RecentText, readiness: @escaping @Sendable () -> Readiness, watched: [any EventLoop]) {
+    init(
+        metrics: RecentText, readiness: @escaping @Sendable () -> Readiness,
+        refusal: @escaping @Sendable (PlacementName) -> String?, watched: [any EventLoop]
+    ) {
         self.metrics = metrics
         self.readiness = readiness
+        self.refusal = refusal
         self.watched = watched
     }
 
@@ -136,8 +152,23 @@ private final class ProbeHandler: ChannelInboundHandler {
             let state = readiness()
             let text = state.isReady ? "ok\n" : state.reasons.map { "\($0)\n" }.joined()
             respond(state.isReady ? .ok : .serviceUnavailable, text, "text/plain", to: head, in: context)
-        default: respond(.notFound, "served here: /metrics /livez /readyz\n", "text/plain", to: head, in: context)
+        case let path where path.hasPrefix(Self.healthPrefix):
+            answerHealth(of: String(path.dropFirst(Self.healthPrefix.count)), to: head, in: context)
+        default:
+            let text = "served here: /metrics /livez /readyz /healthz/PLACEMENT\n"
+            respond(.notFound, text, "text/plain", to: head, in: context)
         }
+    }
+
+    /// A malformed name is not repeated in the answer.
+    private func answerHealth(of name: String, to head: HTTPRequestHead, in context: ChannelHandlerContext) {
+        guard let placement = try? PlacementName(name) else {
+            let text = "a placement's name has 1 to 63 characters of a-z, 0-9 and -\n"
+            return respond(.notFound, text, "text/plain", to: head, in: context)
+        }
+        // A node whose loops hang serves nothing, so it must not say that it does.
+        guard let reason = refusal(placement) else { return answerAlive(to: head, in: context) }
+        respond(.serviceUnavailable, "\(reason)\n", "text/plain", to: head, in: context)
     }
 
     /// Answers once every watched loop has run a task.

@@ -32,12 +32,14 @@ package struct FederationHandler: AsyncUnaryService {
     private let isDraining: @Sendable () -> Bool
     private let certificateEnds: @Sendable () -> Int64
     private let host: @Sendable () -> HostState
+    private let health: @Sendable (RequestContext, [GroupCondition]) -> HealthReport?
 
     /// - Parameter certificateEnds: when the node's certificate runs out, in milliseconds since 1970.
     package init(
         federation: FederationService, metrics: OperationMetrics, version: String, startedAt: Int64,
         isDraining: @escaping @Sendable () -> Bool, certificateEnds: @escaping @Sendable () -> Int64 = { 0 },
-        host: @escaping @Sendable () -> HostState = { HostState() }
+        host: @escaping @Sendable () -> HostState = { HostState() },
+        health: @escaping @Sendable (RequestContext, [GroupCondition]) -> HealthReport? = { _, _ in nil }
     ) {
         self.federation = federation
         self.metrics = metrics
@@ -46,6 +48,7 @@ package struct FederationHandler: AsyncUnaryService {
         self.isDraining = isDraining
         self.certificateEnds = certificateEnds
         self.host = host
+        self.health = health
     }
 
     package func handle(_ call: UnaryCall) async throws -> ByteBuffer {
@@ -72,7 +75,7 @@ package struct FederationHandler: AsyncUnaryService {
             return try encode(await inventory())
         case .nodeStatus:
             try federation.authorizeRead(in: call.context())
-            return try encode(await status())
+            return try encode(await status(in: call.context()))
         case .transferLeadership:
             let request: Claviger_V1_TransferLeadershipRequest = try decode(call)
             try await federation.transferLeadership(of: request.group, to: request.targetNode, in: call.context())
@@ -163,7 +166,7 @@ package struct FederationHandler: AsyncUnaryService {
         let request: Claviger_V1_ApplyTopologyRequest = try decode(call)
         let steps = try await federation.apply(
             topology: request.topology, isRehearsal: request.dryRun, repeats: request.repeats,
-            abandoning: request.abandon,
+            abandoning: request.abandon, allowedRemovals: request.limitsRemovals ? request.allowedRemovals : nil,
             in: call.context(token: request.consistencyToken),
             policyProblem: { text in
                 do throws(KMSError) {
@@ -191,7 +194,7 @@ package struct FederationHandler: AsyncUnaryService {
         return reply
     }
 
-    private func status() async -> Claviger_V1_NodeStatusResponse {
+    private func status(in context: RequestContext) async -> Claviger_V1_NodeStatusResponse {
         var reply = Claviger_V1_NodeStatusResponse()
         reply.node = federation.service.node
         reply.region = federation.service.region.name
@@ -203,7 +206,14 @@ package struct FederationHandler: AsyncUnaryService {
         reply.highestFeatureLevel = FeatureLevel.highest
         reply.certificateEnds = certificateEnds()
         reply.host = Claviger_V1_Host(host())
-        reply.groups = await federation.groups().map(\.message)
+        reply.incarnation = UInt32(federation.service.incarnation)
+        let groups = await federation.groups()
+        reply.groups = groups.map { group in
+            var message = group.message
+            if let generation = federation.service.generation(of: group) { message.generation = generation }
+            return message
+        }
+        if let report = health(context, groups) { reply.health = report.message }
         return reply
     }
 
@@ -221,6 +231,7 @@ extension TopologySteps {
         var message = Claviger_V1_ApplyTopologyResponse()
         message.diff = lines
         message.obstacles = obstacles
+        message.removals = removals
         message.steps = steps.map { step in
             var row = Claviger_V1_TopologyStep()
             row.text = step.text

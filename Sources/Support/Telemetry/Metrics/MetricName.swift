@@ -10,6 +10,9 @@ package enum MetricName {
     package static let errors = "claviger_errors_total"
     package static let compromisedUses = "claviger_compromised_uses_total"
 
+    /// The worst finding of each check and placement: 0 ok, 1 note, 2 warning, 3 failure.
+    package static let health = "claviger_health"
+
     /// Uses of keys that a rate limit refused, by its scope.
     package static let throttled = "claviger_throttled_total"
     /// Calls that fair queueing made wait.

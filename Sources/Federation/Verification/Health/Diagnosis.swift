@@ -1,9 +1,10 @@
 package import Files
 
-/// The judgement of `claviger doctor`: a finding for each thing that was looked at. Times are milliseconds since 1970.
+/// The one judgement of health, which `claviger doctor`, `cluster status` and the metric `claviger_health` show: a
+/// finding for each thing that was looked at. Times are milliseconds since 1970.
 package struct Diagnosis: Equatable, Sendable {
     /// How urgent a finding is.
-    package enum Severity: String, Encodable, Sendable, CaseIterable {
+    package enum Severity: String, Encodable, Sendable, CaseIterable, Comparable {
         case ok
         /// Worth knowing, and perhaps meant to be so.
         case note
@@ -11,11 +12,20 @@ package struct Diagnosis: Equatable, Sendable {
         case warning
         /// Something does not work now.
         case failure
+
+        /// From 0 for `ok` to 3 for `failure`, as in the metric.
+        package var rank: Int { Self.allCases.firstIndex(of: self) ?? 0 }
+
+        package static func < (left: Severity, right: Severity) -> Bool { left.rank < right.rank }
     }
 
     /// What was looked at.
     package enum Check: String, Encodable, Sendable, CaseIterable {
-        case node, version, clock, disk, certificate, limits, quorum, loss
+        case node, membership, version, clock, disk, certificate, limits, seal, audit, export
+        case quorum, history, serving, restore, backup, shares, loss
+
+        /// Whether it judges a placement's rows, so that all holders report the same.
+        package var isAboutPlacement: Bool { self == .restore || self == .backup || self == .shares }
     }
 
     /// What was seen of one node, group, region or file.
@@ -25,8 +35,30 @@ package struct Diagnosis: Equatable, Sendable {
         package let subject: String
         package let text: String
         /// What to do; nil where all is well.
-        package let advice: String?
+        package internal(set) var advice: String?
+        /// The placement that it concerns, if any.
+        package let placement: String?
+
+        /// One that is `ok` drops its advice. Texts may come from a node, so control characters are replaced.
+        package init(
+            _ severity: Severity, _ check: Check, _ subject: String, _ text: String, advice: String,
+            placement: String = ""
+        ) {
+            self.severity = severity
+            self.check = check
+            self.subject = Diagnosis.printable(subject)
+            self.text = Diagnosis.printable(text)
+            self.advice = severity == .ok ? nil : Diagnosis.printable(advice)
+            self.placement = placement.isEmpty ? nil : Diagnosis.printable(placement)
+        }
     }
+
+    /// Below so many free bytes on its disk, an audit log takes no records.
+    package static let auditReserve: UInt64 = 64 << 20
+
+    static let replaceCertificate =
+        "check the clock; a signer renews no certificate that has expired or is revoked, so issue a new one by "
+        + "'claviger ca issue', or by 'claviger ca request' and 'claviger ca sign'"
 
     package private(set) var findings: [Finding] = []
 
@@ -35,11 +67,42 @@ package struct Diagnosis: Equatable, Sendable {
     /// How many findings are of this severity.
     package func count(_ severity: Severity) -> Int { findings.count { $0.severity == severity } }
 
+    /// The most urgent finding of each check and placement.
+    package var worstFindings: [Finding] {
+        var places: [[String]: Int] = [:]
+        var worst: [Finding] = []
+        for finding in findings {
+            let key = [finding.check.rawValue, finding.placement ?? ""]
+            if let place = places[key] {
+                if finding.severity > worst[place].severity { worst[place] = finding }
+            } else {
+                places[key] = worst.count
+                worst.append(finding)
+            }
+        }
+        return worst
+    }
+
+    /// Adds a finding.
+    package mutating func add(_ finding: Finding) { findings.append(finding) }
+
     /// Adds a finding. One that is `ok` drops its advice.
-    package mutating func add(_ severity: Severity, _ check: Check, _ subject: String, _ text: String, advice: String) {
-        findings.append(
-            Finding(
-                severity: severity, check: check, subject: subject, text: text, advice: severity == .ok ? nil : advice))
+    package mutating func add(
+        _ severity: Severity, _ check: Check, _ subject: String, _ text: String, advice: String, placement: String = ""
+    ) {
+        add(Finding(severity, check, subject, text, advice: advice, placement: placement))
+    }
+
+    /// The text with `?` for everything that a terminal would not show as a character.
+    package static func printable(_ text: String) -> String {
+        guard text.utf8.contains(where: { $0 < 0x20 || $0 > 0x7e }) else { return text }
+        var result = ""
+        for scalar in text.unicodeScalars {
+            let isHidden = [.control, .format, .lineSeparator, .paragraphSeparator].contains(
+                scalar.properties.generalCategory)
+            result.unicodeScalars.append(isHidden ? "?" : scalar)
+        }
+        return result
     }
 
     /// Judges disks and limits.
@@ -53,7 +116,7 @@ package struct Diagnosis: Equatable, Sendable {
                 .note, .disk, subject, "the audit log grows on the disk of the store",
                 advice: "mount a disk of its own at 'audit' in the data directory")
         } else {
-            examine(host.audit, named: "the audit log", of: subject, floor: 64 << 20)
+            examine(host.audit, named: "the audit log", of: subject, floor: Self.auditReserve)
         }
         if let limit = host.descriptorLimit {
             let isShort = limit < 16_384 || host.openDescriptors ?? 0 > limit / 5 * 4
@@ -96,7 +159,9 @@ package struct Diagnosis: Equatable, Sendable {
                 ? "\(name) has ended" : "\(name) ends in \(days < 2 ? "\(Int(days * 24)) h" : "\(Int(days)) days")",
             advice: isAuthority
                 ? "roll the authority over, then take the old one out of ca.pem"
-                : "renew it with 'claviger ca renew'; a node that should renew by itself logs why it cannot")
+                : days <= 0
+                    ? Self.replaceCertificate
+                    : "renew it with 'claviger ca renew'; a node that should renew by itself logs why it cannot")
     }
 
     private static func size(_ bytes: UInt64) -> String {

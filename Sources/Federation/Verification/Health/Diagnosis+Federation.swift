@@ -1,0 +1,211 @@
+/// The judgement across nodes: each node's own findings, and what only a comparison of their answers shows.
+extension Diagnosis {
+    /// The findings of one node.
+    private typealias Report = (node: FederationHealth.Node, findings: [Finding])
+
+    /// Judges every node and group, and the loss of each region and cloud.
+    ///
+    /// - Parameter regions: those that the federation is to do without, all at once; a failure if it cannot.
+    package mutating func examine(_ health: FederationHealth, without regions: [String] = [], now: Int64) {
+        let groups = health.groups.map { GroupHealth($0, among: health.nodes) }
+        let reports: [Report] = health.nodes.filter(\.hasAnswered).map { ($0, $0.findings(now: now)) }
+        var ofPlacements = Diagnosis()
+        for group in groups where !group.isDirectory { ofPlacements.examinePlacement(group, by: reports) }
+        let closed = ofPlacements.findings.filter {
+            $0.severity == .failure && [.serving, .restore].contains($0.check)
+        }
+        let advice = RecoveryAdvice(groups: groups, closed: Set(closed.map(\.subject)))
+        for node in health.nodes {
+            guard let silence = node.silence else { continue }
+            add(.failure, .node, node.name, silence, advice: advice.advice(forSilent: node))
+        }
+        for report in reports { examine(report, advice) }
+        examineVersions(health)
+        examineClocks(health.nodes)
+        for group in groups {
+            examineQuorum(of: group, advice)
+            examineHistory(of: group)
+        }
+        for finding in ofPlacements.findings { add(finding) }
+        examineLosses(among: health.nodes, of: groups, planned: regions)
+    }
+
+    // MARK: Nodes
+
+    private mutating func examine(_ report: Report, _ advice: RecoveryAdvice) {
+        let node = report.node
+        for var finding in report.findings where !finding.check.isAboutPlacement && finding.check != .serving {
+            if finding.check == .membership {
+                // The line of the check `node` says as much.
+                guard finding.severity != .ok else { continue }
+                finding.advice = advice.advice(forExcluded: node) ?? finding.advice
+            }
+            add(finding)
+        }
+        guard node.report == nil else { return }
+        let untold = "seals, audit log, exporters, restores and backups"
+        guard node.facts.host == nil else {
+            return add(
+                .note, .version, node.name, "version \(node.version) tells nothing of its \(untold)",
+                advice: "upgrade it; until then run 'claviger seal list' there, and 'claviger backup status'")
+        }
+        add(
+            .note, .version, node.name, "version \(node.version) tells nothing of its clock, disks, limits, \(untold)",
+            advice: "upgrade it, or run 'claviger doctor --host' there")
+    }
+
+    private mutating func examineVersions(_ health: FederationHealth) {
+        let versions = Set(health.nodes.filter(\.hasAnswered).map(\.version)).sorted()
+        guard !versions.isEmpty else { return }
+        // Such a node looks well until the next command of a group reaches it.
+        for node in health.nodes where node.hasAnswered && node.highestLevel < health.featureLevel {
+            add(
+                .failure, .version, node.name,
+                "version \(node.version) does not know feature level \(health.featureLevel), so its replicas stop",
+                advice: "start the newer program there again")
+        }
+        let text = "nodes run \(versions.joined(separator: " and ")) at feature level \(health.featureLevel)"
+        let isDue = health.nodes.allSatisfy { $0.hasAnswered && $0.highestLevel > health.featureLevel }
+        add(
+            versions.count > 1 || isDue ? .note : .ok, .version, "federation", text,
+            advice: isDue
+                ? "run 'claviger cluster upgrade' once no node has to go back" : "upgrade the other nodes, one by one")
+    }
+
+    /// Consensus needs no wall clock. Audit records of different nodes, certificates and join tokens do.
+    private mutating func examineClocks(_ nodes: [FederationHealth.Node]) {
+        let tolerance = 1000.0
+        let advice = "set its clock by NTP: certificates, join tokens and audit records go by it"
+        let readings = nodes.compactMap { node in node.clock.map { (name: node.name, clock: $0) } }
+        let offsets = readings.map(\.clock.offset).sorted()
+        let words = { (offset: Double) in "\(UInt64(abs(offset) / 1000)) s \(offset > 0 ? "ahead of" : "behind")" }
+        // Where most nodes agree with each other and not with the asker, it is the asker whose clock is wrong.
+        let median = offsets.count > 1 ? offsets[offsets.count / 2] : 0
+        let agreeing = offsets.count { abs($0 - median) <= tolerance }
+        let isAskerWrong = abs(median) > tolerance && agreeing > offsets.count / 2
+        if isAskerWrong { add(.warning, .clock, "this host", "\(words(-median)) the nodes", advice: advice) }
+        let reference = isAskerWrong ? "the other nodes" : "this host"
+        for (name, clock) in readings {
+            let offset = clock.offset - (isAskerWrong ? median : 0)
+            if abs(offset) > tolerance + (isAskerWrong ? clock.roundTrip : 0) {
+                add(.warning, .clock, name, "\(words(offset)) \(reference)", advice: advice)
+            } else {
+                add(.ok, .clock, name, "within \(UInt64(abs(offset) + clock.roundTrip)) ms of \(reference)", advice: "")
+            }
+        }
+    }
+
+    // MARK: Placements
+
+    private mutating func examinePlacement(_ group: GroupHealth, by all: [Report]) {
+        let name = group.name
+        let reports = all.filter(\.node.takesPart).compactMap { report -> Report? in
+            let findings = report.findings.filter { $0.placement == name }
+            return findings.isEmpty ? nil : (report.node, findings)
+        }
+        examineService(of: group, by: reports)
+        // All holders judge the same rows, so the one that has applied most speaks for them.
+        let applied = { (report: Report) in group.running.first { $0.node == report.node.name }?.replica.applied ?? 0 }
+        let informed = reports.filter { $0.node.report != nil }.sorted { applied($0) > applied($1) }
+        for finding in informed.first?.findings ?? [] where finding.check == .restore && finding.severity != .ok {
+            add(finding)
+        }
+        guard let confirmed = informed.first(where: { $0.findings.contains { $0.check == .backup } }) else {
+            return add(
+                .note, .backup, name, "no holder can tell of its backups and shares now",
+                advice: "run 'claviger backup status \(name)'", placement: name)
+        }
+        for finding in confirmed.findings where [.backup, .shares].contains(finding.check) { add(finding) }
+    }
+
+    private mutating func examineService(of group: GroupHealth, by reports: [Report]) {
+        let verdicts = reports.flatMap { report in report.findings.filter { $0.check == .serving } }
+        let serving = verdicts.filter { $0.severity == .ok }.map(\.subject)
+        let refusing = verdicts.filter { $0.severity >= .warning }
+        var reasons: [String] = []
+        for verdict in refusing {
+            let nodes = refusing.filter { $0.text == verdict.text }.map(\.subject).joined(separator: ", ")
+            let reason = "\(nodes): \(verdict.text)"
+            if !reasons.contains(reason) { reasons.append(reason) }
+        }
+        let isCertain = reports.contains { $0.node.report != nil && serving.contains($0.node.name) }
+        let head = serving.isEmpty ? "no holder serves it" : "served by \(serving.joined(separator: ", "))"
+        guard serving.isEmpty || !refusing.isEmpty else {
+            return add(
+                isCertain ? .ok : .note, .serving, group.name, isCertain ? head : "\(head), as far as older nodes tell",
+                advice: "try an Encrypt there", placement: group.name)
+        }
+        add(
+            serving.isEmpty ? .failure : .warning, .serving, group.name, ([head] + reasons).joined(separator: "; "),
+            advice: "follow the advice for its quorum, its restore and its holders", placement: group.name)
+    }
+
+    // MARK: Groups
+
+    private mutating func examineQuorum(of group: GroupHealth, _ recovery: RecoveryAdvice) {
+        let absent = group.absent
+        let margin = group.margin(without: absent)
+        let outlook = margin < 0 ? "no majority, no writes" : margin == 0 ? "none may fail" : "\(margin) may fail"
+        let advice =
+            if margin < 0 {
+                recovery.advice(forGroupWithoutMajority: group)
+            } else if absent.isEmpty {
+                "after a recovery, start its other nodes; otherwise apply a topology that gives it three voters"
+            } else {
+                "get \(absent.joined(separator: ", ")) working before any other node is stopped"
+            }
+        add(
+            margin < 0 ? .failure : margin == 0 || !absent.isEmpty ? .warning : .ok, .quorum, group.name,
+            "\(group.voters.count - absent.count) of \(group.voters.count) voters work: \(outlook)", advice: advice)
+    }
+
+    private mutating func examineHistory(of group: GroupHealth) {
+        let advice =
+            "stop the nodes that the last recovery or restore gave up, and keep their disks and audit logs: they may "
+            + "have writes that the others lack"
+        if !group.rivals.isEmpty {
+            let leaders = group.rivals.map { "\($0.node) in term \($0.replica.term)" }.joined(separator: " and ")
+            add(.failure, .history, group.name, "has rival leaders: \(leaders)", advice: advice)
+        }
+        guard let (one, other) = group.diverged else { return }
+        add(
+            .failure, .history, group.name,
+            "\(one.node) and \(other.node) have different histories at entry \(one.replica.applied)", advice: advice)
+    }
+
+    private mutating func examineLosses(
+        among nodes: [FederationHealth.Node], of groups: [GroupHealth], planned: [String]
+    ) {
+        for region in Set(nodes.map(\.region)).sorted() {
+            examineLoss(of: "region \(region)", nodes.filter { $0.region == region }, in: groups)
+        }
+        for cloud in Set(nodes.map(\.cloud)).sorted() where !cloud.isEmpty {
+            let lost = nodes.filter { $0.cloud == cloud }
+            if Set(lost.map(\.region)).count > 1 { examineLoss(of: "cloud \(cloud)", lost, in: groups) }
+        }
+        guard !planned.isEmpty else { return }
+        let lost = nodes.filter { planned.contains($0.region) }
+        examineLoss(of: planned.joined(separator: " + "), lost, in: groups, isPlanned: true)
+    }
+
+    private mutating func examineLoss(
+        of subject: String, _ nodes: [FederationHealth.Node], in all: [GroupHealth], isPlanned: Bool = false
+    ) {
+        let lost = nodes.map(\.name)
+        // A group without a majority has its own finding, and is not every region's fault.
+        let groups = all.filter { isPlanned || $0.hasMajority }
+        guard !groups.isEmpty else { return }
+        let broken = groups.filter { $0.margin(without: lost + $0.absent) < 0 }
+        guard !broken.isEmpty else {
+            return add(.ok, .loss, subject, "if it went now, no group would lose its majority", advice: "")
+        }
+        // What would break with all nodes well is the topology's choice, as with `survive: node`.
+        let missed = Set(broken.filter { $0.margin(without: lost) >= 0 }.flatMap(\.absent)).subtracting(lost).sorted()
+        add(
+            isPlanned ? .failure : missed.isEmpty ? .note : .warning, .loss, subject,
+            "if it went now, no majority would be left in \(broken.map(\.name).joined(separator: ", "))",
+            advice: missed.isEmpty
+                ? "to survive that, put most voters of each group elsewhere by 'claviger topology apply'"
+                : "get \(missed.joined(separator: ", ")) working first")
+    }
+}

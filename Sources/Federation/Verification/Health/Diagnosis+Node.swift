@@ -1,0 +1,137 @@
+/// The judgement of one node. Its advice has to be harmless in every state of the federation, which one node does not
+/// know. What depends on majorities is in `RecoveryAdvice`.
+extension Diagnosis {
+    static let askDoctor = "run 'claviger doctor', and keep this node's disk until it names the next command"
+    private static let readLog = "if this lasts, read its log: journalctl -u clavigerd"
+
+    /// Judges a node by its own facts. `now` is in milliseconds since 1970.
+    package init(of node: NodeFacts, now: Int64) {
+        self.init()
+        examineStanding(of: node)
+        examineReplicas(of: node)
+        if let seals = node.seals { examine(seals, of: node.name) }
+        if let audit = node.audit { examine(audit, of: node.name) }
+        for export in node.exports ?? [] { examine(export, of: node.name) }
+        for placement in node.placements {
+            examineService(in: placement, of: node.name)
+            examineRestore(of: placement)
+            if let backups = placement.backups { examine(backups, of: placement.name, now: now) }
+        }
+        if let problem = node.certificateProblem {
+            add(.failure, .certificate, node.name, problem, advice: Self.replaceCertificate)
+        } else if let end = node.certificateEnds {
+            examine(certificateEnd: end, of: node.name, now: now)
+        }
+        if let host = node.host { examine(host, of: node.name) }
+    }
+
+    private mutating func examineStanding(of node: NodeFacts) {
+        switch node.standing {
+        case .member: add(.ok, .membership, node.name, "is a member", advice: "")
+        case .unregistered:
+            add(.warning, .membership, node.name, "is not registered in the directory yet", advice: Self.readLog)
+        case .notJoined:
+            add(
+                .failure, .membership, node.name, "runs, but has not joined the federation and holds nothing",
+                advice: "read its /readyz, and check that it reaches the peer ports of the others")
+        case .unknown:
+            add(
+                .failure, .membership, node.name, "runs, but its peers have no node of this name",
+                advice: "add it to the topology file, and run 'claviger topology apply FILE'")
+        case .turnedAway:
+            add(
+                .failure, .membership, node.name, "runs, but is turned away: its peers know it with another disk",
+                advice: Self.askDoctor)
+        case .fenced(let reason):
+            add(.failure, .membership, node.name, "is fenced and refuses all calls (\(reason))", advice: Self.askDoctor)
+        }
+    }
+
+    private mutating func examineReplicas(of node: NodeFacts) {
+        // A fenced node has stopped all of them, and its own finding says why.
+        if case .fenced = node.standing { return }
+        let before = findings.count
+        if node.isDraining { add(.warning, .node, node.name, "it is draining", advice: Self.readLog) }
+        if node.isIsolated {
+            add(.warning, .node, node.name, "it is out of service for a drill", advice: "wait until the drill ends")
+        }
+        for replica in node.replicas {
+            guard let complaint = Self.complaint(about: replica) else { continue }
+            add(.warning, .node, node.name, complaint, advice: Self.readLog, placement: replica.placement)
+        }
+        let refusesSome = node.placements.contains { if case .refuses = $0.service { true } else { false } }
+        guard findings.count == before, node.standing == .member else { return }
+        add(.ok, .node, node.name, refusesSome ? "its replicas run" : "serves", advice: "")
+    }
+
+    private static func complaint(about replica: NodeFacts.Replica) -> String? {
+        if let reason = replica.stopped { return "\(replica.name) stopped here: \(reason)" }
+        if replica.leader.isEmpty { return "\(replica.name) has no leader here" }
+        guard replica.isStale else { return nil }
+        guard let age = replica.age else { return "\(replica.name) was never confirmed by a quorum here" }
+        return "\(replica.name) was last confirmed \(age) ms ago here"
+    }
+
+    private mutating func examine(_ seals: [NodeFacts.Seal], of node: String) {
+        let failed = seals.filter { $0.proof == .failed }.map(\.name).joined(separator: ", ")
+        let passed = seals.filter { $0.proof == .passed && !$0.isEscrow }.map(\.name).joined(separator: ", ")
+        let advice = "do not restart it; 'claviger seal list' on its machine says what is wrong"
+        switch (failed.isEmpty, passed.isEmpty) {
+        case (true, false): add(.ok, .seal, node, "would start by \(passed)", advice: "")
+        case (false, false): add(.warning, .seal, node, "seal \(failed) fails; \(passed) still opens", advice: advice)
+        case (false, true):
+            add(.failure, .seal, node, "seal \(failed) fails: after a restart the node stays sealed", advice: advice)
+        case (true, true):
+            add(
+                .note, .seal, node, "no seal that opens by itself was tried since the start",
+                advice: "run 'claviger seal list' on its machine before you restart it")
+        }
+    }
+
+    private mutating func examine(_ audit: NodeFacts.AuditState, of node: String) {
+        switch audit {
+        case .good: add(.ok, .audit, node, "the audit log takes records", advice: "")
+        case .slow: add(.note, .audit, node, "the audit log is slow", advice: "if this lasts, give it a faster disk")
+        case .failing:
+            add(
+                .failure, .audit, node, "the audit log takes no records, so calls fail",
+                advice: "free space on its audit disk, or mend the disk; the node recovers by itself")
+        }
+    }
+
+    private mutating func examineService(in placement: NodeFacts.Placement, of node: String) {
+        let name = placement.name
+        switch placement.service {
+        case .serves: add(.ok, .serving, node, "serves \(name)", advice: "", placement: name)
+        case .excluded:
+            add(
+                .note, .serving, node, "its region is not among servePlaintextAt of \(name)",
+                advice: "send calls to another holder", placement: name)
+        case .refuses(let reason): add(.warning, .serving, node, reason, advice: Self.askDoctor, placement: name)
+        }
+    }
+
+    private mutating func examineRestore(of placement: NodeFacts.Placement) {
+        let name = placement.name
+        let text: String
+        let advice: String
+        switch placement.restore {
+        case nil: return add(.ok, .restore, name, "no restore is under way", advice: "", placement: name)
+        case .loading:
+            text = "a restore has not finished, so nobody is served"
+            advice =
+                "if no restore is running, repeat the command 'claviger restore \(name)' with the same options, or "
+                + "give it up by 'claviger restore \(name) --abandon'"
+        case .redoing:
+            text = "lost disables and revocations are still to be repeated, so nobody is served"
+            advice = "run 'claviger placement open \(name) --redo --audit FILE'"
+        case .held:
+            text = "is held after a restore or recovery, so only operators are served"
+            advice = "check its keys and policies, then run 'claviger placement open \(name)'"
+        case .discarding:
+            text = "a restore is being abandoned, so nobody is served"
+            advice = "if that has stopped, run 'claviger restore \(name) --abandon'"
+        }
+        add(.failure, .restore, name, text, advice: advice, placement: name)
+    }
+}

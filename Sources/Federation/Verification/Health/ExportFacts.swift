@@ -1,0 +1,59 @@
+/// What a node has seen of the exporters of one part of its audit log since it started. It sees what they ask for, and
+/// not what their destination keeps.
+package struct ExportFacts: Sendable {
+    /// One identity that exports. Durations are in milliseconds.
+    package struct Exporter: Sendable {
+        /// The record after which it last asked to go on.
+        package var position: Int64
+        /// Since its last read.
+        package var silence: Int64
+        /// From its first read to its last.
+        package var span: Int64 = 0
+        /// The longest time between two of its reads.
+        package var longestPause: Int64 = 0
+        /// For how long it has asked for the same records again and again.
+        package var stall: Int64 = 0
+
+        package init(position: Int64, silence: Int64) {
+            self.position = position
+            self.silence = silence
+        }
+    }
+
+    /// Empty for the records of no placement.
+    let placement: String
+    let exporters: [Exporter]
+
+    package init(placement: String, exporters: [Exporter]) {
+        self.placement = placement
+        self.exporters = exporters
+    }
+}
+
+extension Diagnosis {
+    /// How long an exporter may be stuck or away. One that has read for less than this may have been run by hand.
+    private static let exportPatience = 10 * Span.minute
+
+    mutating func examine(_ export: ExportFacts, of node: String) {
+        let records = export.placement.isEmpty ? "its own records" : "its records of \(export.placement)"
+        let mend = "read the log of 'claviger audit export', and check its destination; prune no audit file meanwhile"
+        func report(_ severity: Severity, _ text: String, advice: String) {
+            add(severity, .export, node, text, advice: advice, placement: export.placement)
+        }
+        guard let latest = export.exporters.min(by: { $0.silence < $1.silence }) else {
+            return report(
+                .note, "no exporter has read \(records) since it started",
+                advice: "run 'claviger audit export': a lost disk takes its records along")
+        }
+        let present = export.exporters.filter { $0.silence <= max(Self.exportPatience, 3 * $0.longestPause) }
+        if let stuck = present.first(where: { $0.stall > Self.exportPatience }) {
+            return report(
+                .warning,
+                "an exporter of \(records) is stuck after record \(stuck.position) for \(Span.text(stuck.stall))",
+                advice: mend)
+        }
+        let text = "an exporter asked for \(records) after number \(latest.position), \(Span.text(latest.silence)) ago"
+        let wasRegular = export.exporters.contains { $0.span >= Self.exportPatience }
+        report(present.isEmpty ? (wasRegular ? .warning : .note) : .ok, text, advice: mend)
+    }
+}

@@ -1,0 +1,149 @@
+/// What the nodes of a federation said of themselves at one moment. Times are milliseconds since 1970.
+package struct FederationHealth: Sendable {
+    /// A node's clock, which was read between two readings of the asker's.
+    package struct ClockReading: Sendable {
+        /// How far it is ahead at the least, or behind if negative: a slow answer is no wrong clock.
+        let offset: Double
+        let roundTrip: Double
+
+        package init(_ clock: Int64, asked: Int64, answered: Int64) {
+            offset = Double(clock) - Double(min(max(clock, asked), answered))
+            roundTrip = max(0, Double(answered) - Double(asked))
+        }
+    }
+
+    /// A node of the directory.
+    package struct Node: Sendable {
+        let region: String
+        let cloud: String
+        /// Why it has not answered; nil if it has.
+        package var silence: String?
+        /// As far as its answer has them.
+        package var facts: NodeFacts
+        /// Its own judgement, from all of its facts. Nil from an older version.
+        package var report: [Diagnosis.Finding]?
+        package var version = ""
+        package var highestLevel: UInt32 = 1
+        package var clock: ClockReading?
+
+        package init(_ name: String, region: String, cloud: String) {
+            facts = NodeFacts(name)
+            self.region = region
+            self.cloud = cloud
+        }
+
+        package var name: String { facts.name }
+        var hasAnswered: Bool { silence == nil }
+        var isFenced: Bool { if case .fenced = facts.standing { true } else { false } }
+        /// Whether what it says of its groups counts.
+        package var takesPart: Bool { hasAnswered && !isFenced && facts.standing != .turnedAway }
+
+        /// Its own judgement, or for an older version the same judgement of what it tells.
+        package func findings(now: Int64) -> [Diagnosis.Finding] {
+            let derived = Diagnosis(of: facts, now: now).findings
+            guard let report else { return derived }
+            // The directory may know that the node is fenced before the node does.
+            let isUnaware = isFenced && !report.contains { $0.check == .membership && $0.severity == .failure }
+            return isUnaware ? derived : report
+        }
+    }
+
+    /// The directory or a placement, as the directory has it.
+    package struct Group: Sendable {
+        let id: UInt64
+        /// Empty for the directory.
+        let placement: String
+        /// They count as its voters where no replica names those.
+        let holders: [String]
+
+        package init(id: UInt64, placement: String, holders: [String]) {
+            self.id = id
+            self.placement = placement
+            self.holders = holders
+        }
+    }
+
+    package var nodes: [Node]
+    package var groups: [Group]
+    /// In force in the directory.
+    package var featureLevel: UInt32
+
+    package init(nodes: [Node], groups: [Group], featureLevel: UInt32) {
+        self.nodes = nodes
+        self.groups = groups
+        self.featureLevel = featureLevel
+    }
+}
+
+/// One group, from the answers of all nodes.
+struct GroupHealth {
+    typealias View = (node: String, replica: NodeFacts.Replica)
+
+    let group: FederationHealth.Group
+    /// The replicas that run, on nodes that take part.
+    let running: [View]
+    let voters: [String]
+    /// Nodes that take part, and have something of the group that a recovery can continue.
+    let survivors: [String]
+    /// Fenced nodes that have such a replica.
+    let fencedCopies: [String]
+
+    init(_ group: FederationHealth.Group, among nodes: [FederationHealth.Node]) {
+        func views(at nodes: [FederationHealth.Node]) -> [View] {
+            nodes.compactMap { node in node.facts.replicas.first { $0.group == group.id }.map { (node.name, $0) } }
+        }
+        let counted = views(at: nodes.filter(\.takesPart))
+        let running = counted.filter { $0.replica.stopped == nil }
+        // The newest term says who leads, and the leader's own answer who votes.
+        let newest = running.filter { !$0.replica.voters.isEmpty }.max { $0.replica.term < $1.replica.term }?.replica
+        let ofLeader = running.first { $0.node == newest?.leader && !$0.replica.voters.isEmpty }?.replica ?? newest
+        self.group = group
+        self.running = running
+        voters = ofLeader?.voters ?? group.holders
+        survivors = counted.filter { $0.replica.applied > 0 && ($0.replica.stopped == nil || $0.replica.isFenced) }
+            .map(\.node)
+        fencedCopies = views(at: nodes.filter(\.isFenced)).filter { $0.replica.applied > 0 }.map(\.node)
+    }
+
+    var isDirectory: Bool { group.placement.isEmpty }
+    var name: String { isDirectory ? "directory" : group.placement }
+
+    /// The voters whose replica does not run, knows no leader, or was confirmed too long ago.
+    var absent: [String] {
+        voters.filter { voter in
+            !running.contains { $0.node == voter && !$0.replica.leader.isEmpty && !$0.replica.isStale }
+        }
+    }
+
+    /// How many more voters may fail; negative without a majority.
+    func margin(without lost: [String]) -> Int { voters.count { !lost.contains($0) } - (voters.count / 2 + 1) }
+
+    var hasMajority: Bool { margin(without: absent) >= 0 }
+
+    /// The leaders, if more than one can acknowledge writes. A leader that has just lost its office is none of them:
+    /// each node gave one answer, so two majorities of the same voters cannot follow different leaders.
+    var rivals: [View] {
+        let leaders = running.filter { $0.replica.leader == $0.node }
+        let rivals = leaders.filter { leader in
+            let followers = running.count { view in
+                leader.replica.voters.contains(view.node) && view.replica.leader == leader.node
+                    && view.replica.term == leader.replica.term
+            }
+            let sharesTerm = leaders.count { $0.replica.term == leader.replica.term } > 1
+            return sharesTerm || followers > leader.replica.voters.count / 2
+        }
+        return rivals.count > 1 ? rivals : []
+    }
+
+    /// Two replicas that have applied equally much, and count different numbers of restores.
+    var diverged: (View, View)? {
+        let known = running.filter { $0.replica.generation != nil && $0.replica.applied > 0 }
+        for view in known {
+            let other = known.first {
+                $0.replica.applied == view.replica.applied && $0.replica.generation != view.replica.generation
+            }
+            if let other { return (view, other) }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,120 @@
+package import Files
+
+/// What one node knows of itself at one moment. Times are milliseconds since 1970.
+///
+/// A node fills in all of it. For a node of an older version, the command line fills in what that node tells.
+package struct NodeFacts: Sendable {
+    /// Whether the federation counts the node as one of its own.
+    package enum Standing: Equatable, Sendable {
+        case member
+        /// It has a replica of the directory, whose entry for this node is not up to date.
+        case unregistered
+        /// It has no replica at all.
+        case notJoined
+        /// Its peers have no node of this name.
+        case unknown
+        /// Its peers know it with another disk.
+        case turnedAway
+        /// The federation has gone on without its disk, for this reason.
+        case fenced(String)
+    }
+
+    /// The node's replica of the directory or of a placement.
+    package struct Replica: Sendable {
+        package let group: UInt64
+        /// Empty for the directory.
+        package let placement: String
+        /// Empty for none.
+        package var leader = ""
+        package var term: UInt64 = 0
+        package var applied: UInt64 = 0
+        package var voters: [String] = []
+        /// Counts the restores in its history. Nil if the node does not tell.
+        package var generation: UInt64?
+        /// Why it takes no part any more.
+        package var stopped: String?
+        /// Whether it has stopped with its log intact, so that a recovery can continue it.
+        package var isFenced = false
+        /// Milliseconds since a quorum confirmed it; nil for never.
+        package var age: UInt64?
+        /// The age in milliseconds up to which it serves; nil where no limit is known.
+        package var maximumAge: UInt64?
+
+        package init(group: UInt64, placement: String) {
+            self.group = group
+            self.placement = placement
+        }
+
+        var name: String { placement.isEmpty ? "directory" : placement }
+
+        /// Whether it was confirmed too long ago to serve.
+        package var isStale: Bool {
+            guard let maximumAge else { return false }
+            return age.map { $0 > maximumAge } ?? true
+        }
+    }
+
+    /// What would become of an Encrypt in a placement.
+    package enum Service: Equatable, Sendable {
+        case serves
+        /// The placement's rule keeps plaintext out of the node's region.
+        case excluded
+        case refuses(String)
+    }
+
+    /// How far an unfinished restore or recovery has come.
+    package enum RestoreStage: Sendable { case loading, redoing, held, discarding }
+
+    /// A placement that the node holds, or is to hold.
+    package struct Placement: Sendable {
+        package let name: String
+        package var service: Service
+        package var restore: RestoreStage?
+        /// Nil while the replica's rows are not confirmed, since old rows would look late in everything.
+        package var backups: BackupFacts?
+
+        package init(_ name: String, service: Service) {
+            self.name = name
+            self.service = service
+        }
+    }
+
+    /// A seal that can open the node's secrets.
+    package struct Seal: Sendable {
+        /// What came of asking the seal for the root key.
+        package enum Proof: Sendable { case passed, failed, notTried }
+
+        let name: String
+        let proof: Proof
+        /// Whether it opens only when a person brings its key.
+        let isEscrow: Bool
+
+        package init(_ name: String, proof: Proof, isEscrow: Bool = false) {
+            self.name = name
+            self.proof = proof
+            self.isEscrow = isEscrow
+        }
+    }
+
+    /// Whether the audit log takes records.
+    package enum AuditState: Sendable { case good, slow, failing }
+
+    package let name: String
+    package var standing = Standing.member
+    package var isDraining = false
+    /// Whether it is out of service for a drill.
+    package var isIsolated = false
+    package var replicas: [Replica] = []
+    package var placements: [Placement] = []
+    /// Nil here and below is what an older node does not tell.
+    package var seals: [Seal]?
+    package var audit: AuditState?
+    /// One for each placement, and one for the records of no placement.
+    package var exports: [ExportFacts]?
+    package var host: HostState?
+    package var certificateEnds: Int64?
+    /// Why the certificate cannot be used now.
+    package var certificateProblem: String?
+
+    package init(_ name: String) { self.name = name }
+}

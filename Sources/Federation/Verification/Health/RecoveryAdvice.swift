@@ -1,0 +1,68 @@
+/// The next command for a node or a group that does not work. It never gives a disk up while a group that may need
+/// that disk lacks its majority.
+struct RecoveryAdvice {
+    let groups: [GroupHealth]
+    /// The placements that are being restored, or that no holder serves.
+    let closed: Set<String>
+
+    private var isDirectoryDown: Bool { groups.contains { $0.isDirectory && !$0.hasMajority } }
+
+    /// The groups that do not work, and may need the node's disk.
+    private func groupsInNeed(of node: FederationHealth.Node) -> String? {
+        let names = groups.filter { group in
+            let isHeld =
+                group.voters.contains(node.name) || group.group.holders.contains(node.name)
+                || node.facts.replicas.contains { $0.group == group.group.id || $0.placement == group.group.placement }
+            let isDown = !group.hasMajority || closed.contains(group.group.placement) || !group.rivals.isEmpty
+            return isDown && (isHeld || group.isDirectory)
+        }.map(\.name)
+        return names.isEmpty ? nil : names.joined(separator: ", ")
+    }
+
+    func advice(forSilent node: FederationHealth.Node) -> String {
+        let start = "start it or mend the network; if it runs, its /readyz says whether it is sealed"
+        if let names = groupsInNeed(of: node) { return "\(start). Keep its disk: \(names) may need it" }
+        return "\(start). If it is gone for good: claviger node replace \(node.name) --with NEW --abandon \(node.name)"
+    }
+
+    /// For a node that is fenced or turned away; nil for others.
+    func advice(forExcluded node: FederationHealth.Node) -> String? {
+        guard node.isFenced || node.facts.standing == .turnedAway else { return nil }
+        let first = isDirectoryDown ? "once the directory has a majority, " : ""
+        let rejoin = "claviger node rejoin \(node.name)"
+        guard !node.facts.replicas.isEmpty else {
+            return "if its former disk still exists, start it with that; otherwise, \(first)run '\(rejoin)'"
+        }
+        guard let names = groupsInNeed(of: node) else {
+            return "stop it, remove 'store' from its data directory, start it, and run '\(rejoin)'"
+        }
+        let keep = "keep its disk: \(names) may need it"
+        let recoverable = groups.filter { !$0.isDirectory && !$0.hasMajority && $0.fencedCopies.contains(node.name) }
+        guard !recoverable.isEmpty else { return "\(keep). Run 'claviger doctor' again when that works" }
+        let recover = recoverable.map { "'claviger placement recover \($0.name)'" }.joined(separator: " and ")
+        return "\(keep); \(first)run '\(rejoin) --keep-stores', then \(recover)"
+    }
+
+    func advice(forGroupWithoutMajority group: GroupHealth) -> String {
+        let stopped = group.voters.filter { voter in !group.running.contains { $0.node == voter } }
+        let hasOnlyEmptyReplicas = !group.running.isEmpty && group.survivors.isEmpty
+        guard group.margin(without: stopped) < 0 || hasOnlyEmptyReplicas else {
+            return "enough voters run: mend the network between their peer ports, and do not recover it"
+        }
+        if hasOnlyEmptyReplicas, stopped.isEmpty, group.fencedCopies.isEmpty, !group.isDirectory, !isDirectoryDown {
+            return "all its holders are empty: unless the placement is new, run 'claviger restore \(group.name)'"
+        }
+        let names = (hasOnlyEmptyReplicas ? group.absent : stopped).joined(separator: ", ")
+        let bringBack = "bring back \(names) with their disks. Only if those are lost for good: "
+        guard !group.isDirectory else { return bringBack + "'claviger placement recover --directory'" }
+        var steps = isDirectoryDown ? ["'claviger placement recover --directory'"] : []
+        steps += group.fencedCopies.map { "'claviger node rejoin \($0) --keep-stores'" }
+        if group.survivors.isEmpty, group.fencedCopies.isEmpty {
+            steps.append("start the holders with empty disks and 'claviger node rejoin NODE'")
+            steps.append("'claviger restore \(group.name)'")
+        } else {
+            steps.append("'claviger placement recover \(group.name)'")
+        }
+        return bringBack + steps.joined(separator: ", then ")
+    }
+}

@@ -1,0 +1,56 @@
+import Synchronization
+
+/// How far exporters have come in this node's audit log, by the reads that it has answered since it started.
+package final class ExportProgress: Sendable {
+    /// The reads of one identity in one placement. Times are monotonic nanoseconds.
+    package struct Reader: Sendable {
+        /// The record after which it last asked to go on.
+        package var position: Int64
+        package let firstReadAt: UInt64
+        package var lastReadAt: UInt64
+        package var longestPause: UInt64 = 0
+        /// When it was first given records from this position, and how often since.
+        var offered: (since: UInt64, count: Int)?
+
+        /// For how many nanoseconds it has been given the same records. Two reads may be two exports by hand.
+        package var stall: UInt64 {
+            guard let offered, offered.count > 2 else { return 0 }
+            return lastReadAt - offered.since
+        }
+    }
+
+    /// The most identities that are kept for a placement. One more replaces the one that was silent longest.
+    private static let maximumReaders = 16
+
+    /// By placement, then by principal.
+    private let readers = Mutex<[String: [String: Reader]]>([:])
+
+    package init() {}
+
+    /// Those of a placement; an empty name stands for the records of no placement.
+    package func readers(of placement: String) -> [Reader] {
+        readers.withLock { Array($0[placement, default: [:]].values) }
+    }
+
+    /// Notes an answered read. Only an export names the jurisdictions of a destination.
+    package func note(_ query: AuditQuery, by principal: String, hasRecords: Bool, now: UInt64 = monotonicNow()) {
+        guard !query.jurisdictions.isEmpty, !query.newestFirst else { return }
+        readers.withLock { all in
+            var known = all[query.placement] ?? [:]
+            var reader = known[principal] ?? Reader(position: query.after, firstReadAt: now, lastReadAt: now)
+            let time = max(now, reader.lastReadAt)
+            let earlier = reader.position == query.after ? reader.offered : nil
+            reader.offered = hasRecords ? (earlier?.since ?? time, (earlier?.count ?? 0) + 1) : nil
+            reader.longestPause = max(reader.longestPause, time - reader.lastReadAt)
+            reader.lastReadAt = time
+            reader.position = query.after
+            known[principal] = reader
+            if known.count > Self.maximumReaders,
+                let oldest = known.min(by: { $0.value.lastReadAt < $1.value.lastReadAt })
+            {
+                known[oldest.key] = nil
+            }
+            all[query.placement] = known
+        }
+    }
+}

@@ -1,0 +1,224 @@
+import Audit
+import Cluster
+import Files
+import KeyModel
+import KeyOperations
+import KeyReplication
+import NodeEndpoints
+import Raft
+import Sealing
+import Synchronization
+import Telemetry
+import Topology
+import Verification
+
+/// Gathers the node's facts, and gives their judgement to `NodeStatus`, `/metrics` and `/healthz`.
+extension Node {
+    /// Why an Encrypt in the placement would be refused now; nil if it would be served. Anyone may read the text.
+    func refusal(in placement: PlacementName) -> String? {
+        if let reason = refusalOfAllCalls(audit: auditState()) { return reason }
+        // Whether a placement exists elsewhere is not for callers without a certificate.
+        guard placements[placement] != nil || keys.assignedPlacements.contains(placement) else {
+            return "this node does not hold placement \(placement)"
+        }
+        do throws(KMSError) {
+            try keys.checkServing(placement)
+            return nil
+        } catch {
+            return error.message
+        }
+    }
+
+    /// The judgement as a caller of `NodeStatus` may see it.
+    func report(for context: RequestContext, groups: [GroupCondition]) -> HealthReport {
+        let facts = facts(groups: groups)
+        var visible = Diagnosis()
+        for finding in Diagnosis(of: facts, now: Self.wallClock()).findings {
+            let action: Action? =
+                switch finding.check {
+                case .backup, .shares: .describeBackups
+                case .export: .readAudit
+                default: nil
+                }
+            let placement = finding.placement.flatMap { try? PlacementName($0) }
+            guard let action, !keys.allows(action, in: placement, to: context) else {
+                visible.add(finding)
+                continue
+            }
+            // Even the number of findings about shares would tell something.
+            guard finding.check != .shares else { continue }
+            visible.add(
+                .note, finding.check, finding.subject,
+                "not judged: it takes \(action.rawValue) in \(finding.placement ?? "the federation")",
+                advice: "ask as an operator", placement: finding.placement ?? "")
+        }
+        return HealthReport(standing: facts.standing, findings: visible.findings)
+    }
+
+    func registerHealthMetric() {
+        let help = "The worst finding of a check: 0 ok, 1 note, 2 warning, 3 failure."
+        metrics.observe(MetricName.health, help: help) { [weak self] in
+            guard let self else { return [] }
+            return Diagnosis(of: facts(groups: []), now: Self.wallClock()).worstFindings.map { finding in
+                let labels: MetricLabels = ["check": finding.check.rawValue, "placement": finding.placement ?? ""]
+                return MetricSample(Double(finding.severity.rank), labels)
+            }
+        }
+    }
+
+    // MARK: Facts
+
+    /// `groups` adds why replicas have stopped, which only their threads can tell.
+    private func facts(groups: [GroupCondition]) -> NodeFacts {
+        var facts = NodeFacts(settings.node.name)
+        let auditState = auditState()
+        let refusal = refusalOfAllCalls(audit: auditState)
+        facts.standing = standing
+        facts.isDraining = drainFlag.isSet
+        facts.isIsolated = isolation.isActive
+        facts.replicas = replicaFacts(groups: groups)
+        facts.placements = keys.assignedPlacements.map { placementFacts(of: $0, refusal: refusal) }
+        facts.seals = seals.keyring.status.filter(\.isEnrolled).map { NodeFacts.Seal($0) }
+        facts.audit = auditState
+        facts.exports = ([""] + placements.all.map(\.name.rawValue)).map(exportFacts(of:))
+        facts.host = Self.hostState(settings, cluster)
+        facts.certificateEnds = certificateEnd.milliseconds
+        facts.certificateProblem = identityReloader.problem
+        return facts
+    }
+
+    private var standing: NodeFacts.Standing {
+        if let fence = cluster.fence { return .fenced(fence) }
+        if cluster.diskAcceptance.refusal != nil { return .turnedAway }
+        guard !controllers.directory.isRegistered else { return .member }
+        if cluster.diskAcceptance.isUnknown(as: settings.node.name) { return .unknown }
+        return directory.state.cluster == nil && placements.all.isEmpty ? .notJoined : .unregistered
+    }
+
+    /// The log learns of a full disk only when it writes, so an idle node looks for itself.
+    private func auditState() -> NodeFacts.AuditState {
+        let statistics = audit.statistics
+        let free = HostState(storePath: settings.storePath, auditPath: settings.auditPath).audit?.free ?? .max
+        if statistics.isFailing || free < Diagnosis.auditReserve { return .failing }
+        return statistics.isDegraded ? .slow : .good
+    }
+
+    private func refusalOfAllCalls(audit: NodeFacts.AuditState) -> String? {
+        if cluster.fence != nil { return "the node is fenced" }
+        if !openFlag.isSet { return "the node does not take calls yet" }
+        if drainFlag.isSet { return "the node is draining" }
+        if isolation.isActive { return "the node is out of service for a drill" }
+        if let problem = identityReloader.problem { return problem }
+        return audit == .failing ? "the audit log is failing" : nil
+    }
+
+    private func replicaFacts(groups: [GroupCondition]) -> [NodeFacts.Replica] {
+        let runtimes = Dictionary(placements.all.map { ($0.group, $0) }) { first, _ in first }
+        let reasons = Dictionary(groups.map { ($0.id, $0.stopped) }) { first, _ in first }
+        return cluster.publishedStatuses.compactMap { status -> NodeFacts.Replica? in
+            let runtime = runtimes[status.group]
+            // A group has no placement for a moment while it is made or removed.
+            guard runtime != nil || status.group == DirectoryController.group else { return nil }
+            var replica = NodeFacts.Replica(group: status.group.rawValue, placement: runtime?.name.rawValue ?? "")
+            replica.leader = status.leader == .none ? "" : "node \(status.leader.node)"
+            if status.isStopped {
+                replica.stopped = reasons[status.group.rawValue].flatMap { $0 } ?? "the log says why"
+            }
+            replica.age = runtime?.age(now: monotonicNow()).map { $0 / 1_000_000 }
+            replica.maximumAge = runtime?.view.placement.map { UInt64(max(0, $0.placement.maxStaleness)) }
+            return replica
+        }
+    }
+
+    private func placementFacts(of name: PlacementName, refusal: String?) -> NodeFacts.Placement {
+        var facts = NodeFacts.Placement(name.rawValue, service: refusal.map { .refuses($0) } ?? service(in: name))
+        guard let runtime = placements[name], !runtime.status.isStopped, let record = runtime.view.placement else {
+            return facts
+        }
+        facts.restore =
+            switch record.restoration?.stage {
+            case .loading: .loading
+            case .redoing: .redoing
+            case .held: .held
+            case .discarding: .discarding
+            case nil: record.restoring.isEmpty ? nil : .loading
+            }
+        let isConfirmed = runtime.age(now: monotonicNow()).map { $0 / 1_000_000 <= record.placement.maxStaleness }
+        if isConfirmed == true, record.restoreRefusal == nil {
+            facts.backups = BackupFacts(runtime.view, generation: record.generation)
+        }
+        return facts
+    }
+
+    private func service(in name: PlacementName) -> NodeFacts.Service {
+        do throws(KMSError) {
+            try keys.checkServing(name)
+            return .serves
+        } catch {
+            return error.code == .sovereigntyViolation ? .excluded : .refuses(error.message)
+        }
+    }
+
+    private func exportFacts(of placement: String) -> ExportFacts {
+        let readers = auditing.exports.readers(of: placement)
+        let now = monotonicNow()
+        let milliseconds = { (nanoseconds: UInt64) in Int64(nanoseconds / 1_000_000) }
+        let exporters = readers.map { reader in
+            var exporter = ExportFacts.Exporter(
+                position: reader.position, silence: milliseconds(now - reader.lastReadAt))
+            exporter.span = milliseconds(reader.lastReadAt - reader.firstReadAt)
+            exporter.longestPause = milliseconds(reader.longestPause)
+            exporter.stall = milliseconds(reader.stall)
+            return exporter
+        }
+        return ExportFacts(placement: placement, exporters: exporters)
+    }
+}
+
+/// Lets the server, which is made before its node is complete, ask for the node's judgement.
+final class HealthReporter: Sendable {
+    private struct State {
+        weak var node: Node?
+    }
+
+    private let state = Mutex(State())
+
+    func attach(_ node: Node) { state.withLock { $0.node = node } }
+
+    func report(for context: RequestContext, groups: [GroupCondition]) -> HealthReport? {
+        state.withLock { $0.node }?.report(for: context, groups: groups)
+    }
+}
+
+extension NodeFacts.Seal {
+    /// The cause of a failure stays on the machine, because it names files and devices.
+    fileprivate init(_ status: SealStatus) {
+        let proof: Proof = status.proof.problem != nil ? .failed : status.proof.provedAt == nil ? .notTried : .passed
+        self.init(status.name, proof: proof, isEscrow: status.kind == .escrow)
+    }
+}
+
+extension BackupFacts {
+    fileprivate init(_ view: KeyView, generation: UInt64) {
+        self.init()
+        let settings = view.backupSettings
+        hasCustodians = !settings.custodians.isEmpty
+        required = Int(settings.required)
+        interval = settings.interval
+        lastBackupAt = settings.lastBackupAt
+        isRestoredSinceBackup = generation > settings.newest?.position.generation ?? 0
+        escrows = view.escrows.map { row in
+            let shares = row.shares.filter { $0.confirmedAt == nil }.map {
+                Share(custodian: $0.custodian, checkedAt: $0.checkedAt, isMissing: $0.isMissing)
+            }
+            var escrow = Escrow(epoch: row.epoch.rawValue, shares: shares)
+            // Below feature level 5 only the dates say which keys the newest backup needs.
+            let isLatest = settings.lastBackupAt > 0 && row.lastBackupAt >= settings.lastBackupAt
+            escrow.opensNewest = settings.newest?.epochKeys.contains(row.checkValue) ?? isLatest
+            escrow.hasFormerCustodians = row.isClosed
+            escrow.issuedAt = row.lastBackupAt
+            escrow.wipeAfter = row.wipeAfter
+            return escrow
+        }
+    }
+}

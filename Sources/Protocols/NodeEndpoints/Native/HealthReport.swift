@@ -1,0 +1,36 @@
+import ClientAPI
+package import Verification
+
+/// A node's judgement of itself, as one caller may see it.
+package struct HealthReport: Sendable {
+    private let standing: NodeFacts.Standing
+    private let findings: [Diagnosis.Finding]
+
+    package init(standing: NodeFacts.Standing, findings: [Diagnosis.Finding]) {
+        self.standing = standing
+        self.findings = findings
+    }
+
+    var message: Claviger_V1_HealthReport {
+        var message = Claviger_V1_HealthReport()
+        message.standing =
+            switch standing {
+            case .member: .member
+            case .unregistered: .unregistered
+            case .notJoined: .notJoined
+            case .unknown: .unknown
+            case .turnedAway: .turnedAway
+            case .fenced: .fenced
+            }
+        message.findings = findings.map { finding in
+            var row = Claviger_V1_HealthFinding()
+            row.severity = finding.severity.rawValue
+            row.check = finding.check.rawValue
+            row.placement = finding.placement ?? ""
+            row.text = finding.text
+            row.advice = finding.advice ?? ""
+            return row
+        }
+        return message
+    }
+}

@@ -1,0 +1,88 @@
+import Testing
+import Verification
+
+@Suite struct RecoveryAdviceTests {
+    @Test("A silent node is replaced only while all its groups have a majority") func silentNodes() {
+        #expect(SampleFederation(down: ["n2"]).advice(.node, "n2").contains("--abandon n2"))
+        let advice = SampleFederation(down: ["n1", "n2"]).findings().compactMap(\.advice)
+        #expect(!advice.contains { $0.contains("--abandon") || $0.contains("node replace") })
+    }
+
+    @Test("The directory is recovered before a placement") func directoryFirst() {
+        let lost = SampleFederation(down: ["n1", "n2"], withDirectory: true)
+        #expect(lost.advice(.quorum, "directory").hasSuffix("'claviger placement recover --directory'"))
+        #expect(lost.advice(.quorum, "eu").hasSuffix("--directory', then 'claviger placement recover eu'"))
+    }
+
+    @Test("A placement without a survivor is restored") func noSurvivor() {
+        var empty = SampleFederation()
+        for index in 0..<3 {
+            empty.changeReplicas(of: index) {
+                $0.leader = ""
+                $0.applied = 0
+            }
+        }
+        for lost in [empty, SampleFederation(down: ["n0", "n1", "n2"])] {
+            #expect(lost.advice(.quorum, "eu").hasSuffix("'claviger restore eu'"))
+        }
+    }
+
+    @Test("Voters that run and elect nobody are not recovered") func partition() {
+        var split = SampleFederation()
+        for index in 0..<3 { split.changeReplicas(of: index) { $0.leader = "" } }
+        #expect(split.advice(.quorum, "eu").contains("do not recover"))
+    }
+
+    @Test("A fenced node is no voter, and keeps its disk while its placement has no majority") func fencedNodes() {
+        var federation = SampleFederation()
+        federation.nodes[2].facts.standing = .fenced("replaced")
+        #expect(federation.complaints().prefix(2) == ["failure membership n2", "warning quorum eu"])
+        #expect(federation.advice(.membership, "n2").contains("remove 'store'"))
+
+        federation.nodes[1].silence = "refused"
+        #expect(federation.complaints().contains("failure quorum eu"))
+        let advice = federation.advice(.membership, "n2")
+        #expect(advice.contains("'claviger node rejoin n2 --keep-stores', then 'claviger placement recover eu'"))
+        #expect(!advice.contains("remove"))
+    }
+
+    @Test("A fenced node keeps its disk while its placement is being restored") func fencedDuringRestore() {
+        var federation = SampleFederation()
+        federation.nodes[2].facts.standing = .fenced("replaced")
+        for index in 0..<2 { federation.nodes[index].facts.placements[0].restore = .loading }
+        #expect(federation.advice(.membership, "n2").hasPrefix("keep its disk"))
+    }
+
+    @Test("Two leaders are rivals if each has a majority or they share a term") func rivals() {
+        func judged(term: UInt64, voters: [String]) -> Bool {
+            var federation = SampleFederation()
+            federation.changeReplicas(of: 2) {
+                $0.leader = "n2"
+                $0.term = term
+                $0.voters = voters
+            }
+            return federation.complaints().contains("failure history eu")
+        }
+        #expect(judged(term: 9, voters: ["n2"]))
+        #expect(judged(term: 3, voters: ["n0", "n1", "n2"]))
+        #expect(!judged(term: 2, voters: ["n0", "n1", "n2"]))
+    }
+
+    @Test("Replicas differ in history if they count other restores at the same entry") func histories() {
+        var federation = SampleFederation()
+        federation.changeReplicas(of: 2) { $0.generation = 1 }
+        #expect(federation.complaints() == ["failure history eu"])
+        federation.changeReplicas(of: 2) { $0.applied = 11 }
+        #expect(federation.complaints() == [])
+    }
+
+    @Test("A placement fails when no holder serves it, although it has a majority") func service() {
+        var federation = SampleFederation()
+        federation.nodes[0].facts.placements[0].service = .excluded
+        #expect(federation.complaints() == [])
+        federation.nodes[1].facts.placements[0].service = .refuses("no epoch key")
+        #expect(federation.complaints() == ["warning serving eu"])
+        federation.nodes[2].facts.placements[0].service = .refuses("no epoch key")
+        #expect(federation.complaints() == ["failure serving eu"])
+    }
+}
