@@ -16,9 +16,16 @@ struct TopologyCommand: ParsableCommand {
 
         @OptionGroup var topology: TopologyOptions
 
+        @Flag(help: "Exits with 1 if the topology would remove a node or a placement.")
+        var refuseRemovals = false
+
         func run() async throws {
             let file = try topology.read()
-            try await topology.federation.reconfigure { try await file.plan($0).show(on: topology.federation.output) }
+            try await topology.federation.reconfigure { client in
+                let plan = try await file.plan(client)
+                try plan.show(on: topology.federation.output)
+                if refuseRemovals { try plan.refuseRemovals() }
+            }
         }
     }
 
@@ -28,14 +35,18 @@ struct TopologyCommand: ParsableCommand {
 
         @OptionGroup var topology: TopologyOptions
         @OptionGroup var change: ChangeOptions
+        @OptionGroup var consent: RemovalConsent
 
         func run() async throws {
             let file = try topology.read()
             try await topology.federation.reconfigure { client in
                 let plan = try await file.plan(client, abandoning: change.abandon)
                 let founded = try await client.describeFederation().placements.filter { $0.group != 0 }.map(\.name)
+                var limit: [String]?
                 try await plan.carryOut(within: change.wait, on: topology.federation.output) {
-                    try await client.applyTopology(file.text, dryRun: false, repeats: true, abandoning: change.abandon)
+                    limit = try consent.limit(for: plan)
+                } call: {
+                    try await client.advance(to: file.text, abandoning: change.abandon, within: limit)
                 } finally: {
                     try await awaitPlacements(
                         file.topology.placements.map(\.name).filter { !founded.contains($0) }, client)

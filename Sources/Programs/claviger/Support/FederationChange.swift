@@ -31,6 +31,8 @@ struct FederationChange: Encodable {
     let obstacles: [String]
     /// In order. Empty where all is done at once.
     let steps: [String]
+    /// What of it cannot be undone.
+    let removals: [String]
     private(set) var applied = false
 
     init(_ plan: Answer, file: String? = nil, policies: [String] = []) {
@@ -38,6 +40,22 @@ struct FederationChange: Encodable {
         diff = plan.diff + policies
         obstacles = plan.obstacles
         steps = obstacles.isEmpty && plan.steps.contains(where: \.waits) ? plan.steps.map(\.text) : []
+        removals = plan.removals.isEmpty ? Self.removals(inLinesOf: plan) : plan.removals
+    }
+
+    /// Nodes of 0.2 name no removals, but their lines have them.
+    private static func removals(inLinesOf plan: Answer) -> [String] {
+        let removed = plan.diff.filter { $0.hasPrefix("- ") }.map { "remove \($0.dropFirst(2))" }
+        let abandoned = plan.steps.map(\.text).filter { $0.hasPrefix("abandon node ") }
+        return removed + abandoned.map { text in String(text.prefix { $0 != ":" }) }
+    }
+
+    /// Throws if the change has a removal.
+    func refuseRemovals() throws(CommandFailure) {
+        guard !removals.isEmpty else { return }
+        throw CommandFailure(
+            "nothing was changed: \(file ?? "the topology") would \(removals.joined(separator: ", ")), which cannot be "
+                + "undone. Check that the file is the current one; if so, leave out --refuse-removals")
     }
 
     private var isEmpty: Bool { diff.isEmpty && steps.isEmpty }
@@ -55,17 +73,25 @@ struct FederationChange: Encodable {
     }
 
     /// Prints the plan first, so that a person knows what was under way if the change fails; then each step.
+    /// `consent` runs in between, and throws to change nothing.
     func carryOut(
-        within seconds: Int, on output: Output, call: () async throws -> Answer, finally: () async throws -> Void = {}
+        within seconds: Int, on output: Output, consent: () throws -> Void, call: () async throws -> Answer,
+        finally: () async throws -> Void
     ) async throws {
         let say = { (line: String) in if output.format == .table { try Console.say(line) } }
         try say(text)
         try checkObstacles()
+        try consent()
         try await follow(within: .seconds(seconds), call: call, progress: say)
         try await finally()
         var done = self
         done.applied = true
         if output.format == .json || !isEmpty { try output.item(done, text: "applied") }
+    }
+
+    /// As above, for a change that the command names itself.
+    func carryOut(within seconds: Int, on output: Output, call: () async throws -> Answer) async throws {
+        try await carryOut(within: seconds, on: output, consent: {}, call: call, finally: {})
     }
 
     /// Repeats the call until no step is left.

@@ -9,6 +9,7 @@ import Topology
 struct LocalApply {
     let federation: LocalFederation
     let daemon: DaemonOptions
+    let consent: RemovalConsent
     private var patience: Duration { .seconds(max(60, daemon.timeout)) }
 
     /// Throws when a part takes longer than `patience`, and says what is missing.
@@ -22,8 +23,9 @@ struct LocalApply {
             attemptTimeout: FederationChange.attemptTimeout)
         try await client.use { client in
             let change = try await plan(text, client)
+            let limit = try consent.limit(for: change)
             if let former { try startNewNodes(after: former) }
-            try await apply(change, text, client)
+            try await apply(change, text, within: limit, client)
             if let former { try finish(after: former) }
             try PrivateFile.write(text, to: federation.layout.appliedTopologyPath, replacing: true)
             try await wait(client)
@@ -98,10 +100,12 @@ struct LocalApply {
         return FederationChange(plan)
     }
 
-    private func apply(_ change: FederationChange, _ text: String, _ client: FailoverClient) async throws {
+    private func apply(_ change: FederationChange, _ text: String, within limit: [String]?, _ client: FailoverClient)
+        async throws
+    {
         try await until("the directory takes the topology") {
             try await change.follow(
-                within: patience, call: { try await client.applyTopology(text, dryRun: false, repeats: true) },
+                within: patience, call: { try await client.advance(to: text, within: limit) },
                 progress: Console.progress)
             return nil
         }

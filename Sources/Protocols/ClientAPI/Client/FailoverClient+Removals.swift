@@ -1,0 +1,18 @@
+import FoundationEssentials
+import NIOCore
+
+extension FailoverClient {
+    /// Takes the next steps towards `topology`. The node changes nothing if that needs a removal which is not named.
+    package func applyTopology(
+        _ topology: String, abandoning: [String], allowingRemovals removals: [String]
+    ) async throws(ClientError) -> Claviger_V1_ApplyTopologyResponse {
+        var request = Claviger_V1_ApplyTopologyRequest()
+        request.topology = topology
+        request.repeats = true
+        request.abandon = abandoning
+        request.limitsRemovals = true
+        request.allowedRemovals = removals
+        request.idempotencyKey = Data(Self.newIdempotencyKey())
+        return try await send(FederationMethod.applyTopology, request, route: .anywhere, mayHedge: false, timeout: nil)
+    }
+}
