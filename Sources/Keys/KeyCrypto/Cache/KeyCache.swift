@@ -8,10 +8,13 @@ package final class KeyCache: Sendable, Redacted {
     package struct Identifier: Sendable, Hashable {
         package let keyID: [UInt8]
         package let version: UInt32
+        /// The end of the wrap that was opened. After a restore, a version's number can stand for other material.
+        package let wrapTag: UInt64
 
-        package init(keyID: [UInt8], version: UInt32) {
+        package init(keyID: [UInt8], version: UInt32, wrapTag: UInt64 = 0) {
             self.keyID = keyID
             self.version = version
+            self.wrapTag = wrapTag
         }
     }
 

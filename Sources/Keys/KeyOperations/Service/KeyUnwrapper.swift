@@ -11,6 +11,8 @@ package final class KeyUnwrapper: Sendable {
         var tenant: TenantName
         var number: TenantKeyNumber
         var epoch: EpochNumber
+        /// After a restore was replaced, the same numbers can stand for another key.
+        var wrap: [UInt8]
     }
 
     package let hierarchy: KeyHierarchy
@@ -38,7 +40,8 @@ package final class KeyUnwrapper: Sendable {
     package func secret(of version: KeyVersion, in key: Key, at runtime: PlacementRuntime, now: UInt64) throws(KMSError)
         -> SharedSecret
     {
-        let identifier = KeyCache.Identifier(keyID: key.id.bytes, version: version.number.rawValue)
+        let tag = version.wrapped?.bytes.suffix(8).reduce(0) { $0 << 8 | UInt64($1) } ?? 0
+        let identifier = KeyCache.Identifier(keyID: key.id.bytes, version: version.number.rawValue, wrapTag: tag)
         if let cached = versions.value(identifier, generation: key.generation, now: now) { return cached }
         let ticket = versions.ticket()
         let secret = try open(version, of: key, at: runtime)
@@ -86,7 +89,8 @@ package final class KeyUnwrapper: Sendable {
             let isReplaced = runtime.view.tenant(name)?.current.map { $0.number > number } ?? false
             throw KMSError(isReplaced ? .stale : .corruption, "the tenant's key \(number) is missing")
         }
-        let slot = TenantSlot(placement: runtime.name, tenant: name, number: number, epoch: epoch)
+        let slot = TenantSlot(
+            placement: runtime.name, tenant: name, number: number, epoch: epoch, wrap: record.wrapped.bytes)
         if let cached = tenants.withLock({ $0[slot] }) { return cached }
         let wrapping = try epochKey(epoch, at: runtime)
         do {
