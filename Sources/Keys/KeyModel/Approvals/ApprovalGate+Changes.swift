@@ -144,8 +144,8 @@ extension ApprovalGate {
         switch step {
         case .begin(let origin, _, _) where record.restoring != origin.backup:
             return ["restore backup \(quoted(origin.backup)), with its policies and approvers"]
-        case .abandon where record.restoration?.origin.backup == "" && record.restoration?.stage != .discarding:
-            return ["remove all keys that the recovery has kept, and restore a later backup in their place"]
+        case .abandon(_, let next?) where record.needsApprovalToReplace && record.restoring != next.backup:
+            return ["remove all keys, and restore backup \(quoted(next.backup)), with its policies and approvers"]
         case .beginPartial(let partial):
             let subject = partial.key.map { "key \($0)" } ?? "the keys of tenant \(partial.tenant)"
             return [

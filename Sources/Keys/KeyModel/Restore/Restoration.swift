@@ -28,6 +28,20 @@ package struct Restoration: Hashable, Sendable {
             self.position = position
             self.time = time
         }
+
+        /// Whether the state is a survivor's, and so in no backup.
+        package var isRecovery: Bool { backup.isEmpty }
+    }
+
+    /// The backup for which rows are given up.
+    package struct Replacement: Hashable, Sendable {
+        package var backup: String
+        package var position: HistoryPosition
+
+        package init(backup: String, position: HistoryPosition) {
+            self.backup = backup
+            self.position = position
+        }
     }
 
     /// What happens between the last row and the first caller.

@@ -15,8 +15,9 @@ package enum RestoreStep: Hashable, Sendable {
     /// Ends the stage `held`.
     case open(attempt: UInt64)
     /// Gives the rows up. Those of a recovery go only for a `replacement` that is not behind them.
-    case abandon(attempt: UInt64, replacement: HistoryPosition?)
-    /// Removes some rows of an abandoned attempt. With the last one the placement is empty and open.
+    case abandon(attempt: UInt64, replacement: Restoration.Replacement?)
+    /// Removes some rows of an abandoned attempt. With the last one the placement is empty: open, or closed for the
+    /// replacement.
     case discard
 
     case beginPartial(PartialRestore)
@@ -29,7 +30,7 @@ package enum RestoreStep: Hashable, Sendable {
 /// A change that a restore or a recovery has undone and that is made again. None gives a right or destroys anything.
 package enum RepeatedChange: Hashable, Sendable {
     /// What had happened to a version. The numbers are in rows.
-    package enum VersionChange: UInt32, Hashable, Sendable {
+    package enum VersionChange: UInt32, Hashable, Sendable, CaseIterable {
         case deactivated = 1
         case compromised = 2
         /// The version is disabled now, as is a destroyed one.
@@ -38,7 +39,8 @@ package enum RepeatedChange: Hashable, Sendable {
     }
 
     case disableKey(KeyID)
-    /// Of one version, or of all. `at` is when it had happened, in milliseconds since 1970.
+    /// Of one version, or of all; a destruction without a version is of those that waited for it. `at` is when it had
+    /// happened, in milliseconds since 1970.
     case changeVersion(KeyID, KeyVersionNumber?, VersionChange, at: Int64)
     case revokeGrant(KeyID, id: String)
 }

@@ -68,8 +68,10 @@ extension KeyStateMachine {
         }
         key.versions[position].state = state
         key.versions[position].activatedAt = now
-        // What protected before only opens from here on.
-        if let before = key.position(of: key.primary), let rest = key.versions[before].state.after(.deactivate) {
+        // What protected before only opens from here on, unless a redo has disabled it.
+        if let before = key.position(of: key.primary), key.versions[before].state != .suspended,
+            let rest = key.versions[before].state.after(.deactivate)
+        {
             key.versions[before].state = rest
             if table.featureLevel() >= FeatureLevel.keyLifecycle { key.versions[before].deactivatedAt = now }
         }

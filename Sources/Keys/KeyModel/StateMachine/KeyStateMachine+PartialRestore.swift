@@ -11,27 +11,31 @@ extension KeyStateMachine {
             throw Refusal(.otherPlacement, .placement(record.placement.name))
         }
         guard !record.isClosed else { throw Refusal(.placementBeingRemoved, .placement(part.placement)) }
+        try part.checkAddable(grants: grants, featureLevel: table.featureLevel())
         let present = table.key(part.id)
         guard present?.id == table.key(named: part.name)?.id else { throw Refusal(.keyExists, .key(part.name)) }
         var key = present ?? part
         key.versions = present?.versions ?? []
         for version in part.versions {
             if let wrapped = version.wrapped { try check(wrapped, of: key.algorithm, tenant: key.tenant, in: &table) }
-            try add(version, to: &key, now: now, in: &table)
+            try add(version, to: &key, approvedAt: permission.grantedAt, now: now, in: &table)
         }
-        guard !key.versions.isEmpty, key != present else { return .accepted }
+        guard let last = key.versions.last, key != present else { return .accepted }
+        // The primary version may come in a later part, or never.
+        key.primary = min(key.primary, last.number)
         if present == nil, !grants.isEmpty { table.setGrants(Array(grants.prefix(Grant.most)), on: key.id) }
         _ = try update(&key, in: &table)
         return .accepted
     }
 
     private static func add<Table: KeyTable>(
-        _ version: KeyVersion, to key: inout Key, now: Int64, in table: inout Table
+        _ version: KeyVersion, to key: inout Key, approvedAt: Int64, now: Int64, in table: inout Table
     ) throws(Refusal) {
         guard let place = key.position(of: version.number) else {
             guard version.number.rawValue == key.versions.count + 1, key.versions.count < Key.mostVersions,
                 (version.wrapped == nil) == (version.state == .destroyed), let epoch = table.epochStatus().current
             else { throw Refusal(.restoredVersionInvalid, .id(key.id.bytes)) }
+            if version.state == .active, key.primaryVersion?.state == .deactivated { key.primary = version.number }
             key.versions.append(version.appended(to: key, under: epoch))
             return
         }
@@ -39,12 +43,14 @@ extension KeyStateMachine {
         guard let destruction = present.destruction else { return }
         let receipt = Self.receipt(of: present, destruction, in: &table)
         guard present.comparison(with: version, receipt: receipt, now: now) == .returns else { return }
+        // Nobody has approved to undo a later destruction.
+        guard destruction.destroyedAt ?? 0 <= approvedAt else { throw Refusal(.partialRestoreNotBegun) }
         key.versions[place].wrapped = version.wrapped
         key.versions[place].destruction = nil
         key.versions[place].returned = VersionReturn(
             destroyedAt: destruction.destroyedAt ?? 0, restoredAt: now)
-        let protected = version.number == key.primary && destruction.wasActive
-        key.versions[place].state = present.compromisedAt != nil ? .compromised : protected ? .active : .deactivated
+        let protects = version.number == key.primary && destruction.wasActive
+        key.versions[place].state = present.compromisedAt != nil ? .compromised : protects ? .active : .deactivated
     }
 
     private static func receipt<Table: KeyTable>(
@@ -58,7 +64,30 @@ extension KeyStateMachine {
     }
 }
 
+extension Key {
+    /// Throws unless commands can have made this key and its grants. The right on one tenant is enough to bring a
+    /// backup, so its rows get the checks of a request.
+    package func checkAddable(grants: [Grant], featureLevel: UInt32) throws(Refusal) {
+        try specification.validate(featureLevel: featureLevel)
+        try rotation?.check()
+        for grant in grants { try grant.validate(at: 0) }
+        let dates = [createdAt] + versions.flatMap(\.dates)
+        let hasSoundDates = dates.allSatisfy { (0...2 * Milliseconds.latest).contains($0) }
+        guard try KeyTag.validated(tags) == tags, hasSoundDates, primary >= .first else {
+            throw Refusal(.restoredVersionInvalid, .id(id.bytes))
+        }
+    }
+}
+
 extension KeyVersion {
+    fileprivate var dates: [Int64] {
+        let optional: [Int64?] = [
+            activatedAt, deactivatedAt, compromisedAt, expiry?.date, expiry?.elapsed, destruction?.unusableSince,
+            destruction?.dueElapsed, returned?.destroyedAt, returned?.restoredAt,
+        ]
+        return [createdAt] + optional.compactMap(\.self)
+    }
+
     /// What a partial restore does with a version that both the placement and the backup have.
     package enum Comparison: Hashable, Sendable {
         /// The placement has the material, or the backup lacks it too.

@@ -27,7 +27,7 @@ extension KeyStateMachine {
             for change in changes { try redo(change, now: now, in: &table) }
         case .finishRedo: try change(&table) { $0.enter($0.restoration?.holds == true ? .held : nil) }
         case .open: try change(&table) { $0.enter(nil) }
-        case .abandon: try abandon(attempt: gate.index, in: &table)
+        case .abandon(_, let replacement): try abandon(for: replacement?.backup ?? "", attempt: gate.index, in: &table)
         case .discard: try discard(&table)
         case .beginPartial(var partial):
             partial.requester = principal
@@ -56,8 +56,12 @@ extension KeyStateMachine {
             try checkRestorable(origin.backup, in: &table)
         case .load(_, let attempt), .finish(_, let attempt): try record.require(.loading, of: attempt)
         case .redo(_, let attempt), .finishRedo(let attempt): try record.require(.redoing, of: attempt)
-        case .open(let attempt): try record.require(.held, of: attempt)
-        case .abandon(let attempt, let replacement): try record.checkAbandonable(attempt, for: replacement)
+        case .open(attempt: let seen): try record.require(.held, of: seen)
+        case .abandon(let attempt, let replacement):
+            guard replacement.map({ NameRules.isPrintable($0.backup, 1...64) }) ?? true else {
+                throw Refusal(.malformedBackupName)
+            }
+            try record.checkAbandonable(attempt, for: replacement?.position)
         case .beginPartial(let partial):
             guard NameRules.isPrintable(partial.backup, 1...64) else { throw Refusal(.malformedBackupName) }
             guard partial.key.map({ $0.placement == record.placement.name && partial.covers($0) }) ?? true else {
@@ -101,7 +105,10 @@ extension KeyStateMachine {
         try change(&table) { $0.restoration = restoration }
     }
 
-    private static func abandon<Table: KeyTable>(attempt: UInt64, in table: inout Table) throws(Refusal) {
+    /// The placement stays closed for the `next` backup, so that it never looks like one that has no keys.
+    private static func abandon<Table: KeyTable>(for next: String, attempt: UInt64, in table: inout Table)
+        throws(Refusal)
+    {
         let present = try placement(of: &table)
         // A restore that began below this feature level has left only the name of its backup.
         let unknown = HistoryPosition(generation: 0, term: 0, index: 0)
@@ -111,6 +118,7 @@ extension KeyStateMachine {
         restoration.stage = .discarding
         try change(&table) { record in
             record.restoration = restoration
+            record.restoring = next
             record.partialRestore = nil
         }
         try discard(&table)
@@ -129,10 +137,7 @@ extension KeyStateMachine {
         }
         table.setApprovers(restoration.formerApprovers)
         table.setBackupSettings(BackupSettings())
-        try change(&table) { record in
-            record.restoring = ""
-            record.restoration = nil
-        }
+        try change(&table) { $0.restoration = nil }
         // Old files keep the removed rows, and the epoch key opens them.
         replaceEpochAndTenantKeys(in: &table)
     }
@@ -148,7 +153,11 @@ extension KeyStateMachine {
         case .changeVersion(let id, let number, let change, let time):
             guard var key = table.key(id) else { return }
             let before = key.versions
-            for place in before.indices where before[place].number == number ?? before[place].number {
+            var places = before.indices.filter { number == nil || before[$0].number == number }
+            // If no version waited for it, the schedule is lost too, and any version may be meant.
+            let waiting = places.filter { before[$0].mayBeDestroyed(at: time) }
+            if change == .destroyed, !waiting.isEmpty { places = waiting }
+            for place in places {
                 key.versions[place].redo(change, madeAt: min(max(time, 0), Milliseconds.latest), now: now)
             }
             if key.versions != before { _ = try update(&key, in: &table) }
@@ -161,6 +170,11 @@ extension KeyStateMachine {
 }
 
 extension KeyVersion {
+    fileprivate func mayBeDestroyed(at time: Int64) -> Bool {
+        guard state != .destroyed else { return false }
+        return state.isEnding || state == .suspended || expiry.map { $0.date <= time } ?? false
+    }
+
     fileprivate mutating func redo(_ change: RepeatedChange.VersionChange, madeAt time: Int64, now: Int64) {
         guard state != .destroyed else { return }
         switch change {
@@ -195,6 +209,15 @@ extension PlacementRecord {
         guard restoration.stage == stage else { throw Refusal(.restoreInAnotherStage) }
     }
 
+    /// Whether approvers, if there are any, decide on a replacement: they guarded the rows, or the empty placement.
+    package var needsApprovalToReplace: Bool {
+        restoration.map { $0.origin.isRecovery || !$0.formerApprovers.isEmpty } ?? true
+    }
+
+    /// For the `expectedGeneration` of a command with new wraps, read before they are made; zero where the rows are
+    /// there to stay. After a replacement, the number of a tenant key can stand for other material.
+    package var wrapGuard: UInt64 { restoration == nil ? 0 : generation &+ 1 }
+
     /// Throws unless the rows can be given up without losing a key that no backup has.
     package func checkAbandonable(_ attempt: UInt64, for replacement: HistoryPosition?) throws(Refusal) {
         guard restoration != nil || !restoring.isEmpty else { throw Refusal(.noRestoreUnderWay) }
@@ -202,7 +225,7 @@ extension PlacementRecord {
         guard let restoration, restoration.stage != .discarding else { return }
         guard !restoration.hasNewKeys else { throw Refusal(.restoreHasNewKeys, .placement(placement.name)) }
         let isReplacedWhole = replacement.map { $0 >= restoration.origin.position } ?? false
-        guard !restoration.origin.backup.isEmpty || isReplacedWhole else {
+        guard !restoration.origin.isRecovery || isReplacedWhole else {
             throw Refusal(.recoveryAheadOfBackup, .placement(placement.name))
         }
     }

@@ -164,6 +164,9 @@ package enum KeyStateMachine {
             }
         case .deletePolicy(let name):
             try PolicyRows.check(expected, of: name, present: table.policy(named: name))
+        case .createKey, .rotateKey, .maintenance(.rewrap):
+            guard table.featureLevel() >= FeatureLevel.safeRestores else { throw Refusal(.unexpectedGeneration) }
+            guard try placement(of: &table).generation &+ 1 == expected else { throw Refusal(.restoreTakenOver) }
         default: throw Refusal(.unexpectedGeneration)
         }
     }

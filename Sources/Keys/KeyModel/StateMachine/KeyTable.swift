@@ -92,9 +92,12 @@ package struct PlacementRecord: Hashable, Sendable {
     package var restoration: Restoration?
     package var partialRestore: PartialRestore?
 
+    /// Nil while the placement is open.
+    package var stage: Restoration.Stage? { restoration?.stage ?? (restoring.isEmpty ? nil : .loading) }
+
     /// Why the placement serves nobody at present, or nil.
     package var restoreRefusal: Refusal? {
-        guard let stage = restoration?.stage else { return restoring.isEmpty ? nil : refusal(in: .loading) }
+        guard let stage else { return nil }
         return stage == .held ? nil : refusal(in: stage)
     }
 

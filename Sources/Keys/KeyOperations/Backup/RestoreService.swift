@@ -1,16 +1,46 @@
 import Audit
 import Backup
-import Bytes
-import Cluster
 package import KeyCrypto
 package import KeyModel
 import KeyReplication
 
-/// Restores backups into empty placements, and rehearses that. Shares come together here, inside the jurisdiction,
-/// and nowhere else.
+/// How a backup is to be restored into a whole placement.
+package struct RestoreOptions: Sendable {
+    /// What is done with the backup.
+    package enum Mode: Sendable {
+        /// It is opened in a scratch copy, whatever the state of the placement.
+        case drill
+        /// As `drill`, after every check of the real run.
+        case rehearsal
+        case real
+    }
+
+    package var mode: Mode
+    package var opening = Restoration.Opening()
+    /// Whether a restore or a recovery that has not opened yet is given up for this one.
+    package var replaces = false
+    /// The least number of restores that the placement's history counts afterwards.
+    package var generation: UInt64 = 0
+
+    package init(_ mode: Mode) { self.mode = mode }
+
+    /// A drill shows its caller nothing, so whoever may make backups may try them.
+    var action: Action { mode == .drill ? .createBackup : .restoreBackup }
+}
+
+/// What a caller is told at the beginning of a restore.
+package struct StartedRestore: Sendable {
+    /// Empty where all rows are there already, so that only the redo is left.
+    package var session: [UInt8] = []
+    /// How many approvers the real run would wait for.
+    package var missingApprovals: UInt32 = 0
+}
+
+/// Restores backups, and rehearses that. Shares come together here, inside the jurisdiction, and nowhere else.
 package final class RestoreService: Sendable {
-    private let service: KeyService
-    private let keys: NodeKeys
+    let service: KeyService
+    let keys: NodeKeys
+    let partialSessions = Sessions<PartialRestoreJob>()
     private let founder: GroupFounder
     private let sessions = Sessions<RestoreJob>()
 
@@ -21,7 +51,12 @@ package final class RestoreService: Sendable {
     }
 
     /// Ends forgotten sessions until cancelled.
-    package func run() async { await repeatUntilCancelled(every: .seconds(60)) { sessions.closeIdle() } }
+    package func run() async {
+        await repeatUntilCancelled(every: .seconds(60)) {
+            sessions.closeIdle()
+            partialSessions.closeIdle()
+        }
+    }
 
     /// The public key that shares are released to, if this node is to hold the placement.
     package func releaseKey(for placement: String) throws(KMSError) -> [UInt8] {
@@ -29,42 +64,56 @@ package final class RestoreService: Sendable {
         return keys.publicKey
     }
 
-    /// Opens a backup by released shares, or by epoch keys that this node still has. Returns the session.
+    /// Opens a backup by released shares, or by epoch keys that this node still has.
     package func begin(
-        _ file: [UInt8], shares: [[UInt8]], isRehearsal: Bool, in context: RequestContext
-    ) async throws(KMSError) -> [UInt8] {
-        try await audited(isRehearsal: isRehearsal, in: context) { record in
+        _ file: [UInt8], shares: [[UInt8]], options: RestoreOptions, in context: RequestContext
+    ) async throws(KMSError) -> StartedRestore {
+        try await audited(options.action, in: context) { record in
             let manifest = try BackupManifest(file: file)
-            let name = try PlacementName(manifest.placement)
-            let runtime = try service.runtime(of: name)
-            let placement = try authorize(at: runtime, isRehearsal: isRehearsal, in: context, record: &record)
+            let runtime = try service.runtime(of: try PlacementName(manifest.placement))
+            let placement = try authorize(options.action, at: runtime, in: context, record: &record)
             let released = try shares.map(EpochShare.init(file:))
             let custodians = Set(released.map(\.label.custodian)).sorted().joined(separator: ", ")
-            record.effect =
-                "\(isRehearsal ? "rehearsal" : "restore") of backup \(manifest.id) begun, shares: [\(custodians)]"
-            guard manifest.cluster == Hexadecimal.encode(service.clusterID) else {
-                throw BackupError(
-                    "the backup is of another federation: its keys are bound to cluster \(manifest.cluster)")
+            let kind = options.mode == .real ? "restore" : "rehearsal"
+            record.effect = "\(kind) of backup \(manifest.id) begun, shares: [\(custodians)]"
+            let source = try RestoreSource(
+                file, shares: released, for: placement, at: runtime, of: service, nodeKeys: keys)
+            var started = StartedRestore()
+            var attempt: UInt64?
+            if options.mode != .drill {
+                let start = try await prepare(source, options, at: runtime, in: context)
+                if options.mode == .rehearsal {
+                    started.missingApprovals = try start.missingApprovals(for: context.principal)
+                } else if start.step == .redo {
+                    return started
+                } else {
+                    attempt = try await start.carryOut(in: context, record: &record)
+                }
             }
-            guard placement.allowedJurisdictions.allSatisfy(manifest.jurisdictions.contains) else {
-                throw KMSError(
-                    .sovereigntyViolation,
-                    "the backup must stay under \(manifest.jurisdictions.joined(separator: ", ")), "
-                        + "and placement \(name) allows more")
-            }
-            let epochKeys = try manifest.epochs.map { try key(of: $0, in: manifest, from: released) }
-            _ = try BackupManifest(file: file, authenticatedBy: BackupCipher(epochKey: epochKeys[epochKeys.count - 1]))
-            if !isRehearsal {
-                try await founder.prepare(runtime, for: manifest.position, in: context)
-                _ = try await service.change(
-                    .backup(.beginRestore(backup: manifest.id)), at: runtime, [], context, &record)
-            }
-            let session = try service.randomBytes(16)
+            started.session = try service.randomBytes(16)
             let job = try RestoreJob(
-                manifest, keys: epochKeys, at: runtime, of: service, rehearsing: isRehearsal ? placement : nil)
-            sessions.open(job, as: session, for: context)
-            return session
+                source, options: options, attempt: attempt, into: placement, at: runtime, of: service)
+            sessions.open(job, as: started.session, for: context)
+            return started
         }
+    }
+
+    /// Makes the checks that a rehearsal and the real run share. The real run also gets a working group.
+    private func prepare(
+        _ source: RestoreSource, _ options: RestoreOptions, at runtime: PlacementRuntime, in context: RequestContext
+    ) async throws(KMSError) -> RestoreStart {
+        let level = { self.service.directory.state.cluster?.featureLevel ?? 0 }
+        let needsStages = options.replaces || options.opening.firstStage != nil
+        if needsStages, level() < FeatureLevel.safeRestores {
+            try await service.confirmDirectoryForRecovery()
+            try FeatureLevel.require(FeatureLevel.safeRestores, inForce: level())
+        }
+        if options.mode == .real {
+            try await founder.prepare(runtime, for: source.manifest.position, in: context)
+        } else {
+            try await founder.check(runtime, for: source.manifest.position)
+        }
+        return try await RestoreStart(source.origin, options, at: runtime, of: service, in: context)
     }
 
     /// Takes a chunk. Policies are not asked again: the backup's own ones take their place on the way.
@@ -72,19 +121,23 @@ package final class RestoreService: Sendable {
         _ chunk: [UInt8], as number: Int, of session: [UInt8], in context: RequestContext
     ) async throws(KMSError) {
         try await continued(session, in: context) { job, record in
-            (record.effect, record.bytesIn) = ("chunk \(number) of backup \(job.manifest.id)", UInt64(chunk.count))
+            record.effect = "chunk \(number) of backup \(job.source.manifest.id)"
+            record.bytesIn = UInt64(chunk.count)
             try await job.take(chunk, as: number, in: context)
         }
     }
 
-    /// Lets the placement serve. Returns how many versions a rehearsal has opened.
+    /// Lets the placement serve, or enter its next stage. Returns how many versions a rehearsal has opened.
     package func finish(_ session: [UInt8], in context: RequestContext) async throws(KMSError) -> Int {
         try await continued(session, in: context) { job, record in
             try await job.checkWhole()
-            let manifest = job.manifest
-            record.effect = "backup \(manifest.id) \(job.isRehearsal ? "rehearsed" : "restored"): \(manifest.keys) keys"
-            if !job.isRehearsal {
-                _ = try await service.change(.backup(.finishRestore), at: job.runtime, session, context, &record)
+            let manifest = job.source.manifest
+            let isReal = job.options.mode == .real
+            record.effect = "backup \(manifest.id) \(isReal ? "restored" : "rehearsed"): \(manifest.keys) keys"
+            if isReal {
+                let command: BackupCommand =
+                    job.attempt.map { .restoration(.finish(job.options.opening, attempt: $0)) } ?? .finishRestore
+                _ = try await service.change(.backup(command), at: job.runtime, session, context, &record)
             }
             sessions.close(session)
             return await job.versions
@@ -95,18 +148,18 @@ package final class RestoreService: Sendable {
         _ session: [UInt8], in context: RequestContext, _ body: (RestoreJob, inout AuditRecord) async throws -> Value
     ) async throws(KMSError) -> Value {
         let found = Result { () throws(KMSError) in try sessions.find(session, for: context) }
-        return try await audited(isRehearsal: (try? found.get())?.isRehearsal ?? false, in: context) { record in
+        return try await audited((try? found.get())?.options.action ?? .restoreBackup, in: context) { record in
             let job = try found.get()
-            (record.placement, record.decision, record.rules) = (job.runtime.name.rawValue, .allow, ["session"])
+            record.continueSession(at: job.runtime)
             return try await body(job, &record)
         }
     }
 
-    /// A rehearsal shows its caller nothing, so whoever may make backups may try them.
-    private func audited<Value: Sendable>(
-        isRehearsal: Bool, in context: RequestContext, _ body: (inout AuditRecord) async throws -> Value
+    /// As the service's `audited`, and what is wrong with a backup is the caller's error.
+    func audited<Value: Sendable>(
+        _ action: Action, in context: RequestContext, _ body: (inout AuditRecord) async throws -> Value
     ) async throws(KMSError) -> Value {
-        try await service.audited(isRehearsal ? .createBackup : .restoreBackup, in: context) { record in
+        try await service.audited(action, in: context) { record in
             do {
                 return try await body(&record)
             } catch let error as BackupError {
@@ -118,8 +171,9 @@ package final class RestoreService: Sendable {
     }
 
     /// A replica without rows has no rule of its own, and goes by the directory's.
-    private func authorize(
-        at runtime: PlacementRuntime, isRehearsal: Bool, in context: RequestContext, record: inout AuditRecord
+    @discardableResult
+    func authorize(
+        _ action: Action, at runtime: PlacementRuntime, in context: RequestContext, record: inout AuditRecord
     ) throws(KMSError) -> Placement {
         record.placement = runtime.name.rawValue
         guard let placement = runtime.view.placement?.placement ?? service.directory.state.placement(runtime.name),
@@ -127,32 +181,33 @@ package final class RestoreService: Sendable {
         else { throw KMSError(.permissionDenied, "this caller may not do this") }
         var checked = context
         checked.jurisdiction = nil
+        let rules = runtime.view.rules
+        if rules.stage == .held { try requireOperator(at: runtime, in: .held, context, record: &record) }
         // Policies that are half restored cannot be changed, so they must not lock out who would go on.
-        let policies = runtime.view.placement?.restoreRefusal == nil ? runtime.view.policies : CompiledPolicies([])
+        let areIncomplete = rules.stage == .loading || rules.stage == .discarding
         try service.authorize(
-            isRehearsal ? .createBackup : .restoreBackup, AccessTarget(placement: runtime.name), by: policies,
-            in: checked,
-            record: &record)
+            action, AccessTarget(placement: runtime.name), by: areIncomplete ? CompiledPolicies([]) : rules.policies,
+            in: checked, record: &record)
         return placement
     }
 
-    private func key(
-        of epoch: BackupManifest.Epoch, in manifest: BackupManifest, from shares: [EpochShare]
-    ) throws(BackupError) -> SharedSecret {
-        let store = service.materials.epochs
-        let isHeld = store.list().contains {
-            $0.id.placement == manifest.placement && $0.id.epoch == epoch.number
-                && Hexadecimal.encode($0.checkValue) == epoch.checkValue
+    /// As the service's `checkOpen`, with a refusal that clients do not retry: these calls have minutes of time.
+    func requireOperator(
+        at runtime: PlacementRuntime, in stage: Restoration.Stage?, _ context: RequestContext, record: inout AuditRecord
+    ) throws(KMSError) {
+        do {
+            try service.checkOpen(runtime, in: stage, to: context, record: &record)
+        } catch {
+            throw KMSError(.permissionDenied, error.message)
         }
-        // Who brings shares wants them tried.
-        if shares.isEmpty, isHeld, let key = store.get(placement: manifest.placement, epoch: epoch.number) {
-            return key
-        }
-        return try EpochShare.combine(shares, to: epoch, of: manifest, at: keys)
     }
 }
 
-extension BackupManifest {
-    /// Backups of format 1 do not say how many restores came before them.
-    var position: HistoryPosition { HistoryPosition(generation: generation ?? 0, term: term, index: index) }
+extension AuditRecord {
+    /// Notes that the call was allowed when its session began.
+    mutating func continueSession(at runtime: PlacementRuntime) {
+        placement = runtime.name.rawValue
+        decision = .allow
+        rules = ["session"]
+    }
 }

@@ -118,7 +118,9 @@ extension KeyService {
             guard let version = key.version(number) else {
                 throw KMSError(.keyNotFound, "the key \(key.name) has no version \(number)")
             }
-            guard let receipt = runtime.view.receipt(for: version) else {
+            // A version that a restore has brought back is gone from nowhere.
+            let void = DestructionReceipt(Destruction(unusableSince: 0), epoch: nil, holders: [], formerHolders: [])
+            guard let receipt = runtime.view.receipt(for: version) ?? (version.returned == nil ? nil : void) else {
                 throw KMSError(.invalidKeyState, "version \(number) is \(version.state.text), and so has no receipt")
             }
             return (key, version, receipt)

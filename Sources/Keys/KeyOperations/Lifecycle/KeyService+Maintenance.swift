@@ -22,8 +22,10 @@ extension KeyService {
     }
 
     /// As above for several commands, which enter the log in their order and share its syncs. Throws the first failure.
-    func maintain(_ runtime: PlacementRuntime, byAll bodies: [KeyCommand.Body]) async throws(KMSError) {
-        let header = CommandHeader(proposedAt: wallClock(), principal: "node/\(node)")
+    func maintain(_ runtime: PlacementRuntime, byAll bodies: [KeyCommand.Body], wrapGuard: UInt64 = 0)
+        async throws(KMSError)
+    {
+        let header = CommandHeader(proposedAt: wallClock(), principal: "node/\(node)", expectedGeneration: wrapGuard)
         let (results, sink) = AsyncStream<KMSError?>.makeStream()
         for body in bodies {
             let payload = KeyCommandCodec.encode(KeyCommand(body, header: header))

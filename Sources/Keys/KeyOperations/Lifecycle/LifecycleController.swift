@@ -42,6 +42,10 @@ package final class LifecycleController: Sendable {
             return { [self] in
                 let view = runtime.view
                 guard view.featureLevel >= FeatureLevel.keyLifecycle, view.damage == nil else { return .settled }
+                let stage = view.rules.stage
+                // Uses of rows that were given up say nothing of those that take their place.
+                if stage == .loading || stage == .discarding { service.usage.clear(runtime.name) }
+                guard stage == nil || stage == .held else { return .settled }
                 let (monotonic, elapsed) = (monotonicMilliseconds(), view.lifecycle.elapsed)
                 let due = timer.due(in: view, monotonic: monotonic, now: service.wallClock())
                 if tick.elapsed != elapsed { tick = (elapsed, monotonic) }
@@ -49,7 +53,7 @@ package final class LifecycleController: Sendable {
                 guard runtime.status.isLeader else { return next }
                 let untilTick = tick.seenAt + Deadline.longestTick / 2 - monotonic
                 if untilTick > 0 { next = next.or(.after(.milliseconds(untilTick))) }
-                if !due.isEmpty { next = await carryOut(due, at: runtime) }
+                if !due.isEmpty, stage == nil { next = await carryOut(due, at: runtime) }
                 guard retryAt <= .now else { return next.or(.after(retryAt - .now)) }
                 return next.or(await attempt(at: runtime) { try await rewrap(by: &planner, at: runtime, &retryAt) })
             }
@@ -103,6 +107,8 @@ package final class LifecycleController: Sendable {
         let (wrapper, end) = (KeyWrapper(service.materials, at: runtime), ContinuousClock.now + .seconds(3))
         while runtime.status.isLeader, .now < end {
             let start = ContinuousClock.now
+            let wrapGuard = runtime.view.wrapGuard
+            guard runtime.view.placement?.restoreRefusal == nil else { return .settled }
             var entries: [KeyCommand.Body] = []
             // The next round has to see what this one wrote.
             repeat {
@@ -113,7 +119,7 @@ package final class LifecycleController: Sendable {
             // A damaged wrap makes each round read all keys of its tenant in vain.
             if planner.isAtEnd, planner.failure != nil { retryAt = .now + min((.now - start) * 20, .seconds(60)) }
             guard !entries.isEmpty else { break }
-            try await service.maintain(runtime, byAll: entries)
+            try await service.maintain(runtime, byAll: entries, wrapGuard: wrapGuard)
             if planner.isAtEnd, planner.failure != nil { break }
             try await Task.sleep(for: min((.now - start) * 3, .milliseconds(500)))
         }

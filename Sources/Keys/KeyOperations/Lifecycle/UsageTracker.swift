@@ -104,5 +104,13 @@ final class UsageTracker: Sendable {
         }
     }
 
+    /// Drops the uses, and keeps the trigger.
+    func clear(_ placement: PlacementName) {
+        tables.withLock { tables in
+            tables[placement]?.keys = [:]
+            tables[placement]?.arrivals = []
+        }
+    }
+
     func forget(_ placement: PlacementName) { tables.withLock { $0[placement] = nil } }
 }

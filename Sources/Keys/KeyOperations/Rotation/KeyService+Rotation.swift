@@ -35,6 +35,7 @@ extension KeyService {
         to key: Key, expected: UInt64, at runtime: PlacementRuntime, idempotencyKey: [UInt8],
         in context: RequestContext, record: inout AuditRecord
     ) async throws(KMSError) -> Written<Key> {
+        let wrapGuard = runtime.view.wrapGuard
         let material = try await generateMaterial(for: key.algorithm, of: key.name)
         let number = KeyVersionNumber(UInt32(key.versions.count) + 1)
         record.keyVersion = number.rawValue
@@ -46,7 +47,8 @@ extension KeyService {
             wrapped throws(KMSError) in
             try await write(
                 .rotateKey(key.name, expected: expected == 0 ? key.generation : expected, wrapped: wrapped),
-                at: runtime, request: "rotate\0\(key.name)\0\(expected)", idempotencyKey: idempotencyKey, in: context,
+                at: runtime, request: "rotate\0\(key.name)\0\(expected)", idempotencyKey: idempotencyKey,
+                expectedGeneration: wrapGuard, in: context,
                 record: &record)
         }
     }

@@ -46,7 +46,9 @@ package final class RotationController: Sendable {
             let pending = service.rotations.observe(version, of: key.id, in: runtime.name, index: index, now: now)
             if key.isEnabled, pending.age(at: now) >= Self.grace { waiting.append((key.name, pending)) }
         }
-        guard runtime.status.isLeader, keys.contains(where: \.isEnabled) else { return .settled }
+        guard runtime.status.isLeader, record.restoreRefusal == nil, keys.contains(where: \.isEnabled) else {
+            return .settled
+        }
         if !waiting.isEmpty { await complete(waiting, at: runtime) }
         // Many that wait for a holder are read less often.
         return .after(.microseconds(100) * keys.count)

@@ -50,7 +50,8 @@ struct RotationScheduler {
 
     /// Works for some seconds at most.
     mutating func pass() async -> NextPass {
-        guard runtime.status.isLeader, runtime.view.hasRotationPolicies, runtime.view.damage == nil else {
+        let isOpen = runtime.view.rules.stage == nil
+        guard runtime.status.isLeader, isOpen, runtime.view.hasRotationPolicies, runtime.view.damage == nil else {
             runtime.changedRows.stop()
             work = Work()
             return .settled

@@ -158,12 +158,14 @@ extension KeyService {
         of key: Admitted, _ item: inout Item, under tenantKey: TenantKeyNumber, at runtime: PlacementRuntime,
         in context: RequestContext
     ) throws(KMSError) -> CommandEntry {
+        let wrapGuard = runtime.view.wrapGuard
         let wrapped = try KeyWrapper(materials, at: runtime).wrap(
             key.material, as: .first, of: key.id, tenant: key.name.tenant, under: tenantKey)
         let body = try Self.command(
             toCreate: key.id, key.name, as: item.request.specification, wrapped: wrapped, tags: item.request.tags,
             at: runtime)
-        return entry(body, at: runtime, idempotency: key.idempotency, in: context, record: &item.record)
+        return entry(
+            body, at: runtime, idempotency: key.idempotency, expected: wrapGuard, in: context, record: &item.record)
     }
 
     /// Tells a key that an earlier run has made from another one of its name.

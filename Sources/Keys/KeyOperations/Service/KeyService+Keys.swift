@@ -33,12 +33,14 @@ extension KeyService {
         try specification.check(featureLevel: runtime.view.featureLevel)
         let id = try newKeyID()
         let request = Self.request(toCreate: name, as: specification, tags: tags, expiresAt: expiresAt, detail: detail)
+        let wrapGuard = runtime.view.wrapGuard
         return try await wrapping(material, as: .first, of: id, name, at: runtime, in: context) {
             wrapped throws(KMSError) in
             let body = try Self.command(
                 toCreate: id, name, as: specification, wrapped: wrapped, tags: tags, expiresAt: expiresAt, at: runtime)
             return try await write(
-                body, at: runtime, request: request, idempotencyKey: idempotencyKey, in: context, record: &record)
+                body, at: runtime, request: request, idempotencyKey: idempotencyKey, expectedGeneration: wrapGuard,
+                in: context, record: &record)
         }
     }
 
@@ -119,6 +121,7 @@ extension KeyService {
             let runtime = try self.runtime(of: scope.placement)
             try self.checkJurisdiction(of: context, in: scope.placement, record: &record)
             try await self.waitUntilCurrent(context)
+            try self.checkOpen(runtime, in: runtime.view.rules.stage, to: context, record: &record)
             let page = try KeyPage(
                 of: runtime.view, prefix: scope.prefix, after: after, limit: min(max(limit, 1), 1000),
                 isVisible: self.listFilter(at: runtime, in: context))

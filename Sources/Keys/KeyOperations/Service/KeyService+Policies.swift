@@ -173,7 +173,9 @@ extension KeyService {
         } else {
             let name = try PlacementName(placement)
             record.placement = name.rawValue
-            owner = .placement(try runtime(of: name))
+            let runtime = try runtime(of: name)
+            try checkOpen(runtime, in: runtime.view.rules.stage, to: context, record: &record)
+            owner = .placement(runtime)
         }
         try authorize(action, owner.target, by: owner.policies, in: context, record: &record)
         return owner

@@ -92,6 +92,7 @@ extension KeyService {
             return (name, key)
         case .ciphertext(_, let id, _):
             guard let key = runtime.view.key(id)?.key else {
+                try checkOpen(runtime, in: runtime.view.rules.stage, to: call.context, record: &call.record)
                 call.doubt(runtime.name)
                 throw KMSError(CryptoError.ciphertextRejected)
             }

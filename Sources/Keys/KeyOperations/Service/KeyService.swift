@@ -115,7 +115,20 @@ package final class KeyService: Sendable {
         _ action: Action, _ target: AccessTarget, context: [ContextEntry] = [], at runtime: PlacementRuntime,
         in request: RequestContext, record: inout AuditRecord
     ) throws(KMSError) {
-        try authorize(action, target, context: context, by: runtime.view.policies, in: request, record: &record)
+        let rules = runtime.view.rules
+        try checkOpen(runtime, in: rules.stage, to: request, record: &record)
+        try authorize(action, target, context: context, by: rules.policies, in: request, record: &record)
+    }
+
+    /// Refuses all but operators until the placement has opened after a restore or a recovery, because its policies
+    /// and grants may be ones that were withdrawn since.
+    func checkOpen(
+        _ runtime: PlacementRuntime, in stage: Restoration.Stage?, to request: RequestContext, record: inout AuditRecord
+    ) throws(KMSError) {
+        guard let stage, !isOperator(request.principal), let placement = runtime.view.placement else { return }
+        record.decision = .deny
+        record.rules = ["restore"]
+        throw KMSError(placement.refusal(in: stage))
     }
 
     /// As above, by the policies of a placement or of the directory.
@@ -165,6 +178,10 @@ package final class KeyService: Sendable {
         guard ActionGroup.admin.actions.contains(action) || ActionGroup.read.actions.contains(action) else {
             return false
         }
+        return isOperator(principal)
+    }
+
+    func isOperator(_ principal: String) -> Bool {
         let operators = directory.state.cluster?.operators ?? []
         return operators.contains { (try? PrincipalPattern(parsing: $0))?.matches(principal) ?? false }
     }

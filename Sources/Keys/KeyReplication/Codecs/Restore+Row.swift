@@ -120,8 +120,8 @@ extension RestoreStep {
         case 6: self = .finishRedo(attempt: row.attempt)
         case 7: self = .open(attempt: row.attempt)
         case 8:
-            let replacement = row.hasReplacement ? HistoryPosition(row.replacement) : nil
-            self = .abandon(attempt: row.attempt, replacement: replacement)
+            let replacement = Restoration.Replacement(backup: row.backup, position: HistoryPosition(row.replacement))
+            self = .abandon(attempt: row.attempt, replacement: row.hasReplacement ? replacement : nil)
         case 9: self = .discard
         case 10: self = .beginPartial(try PartialRestore(row.partial))
         case 11: self = .add(try Key(row.key), grants: try row.grants.map(Grant.init(_:)), backup: row.backup)
@@ -152,10 +152,11 @@ extension RestoreStep {
         case .redo(let changes, let attempt):
             row.changes = changes.map(\.proto)
             row.attempt = attempt
-        case .finishRedo(let attempt), .open(let attempt): row.attempt = attempt
+        case .finishRedo(attempt: let seen), .open(attempt: let seen): row.attempt = seen
         case .abandon(let attempt, let replacement):
             row.attempt = attempt
-            if let replacement { row.replacement = replacement.proto }
+            row.backup = replacement?.backup ?? ""
+            if let replacement { row.replacement = replacement.position.proto }
         case .discard: break
         case .beginPartial(let partial): row.partial = partial.proto
         case .add(let key, let grants, let backup):

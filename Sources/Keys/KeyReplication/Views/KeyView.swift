@@ -148,6 +148,12 @@ package final class KeyView: Sendable {
     package var holders: [Holder] { state.withLock { $0.holders.rows } }
     package func holder(_ replica: UInt64) -> Holder? { state.withLock { $0.holders[replica] } }
     package var policies: CompiledPolicies { state.withLock { $0.policies } }
+    /// The policies, and the stage of a restore or nil for an open placement. Every call asks, so both take one lock.
+    package var rules: (policies: CompiledPolicies, stage: Restoration.Stage?) {
+        state.withLock { ($0.policies, $0.stage) }
+    }
+    /// As the placement's record has it.
+    package var wrapGuard: UInt64 { state.withLock { $0.stage == nil ? 0 : $0.placement?.wrapGuard ?? 0 } }
     /// Nil before the group was tied to its placement.
     package var placement: PlacementRecord? { state.withLock { $0.placement } }
     package var featureLevel: UInt32 { state.withLock { $0.featureLevel } }

@@ -19,6 +19,7 @@ struct KeyViewState: Sendable {
     private(set) var policies = CompiledPolicies([])
     private(set) var access = AccessViewState()
     private(set) var placement: PlacementRecord?
+    private(set) var stage: Restoration.Stage?
     private(set) var featureLevel: UInt32 = 0
     private(set) var position = LogPosition.zero
     var damage: String?
@@ -115,7 +116,9 @@ struct KeyViewState: Sendable {
             let rows: [Policy] = try rows(inBucket: value)
             policyBuckets[RowBytes(key)] = rows.isEmpty ? nil : rows
             policiesChanged = true
-        case .placement: placement = try value.map { bytes throws(CodecError) in try PlacementRecord(bytes: bytes) }
+        case .placement:
+            placement = try value.map { bytes throws(CodecError) in try PlacementRecord(bytes: bytes) }
+            stage = placement?.stage
         case .featureLevel:
             featureLevel =
                 try value.map { bytes throws(CodecError) in UInt32(clamping: try Counter(bytes: bytes).value) } ?? 0

@@ -1,85 +1,184 @@
-import ArgumentParser
-import Files
 import FoundationEssentials
-import Glibc
+import KeyModel
 
 /// A change that was acknowledged, and that a restore or a recovery does not bring back.
 struct LostChange: Encodable {
+    private enum CodingKeys: CodingKey { case index, time, action, key, principal, effect, uncertain, repeatable, note }
+
+    /// Zero where the record names no log entry.
     let index: UInt64
     let time: String
     let action: String
     let key: String
     let principal: String
     let effect: String
+    /// Whether the write may have been refused, or may be in the state that is kept.
+    var uncertain: Bool
+    /// Whether `--redo` takes care of it.
+    var repeatable = false
+    /// What needs a person's attention.
+    @Nullable var note: String?
+    var redo: [RepeatedChange] = [] { didSet { repeatable = !redo.isEmpty } }
+    /// The subject of a certificate's revocation.
+    var revokes: String? { didSet { repeatable = revokes != nil } }
 
-    /// For a person. `known` says whether any audit file was given.
-    static func text(_ changes: [LostChange], areKnown: Bool) -> String {
-        guard areKnown else { return "which writes those are, the audit log knows: give exports of it with --audit" }
-        guard !changes.isEmpty else { return "the audit files have no such write" }
-        let rows = changes.map { ["\($0.index)", $0.time, $0.action, $0.key, $0.principal, $0.effect] }
-        return Output.table(["entry", "time", "action", "key", "principal", "effect"], rows)
-            + "\ndo these again afterwards, first of all those that disable, revoke or destroy"
+    init(_ line: AuditLine, isUncertain: Bool) {
+        let name = [line.placement, line.tenant, line.keyName]
+        index = line.change?.index ?? 0
+        time = line.timeText
+        action = line.action
+        key = name.contains("") ? "" : name.joined(separator: "/")
+        principal = line.principal
+        effect = (line.outcome == "ok" ? "" : "MAY HAVE BEEN REFUSED ") + line.effect
+        uncertain = isUncertain || line.outcome != "ok"
+        _note = Nullable(wrappedValue: nil)
     }
 }
 
-/// Exports of audit logs, which outlive the nodes and so can say what is lost with them.
-struct AuditFiles: ParsableArguments {
-    private struct Line: Decodable {
-        struct Change: Decodable { let group, term, index: UInt64 }
-        let time, action, placement, tenant, keyName, principal, outcome, effect: String?
-        let change: Change?
-    }
+extension AuditEvidence {
+    /// How far the clocks of two nodes are taken to differ at most.
+    private static let clockTolerance = 5 * Milliseconds.minute
 
-    @Option(help: ArgumentHelp("JSON lines of `audit export`, repeated for more.", valueName: "file"))
-    var audit: [String] = []
+    private static func isInFuture(_ time: Int64) -> Bool { Double(time) / 1000 > Date().timeIntervalSince1970 }
 
-    /// The successful changes of a group behind an entry, each once. Rows of an earlier life of the group have lower
-    /// terms.
-    func changes(of group: UInt64, afterTerm term: UInt64, index: UInt64) throws -> [LostChange] {
-        var found: [UInt64: LostChange] = [:]
-        for path in audit {
-            try Self.read(path) { line in
-                guard let change = line.change, change.group == group, change.index > index,
-                    line.action != "createBackup",
-                    ["ok", "outcomeUnknown"].contains(line.outcome), change.term >= term || change.term == 0
-                else { return }
-                let plain = { (text: String?) in
-                    String(
-                        (text ?? "").unicodeScalars.map {
-                            $0.value < 0x20 || (0x7f..<0xa0).contains($0.value) ? "?" : Character($0)
-                        })
-                }
-                let name = [line.placement, line.tenant, line.keyName].map(plain)
-                found[change.index] = LostChange(
-                    index: change.index, time: plain(line.time), action: plain(line.action),
-                    key: name.contains("") ? "" : name.joined(separator: "/"), principal: plain(line.principal),
-                    effect: (line.outcome == "ok" ? "" : "MAY HAVE BEEN REFUSED ") + plain(line.effect))
+    /// The writes of the placement that the state of `origin` lacks, oldest first.
+    func changes(after origin: Restoration.Origin) -> [LostChange] {
+        let writes = writes
+        // A restore with a date in the future would hide every write as one from before it.
+        let restores = writes.filter { $0.isRestore && !Self.isInFuture($0.time - Self.clockTolerance) }
+        let isEarlier = { (line: AuditLine) in line.isWithin(origin) && (origin.time == 0 || line.time <= origin.time) }
+        let historyStart = restores.last(where: isEarlier)?.time ?? .min
+        let nextHistoryStart = restores.first { !isEarlier($0) && $0.time > max(origin.time, historyStart) }?.time
+        var lost: [(line: AuditLine, isUncertain: Bool)] = []
+        for line in writes where line.time >= historyStart && line.isListed {
+            let isDatedLater = origin.time > 0 && line.time > origin.time
+            if line.isBeyond(origin) {
+                // An earlier history that the files do not tell apart may have come as far.
+                lost.append((line, line.time + Self.clockTolerance < origin.time))
+            } else if line.time >= nextHistoryStart ?? .max {
+                lost.append((line, false))
+            } else if line.isWithin(origin) {
+                // A later history, whose restore is not in the files, counts its entries anew.
+                if isDatedLater, line.time - origin.time > Self.clockTolerance { lost.append((line, true)) }
+            } else if isDatedLater || origin.time == 0 && line.change == nil {
+                lost.append((line, false))
             }
         }
-        return found.values.sorted { $0.index < $1.index }
+        let lines = lost.map(\.line)
+        return zip(lost, RedoPlan.steps(for: lines)).map { found, redo in
+            var change = LostChange(found.line, isUncertain: found.isUncertain)
+            change.redo = redo
+            change.note = RedoPlan.note(on: found.line)
+            return change
+        }
     }
 
-    /// Line by line, since exports are large. An exporter that died may have left half a line at the end.
-    private static func read(_ path: String, _ take: (Line) -> Void) throws {
-        guard let file = fopen(path, "re") else {
-            throw CommandFailure("\(path) cannot be opened: \(SystemError.phrase)")
+    /// The certificates whose last record in the files is a revocation, and that the list `revoked` lacks.
+    func lostRevocations(revoked: [String]) -> [LostChange] {
+        lastRevocationRecords.filter { $0.revokes && !revoked.contains($0.subject) }.map { last in
+            var change = LostChange(last.line, isUncertain: false)
+            change.revokes = last.subject
+            return change
         }
-        var (buffer, capacity, number) = (UnsafeMutablePointer<CChar>?.none, 0, 0)
-        defer {
-            free(buffer)
-            fclose(file)
+    }
+
+    /// The writes of the directory that a survivor lacks. `revoked` is its list of revocations, `term` and `index` are
+    /// the end of its log, and `lastCommand` is the time of its latest command, in milliseconds since 1970. Most of
+    /// these records name no entry, so their time decides, and they are marked as uncertain.
+    func directoryChanges(revoked: [String], afterTerm term: UInt64, index: UInt64, lastCommand: Int64) -> [LostChange]
+    {
+        // The directory's clock never runs back, so after one wrong date it would hide every write.
+        let since = Self.isInFuture(lastCommand) ? 0 : lastCommand
+        var seen: Set<Int64> = []
+        var changes = lostRevocations(revoked: revoked)
+        for last in lastRevocationRecords where !last.revokes && revoked.contains(last.subject) {
+            changes.append(LostChange(last.line, isUncertain: false))
         }
-        let decoder = JSONDecoder()
-        while case let count = getline(&buffer, &capacity, file), count >= 0, let buffer {
-            number += 1
-            let bytes = Data(bytes: buffer, count: count)
-            if let line = try? decoder.decode(Line.self, from: bytes) {
-                take(line)
-            } else if bytes.last == 0x0a, !bytes.allSatisfy({ $0 <= 0x20 }) || bytes.contains(0) {
-                throw CommandFailure(
-                    "\(path): line \(number) is not a line of `claviger audit export` in JSON and UTF-8")
-            }
+        for line in directoryWrites where line.revocation == nil && !line.leavesDirectoryAlone {
+            let isBeyond = line.change.map { $0.index > index || $0.term > term } ?? false
+            guard isBeyond || line.time > since, seen.insert(line.nanoseconds).inserted else { continue }
+            changes.append(LostChange(line, isUncertain: !isBeyond))
         }
-        guard ferror(file) == 0 else { throw CommandFailure("\(path) cannot be read: \(SystemError.phrase)") }
+        return changes.sorted { $0.time < $1.time }
+    }
+
+    /// An entry may have been taken off the list only where that is known to have succeeded.
+    private var lastRevocationRecords: [(subject: String, revokes: Bool, line: AuditLine)] {
+        var last: [String: (subject: String, revokes: Bool, line: AuditLine)] = [:]
+        for line in directoryWrites.sorted(by: { $0.nanoseconds < $1.nanoseconds }) {
+            guard let found = line.revocation, found.revokes || line.outcome == "ok" else { continue }
+            last[found.subject] = (found.subject, found.revokes, line)
+        }
+        return last.values.sorted { $0.line.nanoseconds < $1.line.nanoseconds }
+    }
+
+    /// The lost writes and the reach of the files, for a person.
+    func text(of changes: [LostChange], reach: [String], redoes: Bool) -> String {
+        guard !files.isEmpty else {
+            return "which writes those are, the audit log knows: give exports of it with --audit"
+        }
+        let limits = (["how far the audit files reach:"] + reach.map { "  \($0)" }).joined(separator: "\n")
+        guard !changes.isEmpty else {
+            let finding =
+                hasRecords
+                ? "as far as they reach, the audit files have no such write"
+                : "the audit files say NOTHING of these writes"
+            return "\(finding)\n\(limits)"
+        }
+        let rows = changes.map { change in
+            let notes = [
+                change.uncertain ? "uncertain" : nil, redoes && change.repeatable ? "is repeated" : nil, change.note,
+            ]
+            return [
+                change.index == 0 ? "-" : "\(change.index)", change.time, change.action, change.key, change.principal,
+                change.effect, notes.compactMap(\.self).joined(separator: "; "),
+            ]
+        }
+        let advice =
+            redoes
+            ? "do those again afterwards that are not repeated"
+            : "do these again afterwards, first of all those that disable, revoke or destroy"
+        let table = Output.table(["entry", "time", "action", "key", "principal", "effect", "note"], rows)
+        return "\(table)\n\(advice)\n\(limits)"
+    }
+}
+
+extension AuditLine {
+    /// Whether a whole restore began or ended with this write.
+    fileprivate var isRestore: Bool {
+        let isBeginning = effect.hasPrefix("restore of backup ")
+        let isEnd = effect.hasPrefix("backup ") && effect.split(separator: " ").contains("restored:")
+        return action == "restoreBackup" && change != nil && (isBeginning || isEnd)
+    }
+
+    /// The steps of restores and recoveries are no writes to do again, unless they changed keys.
+    fileprivate var isListed: Bool {
+        guard action == "restoreBackup" else { return action != "recoverPlacement" }
+        return effect.hasPrefix(RepeatedChange.effectPrefix) || effect.hasPrefix("versions ")
+    }
+
+    /// Whether the entry is one that the log of `origin` has, if both are of one history.
+    fileprivate func isWithin(_ origin: Restoration.Origin) -> Bool {
+        guard let change, change.group == origin.group else { return false }
+        return change.index <= origin.position.index && change.term <= origin.position.term
+    }
+
+    /// Whether the entry follows that log, or took the place of its last entries in a later term.
+    fileprivate func isBeyond(_ origin: Restoration.Origin) -> Bool {
+        guard let change, change.group == origin.group else { return false }
+        let mayBeOfLastTerm = change.term == origin.position.term || change.term == 0
+        return change.term > origin.position.term || mayBeOfLastTerm && change.index > origin.position.index
+    }
+
+    fileprivate var revocation: (subject: String, revokes: Bool)? {
+        let words = effect.split(separator: " ")
+        guard action == "manageNodes", words.count == 2, words[0] == "revoke" || words[0] == "unrevoke" else {
+            return nil
+        }
+        return (String(words[1]), words[0] == "revoke")
+    }
+
+    fileprivate var leavesDirectoryAlone: Bool {
+        ["rehearsal", "0 changes", "back in service"].contains(effect) || effect.hasPrefix("out of service")
     }
 }

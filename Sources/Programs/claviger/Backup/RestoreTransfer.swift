@@ -16,27 +16,102 @@ struct RestoreTransfer {
         timeout = .seconds(Int64(options.seconds ?? 120))
     }
 
-    /// Sends a backup to a node, or to any holder. Returns how many versions a rehearsal has opened.
+    /// Sends a backup to a node, or to any holder, as 0.2 does: a rehearsal only opens it, and returns how many
+    /// versions it has opened.
     @discardableResult
     func restore(_ file: [UInt8], shares: [EpochShare], node: String?, isRehearsal: Bool) async throws -> UInt64 {
         let manifest = try BackupManifest(file: file)
         var request = Claviger_V1_BeginRestoreRequest()
-        (request.manifest, request.rehearsal) = (Data(file), isRehearsal)
-        request.shares = try shares.filter { manifest.epochs.contains($0.label.epoch) }.map { Data(try $0.file()) }
-        guard shares.isEmpty || !request.shares.isEmpty else {
+        request.manifest = Data(file)
+        request.rehearsal = isRehearsal
+        request.shares = try Self.files(of: shares, for: manifest)
+        let begun: Claviger_V1_BackupSession = try await call(.beginRestore, request, node: node)
+        return try await write(manifest, to: begun.session, at: begun.node)
+    }
+
+    /// Restores a whole placement, or rehearses that with every check. Returns how many approvals a rehearsal found
+    /// missing, or nil where the node is too old for these checks.
+    @discardableResult
+    func restore(
+        _ file: [UInt8], shares: [EpochShare], node: String?, as options: Claviger_V1_StartRestoreRequest
+    ) async throws -> UInt32? {
+        let manifest = try BackupManifest(file: file)
+        var request = options
+        request.manifest = Data(file)
+        request.shares = try Self.files(of: shares, for: manifest)
+        let begun: Claviger_V1_StartRestoreResponse
+        do {
+            begun = try await call(.startRestore, request, node: node)
+        } catch let error as ClientError where error.code == .unsupported {
+            guard !options.redo, !options.hold, !options.replace else { throw error }
+            try await restore(file, shares: shares, node: node, isRehearsal: options.rehearsal)
+            return nil
+        }
+        if !begun.session.isEmpty { try await write(manifest, to: begun.session, at: begun.node) }
+        return begun.missingApprovals
+    }
+
+    /// Restores a tenant or a key, or rehearses that.
+    func restorePart(
+        _ file: [UInt8], shares: [EpochShare], node: String?, as options: Claviger_V1_StartRestoreRequest
+    ) async throws -> (keys: [Claviger_V1_RestoredKeys.Key], missingApprovals: UInt32) {
+        let manifest = try BackupManifest(file: file)
+        var request = options
+        request.manifest = Data(file)
+        request.shares = try Self.files(of: shares, for: manifest)
+        let begun: Claviger_V1_StartRestoreResponse = try await call(.startPartialRestore, request, node: node)
+        var keys: [Claviger_V1_RestoredKeys.Key] = []
+        for number in manifest.chunks.indices {
+            var part = Claviger_V1_PartialChunkRequest()
+            part.session = begun.session
+            part.number = UInt32(number)
+            part.chunk = try await chunk(number, of: manifest)
+            keys += (try await call(.writePartialChunk, part, node: begun.node) as Claviger_V1_RestoredKeys).keys
+        }
+        return (keys, begun.missingApprovals)
+    }
+
+    /// One above the highest restore generation at the location, so that the next backup is the newest one there.
+    func nextGeneration(after chosen: BackupManifest) async throws -> UInt64 {
+        var highest = chosen.generation ?? 0
+        for id in try await archive.ids() where id != chosen.id {
+            // A damaged manifest is of no backup that could be chosen. Other failures must not hide a generation.
+            do {
+                let other = try await archive.manifest(id).manifest
+                if other.cluster == chosen.cluster { highest = max(highest, other.generation ?? 0) }
+            } catch is CommandFailure {
+                continue
+            }
+        }
+        return highest == .max ? highest : highest + 1
+    }
+
+    @discardableResult
+    private func write(_ manifest: BackupManifest, to session: Data, at node: String) async throws -> UInt64 {
+        for number in manifest.chunks.indices {
+            var part = Claviger_V1_ChunkRequest()
+            part.session = session
+            part.number = UInt32(number)
+            part.chunk = try await chunk(number, of: manifest)
+            let _: Claviger_V1_ChunkResponse = try await call(.writeChunk, part, node: node)
+        }
+        let end = Claviger_V1_FinishBackupRequest.with { $0.session = session }
+        return (try await call(.finishRestore, end, node: node) as Claviger_V1_RestoreResult).versionsOpened
+    }
+
+    private func chunk(_ number: Int, of manifest: BackupManifest) async throws -> Data {
+        guard let chunk = try await archive.chunk(manifest.chunks[number]) else {
+            throw CommandFailure("backup \(manifest.id): chunk \(manifest.chunks[number]) is missing or damaged")
+        }
+        return Data(chunk)
+    }
+
+    private static func files(of shares: [EpochShare], for manifest: BackupManifest) throws -> [Data] {
+        let files = try shares.filter { manifest.epochs.contains($0.label.epoch) }.map { Data(try $0.file()) }
+        guard shares.isEmpty || !files.isEmpty else {
             throw CommandFailure("none of the shares is of an epoch of backup \(manifest.id)")
         }
-        let begun: Claviger_V1_BackupSession = try await call(.beginRestore, request, node: node)
-        for (number, name) in manifest.chunks.enumerated() {
-            guard let chunk = try await archive.chunk(name) else {
-                throw CommandFailure("backup \(manifest.id): chunk \(name) is missing or damaged")
-            }
-            var part = Claviger_V1_ChunkRequest()
-            (part.session, part.number, part.chunk) = (begun.session, UInt32(number), Data(chunk))
-            let _: Claviger_V1_ChunkResponse = try await call(.writeChunk, part, node: begun.node)
-        }
-        let end = Claviger_V1_FinishBackupRequest.with { $0.session = begun.session }
-        return (try await call(.finishRestore, end, node: begun.node) as Claviger_V1_RestoreResult).versionsOpened
+        return files
     }
 
     private func call<Response: Message>(

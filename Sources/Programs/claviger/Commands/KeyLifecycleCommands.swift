@@ -216,6 +216,8 @@ private struct ReceiptRow: Encodable {
     @Nullable var destroyed: String?
     @Nullable var goneFromStoresSince: String?
     @Nullable var goneFromBackupsFrom: String?
+    @Nullable var destroyedBeforeRestore: String?
+    @Nullable var broughtBack: String?
     let holders: [WipeRow]
     let custodians: [Custodian]
 
@@ -231,9 +233,18 @@ private struct ReceiptRow: Encodable {
         destroyed = Timestamp.text(receipt.destroyed)
         goneFromStoresSince = Timestamp.text(receipt.goneFromStoresSince)
         goneFromBackupsFrom = Timestamp.text(receipt.goneFromBackupsFrom)
+        destroyedBeforeRestore = Timestamp.text(receipt.destroyedBeforeRestore)
+        broughtBack = Timestamp.text(receipt.broughtBack)
     }
 
     var text: String {
+        guard let broughtBack else { return destruction }
+        let note = "destroyed \(destroyedBeforeRestore ?? "earlier"), and BROUGHT BACK by a restore \(broughtBack)"
+        guard unusableSince == nil else { return "\(destruction)\n\nbefore this, the version was \(note)" }
+        return "\(name), version \(version), exists: it was \(note)\nearlier receipts for it are void"
+    }
+
+    private var destruction: String {
         let shares = custodians.map { [$0.custodian, WipeRow.state($0.confirmed, attestedBy: $0.attestedBy)] }
         return """
             key                               \(name), version \(version)

@@ -8,7 +8,8 @@ struct PlacementCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "placement",
         abstract: "Shows where keys may be, proves where they are, and turns epoch keys over.",
-        subcommands: [List.self, Show.self, Verify.self, RecoverCommand.self] + TurnoverCommands.all)
+        subcommands: [List.self, Show.self, Verify.self, RecoverCommand.self, PlacementOpenCommand.self]
+            + TurnoverCommands.all)
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(commandName: "list", abstract: "Lists the placements.")

@@ -3,66 +3,199 @@ import Backup
 import ClientAPI
 import Files
 import FoundationEssentials
+import KeyModel
+import NIOCore
 import ProgramSupport
+import SwiftProtobuf
 
 /// `claviger restore`
 struct RestoreCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "restore", abstract: "Restores a backup into a placement whose holders are empty.",
+        commandName: "restore",
+        abstract: "Restores a backup into an empty placement, or one tenant or key into a running one.",
         discussion: """
-            The backup is first rehearsed whole, and nothing changes unless every version in it opens. A restore \
-            that was interrupted goes on when the command is repeated.
+            The backup is first rehearsed, and nothing changes unless every version opens. A restore that was \
+            interrupted goes on when the command is repeated.
             """)
 
     private struct Result: Encodable {
         let backup: String
         @Nullable var time: String?
         let keys: Int
-        let later: [LostChange]
         let laterBackups: [String]
+        var later: [LostChange] = []
+        var auditReach: [String] = []
+        @Nullable var missingApprovals: UInt32? = nil
         var restored = false
+        @Nullable var stage: RestoreStage? = nil
+        @Nullable var redo: PlacementOpening.Outcome? = nil
         var seconds = 0.0
     }
 
     @OptionGroup var federation: FederationOptions
-    @OptionGroup var choice: BackupChoice
+    @OptionGroup var placement: BackupPlacement
+
+    @Option(help: .location("Where the backups are"))
+    var from: String?
+
+    @Option(help: ArgumentHelp("The backup, as `backup list` names it; the newest if absent.", valueName: "id"))
+    var backup: String?
+
+    @Option(help: ArgumentHelp("The newest backup up to this time, as 2031-05-01T12:00:00Z.", valueName: "time"))
+    var at: String?
+
     @OptionGroup var released: ReleasedShares
     @OptionGroup var evidence: AuditFiles
+
+    @Flag(help: "Repeats the disables and revocations in the audit files before the placement opens.")
+    var redo = false
+
+    @Flag(help: "Keeps the placement closed to all but operators, until `placement open`.")
+    var hold = false
+
+    @Flag(help: "Takes the place of a restore or a recovery that has not opened yet.")
+    var replace = false
+
+    @Flag(help: "Gives up a restore that has not opened yet, and leaves the placement empty.")
+    var abandon = false
+
+    @Option(help: ArgumentHelp("Adds only what a running placement lacks of this key.", valueName: "name"))
+    var key: String?
+
+    @Option(help: ArgumentHelp("Adds only what a running placement lacks of this tenant's keys.", valueName: "name"))
+    var tenant: String?
+
     @OptionGroup var consent: Consent
 
     func validate() throws {
+        let hasWholeOptions = redo || hold || replace || !evidence.audit.isEmpty
+        if abandon {
+            let namesBackup = [from, backup, at, key, tenant, released.node].contains { $0 != nil }
+            guard !namesBackup, !hasWholeOptions else {
+                throw ValidationError("--abandon takes no backup; to restore another one instead, use --replace")
+            }
+            return
+        }
+        _ = try choice()
+        if try part() != nil {
+            guard !hasWholeOptions else {
+                throw ValidationError("--audit, --redo, --hold and --replace do not go with --key or --tenant")
+            }
+            return
+        }
         guard released.node != nil else { throw ValidationError("--node and the custodians' --share files are needed") }
+        guard !redo || !evidence.audit.isEmpty else { throw ValidationError("--redo needs exports in --audit") }
+    }
+
+    /// These options are not a group of this command, because `--abandon` does without the required `--from`.
+    func choice() throws -> BackupChoice {
+        let given = [("from", from), ("backup", backup), ("at", at)].compactMap { name, value in
+            value.map { "--\(name)=\($0)" }
+        }
+        do {
+            return try BackupChoice.parse([placement.name] + given)
+        } catch {
+            throw ValidationError(BackupChoice.message(for: error))
+        }
     }
 
     func run() async throws {
-        let (shares, began) = (try released.read(), ContinuousClock.now)
-        let result = try await choice.source.use { archive in
+        try await CommandFailure.ifUnsupported {
+            if abandon { return try await giveUp() }
+            if let part = try part() { return try await restore(part) }
+            try await restoreWhole()
+        }
+    }
+
+    private func restoreWhole() async throws {
+        let began = ContinuousClock.now
+        let shares = try released.read()
+        let records = try evidence.read(placement: placement.name)
+        if redo { try PlacementOpening.check(records) }
+        let choice = try choice()
+        var result = try await choice.source.use { archive in
             let (manifest, file, later) = try await choice.choose(in: archive)
             var result = Result(
-                backup: manifest.id, time: Timestamp.text(manifest.time), keys: manifest.keys,
-                later: try evidence.changes(of: manifest.group, afterTerm: manifest.term, index: manifest.index),
-                laterBackups: later)
+                backup: manifest.id, time: Timestamp.text(manifest.time), keys: manifest.keys, laterBackups: later)
             try await federation.use { client in
                 let transfer = RestoreTransfer(client, archive, options: federation)
-                try await transfer.restore(file, shares: shares, node: released.node, isRehearsal: true)
-                let loss = """
-                    backup \(manifest.id) opens: \(manifest.keys) keys of placement \(manifest.placement)
-                    \(later.count) later backups are passed over
-                    writes after \(result.time ?? "-") (entry \(manifest.index)) are lost, and what they ended is back
-                    \(LostChange.text(result.later, areKnown: !evidence.audit.isEmpty))
-                    """
-                guard try consent.isGiven(to: "Restore", after: loss) else { return }
-                try await transfer.restore(file, shares: shares, node: released.node, isRehearsal: false)
+                var options = Claviger_V1_StartRestoreRequest()
+                options.redo = redo
+                options.hold = hold
+                options.replace = replace
+                options.generation = try await transfer.nextGeneration(after: manifest)
+                options.rehearsal = true
+                result.missingApprovals = try await transfer.restore(
+                    file, shares: shares, node: released.node, as: options)
+                let loss = try await LossReport(records, after: manifest.origin, redoes: redo, client)
+                result.later = loss.changes
+                result.auditReach = loss.reach
+                guard try consent.isGiven(to: "Restore", after: consequences(manifest, result, loss)) else { return }
+                options.rehearsal = false
+                try await transfer.restore(file, shares: shares, node: released.node, as: options)
                 result.restored = true
+                result.missingApprovals = 0
+                if redo { result.redo = try await PlacementOpening(client, placement.name, records).run() }
+                result.stage = result.redo?.stage ?? (hold ? .held : .open)
             }
-            result.seconds = ((ContinuousClock.now - began) / .milliseconds(1)).rounded() / 1000
+            return result
+        }
+        result.seconds = ((ContinuousClock.now - began) / .milliseconds(1)).rounded() / 1000
+        let lines = [
+            "restored \(result.keys) keys in \(result.seconds) s; make a backup, and remove the released shares",
+            result.redo?.text, result.stage == .open ? nil : result.stage?.text(of: placement.name),
+        ]
+        try federation.output.item(
+            result, text: result.restored ? lines.compactMap(\.self).joined(separator: "\n") : "nothing was changed")
+    }
+
+    private func consequences(_ manifest: BackupManifest, _ result: Result, _ loss: LossReport) -> String {
+        let unchecked = "the node runs an older program, which has not checked your right, the holders or the approvers"
+        let lines = [
+            "backup \(manifest.id) opens: \(manifest.keys) keys of placement \(manifest.placement)",
+            result.missingApprovals.map(Self.text(ofMissingApprovals:)) ?? unchecked,
+            replace ? "what an unopened restore or recovery has left in the placement is removed first" : nil,
+            "\(result.laterBackups.count) later backups are passed over",
+            "writes after \(result.time ?? "-") (entry \(manifest.index)) are lost, and what they ended is back",
+            loss.text,
+        ]
+        return lines.compactMap(\.self).joined(separator: "\n")
+    }
+
+    static func text(ofMissingApprovals count: UInt32) -> String? {
+        count == 0 ? nil : "the restore waits for \(count) more approvals: the real run names the request"
+    }
+
+    private func giveUp() async throws {
+        struct Result: Encodable {
+            let backup: String
+            let keys: UInt64
+            var abandoned = false
+        }
+        let name = placement.name
+        let result = try await federation.use { client in
+            let state = try await client.restoreState(of: name)
+            guard state.knownStage != .open else {
+                throw CommandFailure("placement \(name) is open, so there is no restore to abandon")
+            }
+            guard state.abandonRefusal.isEmpty else { throw CommandFailure(state.abandonRefusal) }
+            var result = Result(backup: state.backup, keys: state.keys)
+            let loss = "\(state.keys) keys and all policies of placement \(name) are removed; its backups stay"
+            guard try consent.isGiven(to: "Abandon", after: loss) else { return result }
+            _ = try await client.restoreState(
+                of: name, .abandonRestore, attempt: state.attempt, timeout: .seconds(Int64(federation.seconds ?? 120)))
+            result.abandoned = true
             return result
         }
         try federation.output.item(
-            result,
-            text: result.restored
-                ? "restored \(result.keys) keys in \(result.seconds) s; make a backup, and remove the released shares"
-                : "nothing was changed")
+            result, text: result.abandoned ? "abandoned; placement \(name) is empty" : "nothing was changed")
+    }
+}
+
+extension BackupManifest {
+    fileprivate var origin: Restoration.Origin {
+        let position = HistoryPosition(generation: generation ?? 0, term: term, index: index)
+        return Restoration.Origin(backup: id, group: group, position: position, time: time)
     }
 }
 

@@ -1,11 +1,19 @@
+import FoundationEssentials
 package import NIOCore
 package import SwiftProtobuf
 
-/// The methods that restore a backup.
+/// The methods that restore a backup, and take a placement through the stages after a restore or a recovery.
 package enum RestoreMethod: String, PlacementMethod {
     case getReleaseKey, beginRestore, writeChunk, finishRestore
+    case startRestore, describeRestore, abandonRestore, repeatChanges, finishRedo, openPlacement
+    case startPartialRestore, writePartialChunk
 
-    package var path: String { "/claviger.v1.BackupService/" + name }
+    package var path: String {
+        switch self {
+        case .getReleaseKey, .beginRestore, .writeChunk, .finishRestore: "/claviger.v1.BackupService/" + name
+        default: "/claviger.v1.RestoreService/" + name
+        }
+    }
 }
 
 extension FailoverClient {
@@ -15,5 +23,22 @@ extension FailoverClient {
     ) async throws(ClientError) -> Response {
         try await callHolder(
             method, request, node: node, placement: placement, mayHedge: method == .getReleaseKey, timeout: timeout)
+    }
+
+    /// Calls one of the five methods that return the state of a restore.
+    package func restoreState(
+        of placement: String, _ method: RestoreMethod = .describeRestore, attempt: UInt64 = 0, changes: [String] = [],
+        timeout: TimeAmount? = nil
+    ) async throws(ClientError) -> Claviger_V1_RestoreState {
+        var request = Claviger_V1_RestoreStageRequest()
+        request.placement = placement
+        request.attempt = attempt
+        request.changes = changes
+        request.idempotencyKey = Data(Self.newIdempotencyKey())
+        guard let timeout else {
+            let isWrite = method != .describeRestore
+            return try await send(method.path, request, toKey: placement + "/", isWrite: isWrite, timeout: nil)
+        }
+        return try await call(method, request, node: nil, placement: placement, timeout: timeout)
     }
 }

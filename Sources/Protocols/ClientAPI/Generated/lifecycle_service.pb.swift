@@ -145,6 +145,12 @@ package nonisolated struct Claviger_V1_Receipt: Sendable {
 
   package var custodians: [Claviger_V1_Receipt.Custodian] = []
 
+  /// Set where the version had been destroyed and a restore has brought it back. The fields above are then those of a
+  /// later destruction, or empty.
+  package var destroyedBeforeRestore: Int64 = 0
+
+  package var broughtBack: Int64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   /// Who was given a share that opens a backup with the version.
@@ -647,7 +653,7 @@ nonisolated extension Claviger_V1_WipeConfirmation: SwiftProtobuf.Message, Swift
 
 nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Receipt"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}key_id\0\u{1}version\0\u{3}unusable_since\0\u{3}destroy_after\0\u{1}destroyed\0\u{3}gone_from_stores_since\0\u{3}gone_from_backups_from\0\u{1}holders\0\u{1}custodians\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}key_id\0\u{1}version\0\u{3}unusable_since\0\u{3}destroy_after\0\u{1}destroyed\0\u{3}gone_from_stores_since\0\u{3}gone_from_backups_from\0\u{1}holders\0\u{1}custodians\0\u{3}destroyed_before_restore\0\u{3}brought_back\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -665,6 +671,8 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
       case 8: try { try decoder.decodeSingularInt64Field(value: &self.goneFromBackupsFrom) }()
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.holders) }()
       case 10: try { try decoder.decodeRepeatedMessageField(value: &self.custodians) }()
+      case 11: try { try decoder.decodeSingularInt64Field(value: &self.destroyedBeforeRestore) }()
+      case 12: try { try decoder.decodeSingularInt64Field(value: &self.broughtBack) }()
       default: break
       }
     }
@@ -701,6 +709,12 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.custodians.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.custodians, fieldNumber: 10)
     }
+    if self.destroyedBeforeRestore != 0 {
+      try visitor.visitSingularInt64Field(value: self.destroyedBeforeRestore, fieldNumber: 11)
+    }
+    if self.broughtBack != 0 {
+      try visitor.visitSingularInt64Field(value: self.broughtBack, fieldNumber: 12)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -715,6 +729,8 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.goneFromBackupsFrom != rhs.goneFromBackupsFrom {return false}
     if lhs.holders != rhs.holders {return false}
     if lhs.custodians != rhs.custodians {return false}
+    if lhs.destroyedBeforeRestore != rhs.destroyedBeforeRestore {return false}
+    if lhs.broughtBack != rhs.broughtBack {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -66,6 +66,173 @@ package nonisolated struct Claviger_V1_RestoreResult: Sendable {
   package init() {}
 }
 
+package nonisolated struct Claviger_V1_StartRestoreRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var manifest: Data = Data()
+
+  package var shares: [Data] = []
+
+  /// Makes every check of the real run, opens the versions, and changes nothing.
+  package var rehearsal: Bool = false
+
+  /// StartRestore: the stages that follow the last chunk.
+  package var redo: Bool = false
+
+  package var hold: Bool = false
+
+  /// StartRestore: gives up a restore or a recovery that has not opened yet.
+  package var replace: Bool = false
+
+  /// StartRestore: one above the highest restore generation among the backups at the location.
+  package var generation: UInt64 = 0
+
+  /// StartPartialRestore: the second and third part of a key's name. Without a key, all keys of the tenant.
+  package var tenant: String = String()
+
+  package var key: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Claviger_V1_StartRestoreResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Empty where the placement has all rows of the backup already, and waits for the redo.
+  package var session: Data = Data()
+
+  package var node: String = String()
+
+  /// Of a rehearsal: how many approvers the real run would wait for.
+  package var missingApprovals: UInt32 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Claviger_V1_RestoreStageRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var placement: String = String()
+
+  /// As DescribeRestore gave it.
+  package var attempt: UInt64 = 0
+
+  package var idempotencyKey: Data = Data()
+
+  /// RepeatChanges, at most 960 bytes in all, with two counted between them: "disable KEYID", "revoke KEYID GRANT", or
+  /// "deactivated", "compromised", "scheduled" or "destroyed" before "KEYID VERSION TIME". Version 0 stands for all.
+  package var changes: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Claviger_V1_RestoreState: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// open, loading, redoing, held or discarding.
+  package var stage: String = String()
+
+  package var attempt: UInt64 = 0
+
+  /// The state that the placement has gone back to. A recovery has no backup.
+  package var backup: String = String()
+
+  package var group: UInt64 = 0
+
+  package var generation: UInt64 = 0
+
+  package var term: UInt64 = 0
+
+  package var index: UInt64 = 0
+
+  package var time: Int64 = 0
+
+  /// Whether the stage held follows the stage redoing.
+  package var holds: Bool = false
+
+  package var keys: UInt64 = 0
+
+  /// Why AbandonRestore would be refused; empty if it would not.
+  package var abandonRefusal: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Claviger_V1_PartialChunkRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var session: Data = Data()
+
+  package var number: UInt32 = 0
+
+  package var chunk: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Claviger_V1_RestoredKeys: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var keys: [Claviger_V1_RestoredKeys.Key] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  /// The versions that the backup has of one key.
+  package nonisolated struct Key: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var name: String = String()
+
+    package var added: [UInt32] = []
+
+    /// They were destroyed, and are back.
+    package var returned: [UInt32] = []
+
+    /// Their receipt is complete, their imported material has expired, or the backup has none either.
+    package var goneForGood: [UInt32] = []
+
+    /// The placement has other material under that number, or another key under that name.
+    package var differing: [UInt32] = []
+
+    package var present: [UInt32] = []
+
+    /// Of a key that was missing: the grants that return with it, and those that are too large for that.
+    package var grants: UInt32 = 0
+
+    package var omittedGrants: UInt32 = 0
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package init() {}
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "claviger.v1"
@@ -165,6 +332,376 @@ nonisolated extension Claviger_V1_RestoreResult: SwiftProtobuf.Message, SwiftPro
 
   package static func ==(lhs: Claviger_V1_RestoreResult, rhs: Claviger_V1_RestoreResult) -> Bool {
     if lhs.versionsOpened != rhs.versionsOpened {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_StartRestoreRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StartRestoreRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}manifest\0\u{1}shares\0\u{1}rehearsal\0\u{1}redo\0\u{1}hold\0\u{1}replace\0\u{1}generation\0\u{1}tenant\0\u{1}key\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.manifest) }()
+      case 2: try { try decoder.decodeRepeatedBytesField(value: &self.shares) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.rehearsal) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.redo) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.hold) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.replace) }()
+      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.tenant) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.key) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.manifest.isEmpty {
+      try visitor.visitSingularBytesField(value: self.manifest, fieldNumber: 1)
+    }
+    if !self.shares.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.shares, fieldNumber: 2)
+    }
+    if self.rehearsal != false {
+      try visitor.visitSingularBoolField(value: self.rehearsal, fieldNumber: 3)
+    }
+    if self.redo != false {
+      try visitor.visitSingularBoolField(value: self.redo, fieldNumber: 4)
+    }
+    if self.hold != false {
+      try visitor.visitSingularBoolField(value: self.hold, fieldNumber: 5)
+    }
+    if self.replace != false {
+      try visitor.visitSingularBoolField(value: self.replace, fieldNumber: 6)
+    }
+    if self.generation != 0 {
+      try visitor.visitSingularUInt64Field(value: self.generation, fieldNumber: 7)
+    }
+    if !self.tenant.isEmpty {
+      try visitor.visitSingularStringField(value: self.tenant, fieldNumber: 8)
+    }
+    if !self.key.isEmpty {
+      try visitor.visitSingularStringField(value: self.key, fieldNumber: 9)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_StartRestoreRequest, rhs: Claviger_V1_StartRestoreRequest) -> Bool {
+    if lhs.manifest != rhs.manifest {return false}
+    if lhs.shares != rhs.shares {return false}
+    if lhs.rehearsal != rhs.rehearsal {return false}
+    if lhs.redo != rhs.redo {return false}
+    if lhs.hold != rhs.hold {return false}
+    if lhs.replace != rhs.replace {return false}
+    if lhs.generation != rhs.generation {return false}
+    if lhs.tenant != rhs.tenant {return false}
+    if lhs.key != rhs.key {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_StartRestoreResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".StartRestoreResponse"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}session\0\u{1}node\0\u{3}missing_approvals\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.session) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.node) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.missingApprovals) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.session.isEmpty {
+      try visitor.visitSingularBytesField(value: self.session, fieldNumber: 1)
+    }
+    if !self.node.isEmpty {
+      try visitor.visitSingularStringField(value: self.node, fieldNumber: 2)
+    }
+    if self.missingApprovals != 0 {
+      try visitor.visitSingularUInt32Field(value: self.missingApprovals, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_StartRestoreResponse, rhs: Claviger_V1_StartRestoreResponse) -> Bool {
+    if lhs.session != rhs.session {return false}
+    if lhs.node != rhs.node {return false}
+    if lhs.missingApprovals != rhs.missingApprovals {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_RestoreStageRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RestoreStageRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}attempt\0\u{3}idempotency_key\0\u{1}changes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.placement) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.attempt) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.changes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.placement.isEmpty {
+      try visitor.visitSingularStringField(value: self.placement, fieldNumber: 1)
+    }
+    if self.attempt != 0 {
+      try visitor.visitSingularUInt64Field(value: self.attempt, fieldNumber: 2)
+    }
+    if !self.idempotencyKey.isEmpty {
+      try visitor.visitSingularBytesField(value: self.idempotencyKey, fieldNumber: 3)
+    }
+    if !self.changes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.changes, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_RestoreStageRequest, rhs: Claviger_V1_RestoreStageRequest) -> Bool {
+    if lhs.placement != rhs.placement {return false}
+    if lhs.attempt != rhs.attempt {return false}
+    if lhs.idempotencyKey != rhs.idempotencyKey {return false}
+    if lhs.changes != rhs.changes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_RestoreState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RestoreState"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stage\0\u{1}attempt\0\u{1}backup\0\u{1}group\0\u{1}generation\0\u{1}term\0\u{1}index\0\u{1}time\0\u{1}holds\0\u{1}keys\0\u{3}abandon_refusal\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.stage) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.attempt) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.backup) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.group) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
+      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.term) }()
+      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.index) }()
+      case 8: try { try decoder.decodeSingularInt64Field(value: &self.time) }()
+      case 9: try { try decoder.decodeSingularBoolField(value: &self.holds) }()
+      case 10: try { try decoder.decodeSingularUInt64Field(value: &self.keys) }()
+      case 11: try { try decoder.decodeSingularStringField(value: &self.abandonRefusal) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.stage.isEmpty {
+      try visitor.visitSingularStringField(value: self.stage, fieldNumber: 1)
+    }
+    if self.attempt != 0 {
+      try visitor.visitSingularUInt64Field(value: self.attempt, fieldNumber: 2)
+    }
+    if !self.backup.isEmpty {
+      try visitor.visitSingularStringField(value: self.backup, fieldNumber: 3)
+    }
+    if self.group != 0 {
+      try visitor.visitSingularUInt64Field(value: self.group, fieldNumber: 4)
+    }
+    if self.generation != 0 {
+      try visitor.visitSingularUInt64Field(value: self.generation, fieldNumber: 5)
+    }
+    if self.term != 0 {
+      try visitor.visitSingularUInt64Field(value: self.term, fieldNumber: 6)
+    }
+    if self.index != 0 {
+      try visitor.visitSingularUInt64Field(value: self.index, fieldNumber: 7)
+    }
+    if self.time != 0 {
+      try visitor.visitSingularInt64Field(value: self.time, fieldNumber: 8)
+    }
+    if self.holds != false {
+      try visitor.visitSingularBoolField(value: self.holds, fieldNumber: 9)
+    }
+    if self.keys != 0 {
+      try visitor.visitSingularUInt64Field(value: self.keys, fieldNumber: 10)
+    }
+    if !self.abandonRefusal.isEmpty {
+      try visitor.visitSingularStringField(value: self.abandonRefusal, fieldNumber: 11)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_RestoreState, rhs: Claviger_V1_RestoreState) -> Bool {
+    if lhs.stage != rhs.stage {return false}
+    if lhs.attempt != rhs.attempt {return false}
+    if lhs.backup != rhs.backup {return false}
+    if lhs.group != rhs.group {return false}
+    if lhs.generation != rhs.generation {return false}
+    if lhs.term != rhs.term {return false}
+    if lhs.index != rhs.index {return false}
+    if lhs.time != rhs.time {return false}
+    if lhs.holds != rhs.holds {return false}
+    if lhs.keys != rhs.keys {return false}
+    if lhs.abandonRefusal != rhs.abandonRefusal {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_PartialChunkRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".PartialChunkRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}session\0\u{1}number\0\u{1}chunk\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.session) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.number) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.chunk) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.session.isEmpty {
+      try visitor.visitSingularBytesField(value: self.session, fieldNumber: 1)
+    }
+    if self.number != 0 {
+      try visitor.visitSingularUInt32Field(value: self.number, fieldNumber: 2)
+    }
+    if !self.chunk.isEmpty {
+      try visitor.visitSingularBytesField(value: self.chunk, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_PartialChunkRequest, rhs: Claviger_V1_PartialChunkRequest) -> Bool {
+    if lhs.session != rhs.session {return false}
+    if lhs.number != rhs.number {return false}
+    if lhs.chunk != rhs.chunk {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_RestoredKeys: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RestoredKeys"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}keys\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.keys) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.keys.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.keys, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_RestoredKeys, rhs: Claviger_V1_RestoredKeys) -> Bool {
+    if lhs.keys != rhs.keys {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_RestoredKeys.Key: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Claviger_V1_RestoredKeys.protoMessageName + ".Key"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}added\0\u{1}returned\0\u{3}gone_for_good\0\u{1}differing\0\u{1}present\0\u{1}grants\0\u{3}omitted_grants\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeRepeatedUInt32Field(value: &self.added) }()
+      case 3: try { try decoder.decodeRepeatedUInt32Field(value: &self.returned) }()
+      case 4: try { try decoder.decodeRepeatedUInt32Field(value: &self.goneForGood) }()
+      case 5: try { try decoder.decodeRepeatedUInt32Field(value: &self.differing) }()
+      case 6: try { try decoder.decodeRepeatedUInt32Field(value: &self.present) }()
+      case 7: try { try decoder.decodeSingularUInt32Field(value: &self.grants) }()
+      case 8: try { try decoder.decodeSingularUInt32Field(value: &self.omittedGrants) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.added.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.added, fieldNumber: 2)
+    }
+    if !self.returned.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.returned, fieldNumber: 3)
+    }
+    if !self.goneForGood.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.goneForGood, fieldNumber: 4)
+    }
+    if !self.differing.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.differing, fieldNumber: 5)
+    }
+    if !self.present.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.present, fieldNumber: 6)
+    }
+    if self.grants != 0 {
+      try visitor.visitSingularUInt32Field(value: self.grants, fieldNumber: 7)
+    }
+    if self.omittedGrants != 0 {
+      try visitor.visitSingularUInt32Field(value: self.omittedGrants, fieldNumber: 8)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_RestoredKeys.Key, rhs: Claviger_V1_RestoredKeys.Key) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.added != rhs.added {return false}
+    if lhs.returned != rhs.returned {return false}
+    if lhs.goneForGood != rhs.goneForGood {return false}
+    if lhs.differing != rhs.differing {return false}
+    if lhs.present != rhs.present {return false}
+    if lhs.grants != rhs.grants {return false}
+    if lhs.omittedGrants != rhs.omittedGrants {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

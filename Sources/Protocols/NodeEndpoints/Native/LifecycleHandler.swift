@@ -109,6 +109,8 @@ package struct LifecycleHandler: AsyncUnaryService {
         reply.destroyed = receipt.destruction.destroyedAt ?? 0
         reply.goneFromStoresSince = receipt.goneFromStores ?? 0
         reply.goneFromBackupsFrom = receipt.goneFromBackups ?? 0
+        reply.destroyedBeforeRestore = version.returned?.destroyedAt ?? 0
+        reply.broughtBack = version.returned?.restoredAt ?? 0
         reply.holders = receipt.holders.map(\.message)
         reply.custodians = receipt.custodians.map { share in
             .with {

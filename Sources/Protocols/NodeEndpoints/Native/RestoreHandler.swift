@@ -37,10 +37,13 @@ package struct RestoreHandler: AsyncUnaryService {
             return Claviger_V1_ReleaseKey.with { $0.publicKey = Data(key) }
         case .beginRestore:
             let request: Claviger_V1_BeginRestoreRequest = try decode(call)
-            let session = try await restores.begin(
-                Array(request.manifest), shares: request.shares.map(Array.init), isRehearsal: request.rehearsal,
-                in: context)
-            return Claviger_V1_BackupSession.with { ($0.session, $0.node) = (Data(session), service.node) }
+            let started = try await restores.begin(
+                Array(request.manifest), shares: request.shares.map(Array.init),
+                options: RestoreOptions(request.rehearsal ? .drill : .real), in: context)
+            return Claviger_V1_BackupSession.with {
+                $0.session = Data(started.session)
+                $0.node = service.node
+            }
         case .writeChunk:
             let request: Claviger_V1_ChunkRequest = try decode(call)
             try await restores.take(
@@ -50,6 +53,103 @@ package struct RestoreHandler: AsyncUnaryService {
             let request: Claviger_V1_FinishBackupRequest = try decode(call)
             let opened = try await restores.finish(Array(request.session), in: context)
             return Claviger_V1_RestoreResult.with { $0.versionsOpened = UInt64(opened) }
+        case .startRestore: return message(of: try await start(decode(call), in: context))
+        case .startPartialRestore: return message(of: try await startPartial(decode(call), in: context))
+        case .writePartialChunk:
+            let request: Claviger_V1_PartialChunkRequest = try decode(call)
+            let keys = try await restores.takePartial(
+                Array(request.chunk), as: Int(request.number), of: Array(request.session), in: context)
+            return Claviger_V1_RestoredKeys.with { $0.keys = keys.map(\.message) }
+        case .describeRestore: return try await advance(call, in: context) { _ in .describe }
+        case .abandonRestore: return try await advance(call, in: context) { _ in .abandon }
+        case .repeatChanges: return try await advance(call, in: context) { .redo($0.changes) }
+        case .finishRedo: return try await advance(call, in: context) { _ in .finishRedo }
+        case .openPlacement: return try await advance(call, in: context) { _ in .open }
         }
+    }
+
+    private func start(
+        _ request: Claviger_V1_StartRestoreRequest, in context: RequestContext
+    ) async throws(KMSError) -> StartedRestore {
+        guard request.tenant.isEmpty, request.key.isEmpty else {
+            throw KMSError(.invalidRequest, "only StartPartialRestore takes a tenant or a key")
+        }
+        var options = RestoreOptions(request.rehearsal ? .rehearsal : .real)
+        options.opening = Restoration.Opening(redoes: request.redo, holds: request.hold)
+        options.replaces = request.replace
+        options.generation = request.generation
+        return try await restores.begin(
+            Array(request.manifest), shares: request.shares.map(Array.init), options: options, in: context)
+    }
+
+    private func startPartial(
+        _ request: Claviger_V1_StartRestoreRequest, in context: RequestContext
+    ) async throws(KMSError) -> StartedRestore {
+        guard !request.redo, !request.hold, !request.replace else {
+            throw KMSError(.invalidRequest, "only StartRestore takes redo, hold and replace")
+        }
+        return try await restores.beginPartial(
+            Array(request.manifest), shares: request.shares.map(Array.init), tenant: request.tenant, key: request.key,
+            isRehearsal: request.rehearsal, in: context)
+    }
+
+    private func message(of started: StartedRestore) -> Claviger_V1_StartRestoreResponse {
+        var reply = Claviger_V1_StartRestoreResponse()
+        reply.session = Data(started.session)
+        reply.node = service.node
+        reply.missingApprovals = started.missingApprovals
+        return reply
+    }
+
+    private func advance(
+        _ call: UnaryCall, in context: RequestContext, by step: (Claviger_V1_RestoreStageRequest) -> StageRequest
+    ) async throws(KMSError) -> Claviger_V1_RestoreState {
+        let request: Claviger_V1_RestoreStageRequest = try decode(call)
+        return try await restores.advance(
+            request.placement, by: step(request), attempt: request.attempt,
+            idempotencyKey: Array(request.idempotencyKey), in: context
+        ).message
+    }
+}
+
+extension RestoreState {
+    fileprivate var message: Claviger_V1_RestoreState {
+        var reply = Claviger_V1_RestoreState()
+        reply.stage =
+            switch record.stage {
+            case nil: "open"
+            case .loading: "loading"
+            case .redoing: "redoing"
+            case .held: "held"
+            case .discarding: "discarding"
+            }
+        reply.keys = UInt64(keys)
+        reply.backup = record.restoring
+        reply.abandonRefusal = abandonRefusal ?? ""
+        guard let restoration = record.restoration else { return reply }
+        reply.attempt = restoration.attempt
+        reply.holds = restoration.holds
+        reply.backup = restoration.origin.backup
+        reply.group = restoration.origin.group
+        reply.generation = restoration.origin.position.generation
+        reply.term = restoration.origin.position.term
+        reply.index = restoration.origin.position.index
+        reply.time = restoration.origin.time
+        return reply
+    }
+}
+
+extension RestoredKey {
+    fileprivate var message: Claviger_V1_RestoredKeys.Key {
+        var row = Claviger_V1_RestoredKeys.Key()
+        row.name = name.description
+        row.added = added.map(\.rawValue)
+        row.returned = returned.map(\.rawValue)
+        row.goneForGood = goneForGood.map(\.rawValue)
+        row.differing = differing.map(\.rawValue)
+        row.present = present.map(\.rawValue)
+        row.grants = UInt32(grants)
+        row.omittedGrants = UInt32(omittedGrants)
+        return row
     }
 }

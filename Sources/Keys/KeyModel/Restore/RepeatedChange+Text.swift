@@ -1,0 +1,49 @@
+import Sovereignty
+
+/// The one text of a repeated change. Requests carry it, and so do audit records, from which a later restore reads it.
+extension RepeatedChange {
+    /// What the effect of such a record begins with. The changes follow, with `separator` between them.
+    package static let effectPrefix = "repeated after a loss: "
+    /// Stands between two changes in an effect.
+    package static let separator = ", "
+    /// The most bytes of changes in one call, so that its audit record has them all.
+    package static let longestList = 960
+
+    /// As `disable KEYID`, `revoke KEYID GRANT` or `destroyed KEYID VERSION TIME`, where version 0 stands for all.
+    package var text: String {
+        switch self {
+        case .disableKey(let key): "disable \(key)"
+        case .changeVersion(let key, let number, let change, let time):
+            "\(change.word) \(key) \(number?.rawValue ?? 0) \(time)"
+        case .revokeGrant(let key, let id): "revoke \(key) \(id)"
+        }
+    }
+
+    /// Nil unless `text` can have made it.
+    package init?(text: String) {
+        let words = text.utf8.split(separator: UInt8(ascii: " ")).map { String(decoding: $0, as: UTF8.self) }
+        guard words.count >= 2, let key = KeyID(hexadecimal: words[1]) else { return nil }
+        if words[0] == "disable", words.count == 2 {
+            self = .disableKey(key)
+        } else if words[0] == "revoke", words.count == 3, NameRules.isName(words[2]) {
+            self = .revokeGrant(key, id: words[2])
+        } else if let change = VersionChange.allCases.first(where: { $0.word == words[0] }), words.count == 4,
+            let number = UInt32(words[2]), let time = Int64(words[3])
+        {
+            self = .changeVersion(key, number == 0 ? nil : KeyVersionNumber(number), change, at: time)
+        } else {
+            return nil
+        }
+    }
+}
+
+extension RepeatedChange.VersionChange {
+    fileprivate var word: String {
+        switch self {
+        case .deactivated: "deactivated"
+        case .compromised: "compromised"
+        case .scheduledForDestruction: "scheduled"
+        case .destroyed: "destroyed"
+        }
+    }
+}

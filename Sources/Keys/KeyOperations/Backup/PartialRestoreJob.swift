@@ -1,0 +1,213 @@
+import Audit
+import Backup
+import KeyCrypto
+import KeyModel
+import KeyReplication
+
+/// One tenant or one key of a backup on its way into a running placement. Chunks come in the order of the manifest.
+actor PartialRestoreJob {
+    /// Bytes of wraps after which an entry ends.
+    private static let wrapBytes = 8 << 10
+    /// The most bytes of a key with its grants in one entry, which also carries the audit record.
+    private static let entryBytes = 54 << 10
+    private static let mostTenantKeys = 1000
+
+    /// What has been read of the backup and is still needed.
+    private struct Progress {
+        var next = 0
+        var tenant: Tenant?
+        /// The key whose versions and grants are coming in. They may go on in the next chunk.
+        var key: Key?
+        var grants: [Grant] = []
+    }
+
+    let runtime: PlacementRuntime
+    let scope: PartialRestore
+    private let isRehearsal: Bool
+    private let service: KeyService
+    /// Nil after the last chunk, so that the backup's epoch keys do not stay in memory.
+    private var source: RestoreSource?
+    private var progress = Progress()
+    /// The reports of the latest chunk, for a caller who repeats it.
+    private var reports: (chunk: Int, keys: [RestoredKey]) = (0, [])
+    private var isBusy = false
+
+    init(
+        _ source: RestoreSource, scope: PartialRestore, isRehearsal: Bool, at runtime: PlacementRuntime,
+        of service: KeyService
+    ) {
+        self.source = source
+        self.scope = scope
+        self.isRehearsal = isRehearsal
+        self.runtime = runtime
+        self.service = service
+    }
+
+    /// Takes the next chunk, or the last one once more. After a failure it goes on with the key that failed.
+    func take(_ chunk: [UInt8], as number: Int, in context: RequestContext) async throws -> [RestoredKey] {
+        guard !isBusy else { throw KMSError(.overloaded, "the chunk before is still being restored") }
+        if number + 1 == progress.next { return reports.keys }
+        guard let source else { throw KMSError(.invalidRequest, "this restore has ended") }
+        let items = try source.items(of: chunk, as: number, expected: progress.next).map(\.item)
+        isBusy = true
+        defer { isBusy = false }
+        let isLast = number + 1 == source.manifest.chunks.count
+        var read = progress
+        let whole = collect(items, isLast: isLast, into: &read)
+        let isBounded =
+            read.key?.versions.count ?? 0 <= Key.mostVersions && read.grants.count <= Grant.most
+            && read.tenant?.keys.count ?? 0 <= Self.mostTenantKeys
+        guard isBounded else { throw BackupError("a key or tenant of the backup is larger than any can be") }
+        if reports.chunk != number { reports = (number, []) }
+        for (key, grants) in whole.dropFirst(reports.keys.count) {
+            let report = try await restore(key, grants: grants, from: source, under: read.tenant, in: context)
+            reports.keys.append(report)
+        }
+        if isLast {
+            if !isRehearsal { try await endPermission(in: context) }
+            self.source = nil
+        }
+        progress = read
+        progress.next += 1
+        return reports.keys
+    }
+
+    /// The keys in scope that are complete with these items.
+    private func collect(_ items: [BackupItem], isLast: Bool, into read: inout Progress) -> [(Key, [Grant])] {
+        var whole: [(Key, [Grant])] = []
+        for item in items {
+            switch item {
+            case .tenant(let part) where part.name == scope.tenant:
+                read.tenant = Tenant(name: part.name, keys: (read.tenant?.keys ?? []) + part.keys)
+            case .key(let part) where part.id == read.key?.id: read.key?.versions += part.versions
+            case .key(let part):
+                if let key = read.key { whole.append((key, read.grants)) }
+                read.key = scope.covers(part.name) ? part : nil
+                read.grants = []
+            case .grant(let key, let grant) where key == read.key?.id: read.grants.append(grant)
+            default: break
+            }
+        }
+        if isLast, let key = read.key { whole.append((key, read.grants)) }
+        return whole
+    }
+
+    private func restore(
+        _ saved: Key, grants: [Grant], from source: RestoreSource, under tenant: Tenant?, in context: RequestContext
+    ) async throws -> RestoredKey {
+        let rules = try authorize(saved, in: context)
+        do throws(Refusal) {
+            try saved.checkAddable(grants: grants, featureLevel: runtime.view.featureLevel)
+        } catch {
+            throw BackupError("key \(saved.name) of the backup is malformed: \(error.message)")
+        }
+        var report = RestoredKey(saved, in: runtime.view, now: service.wallClock())
+        let runs = Self.cut(report.wanted)
+        var part = saved
+        var kept: [Grant] = []
+        if let first = runs.first, runtime.view.key(saved.id) == nil {
+            part.versions = first
+            kept = Self.fitting(grants, beside: part)
+            report.grants = kept.count
+            report.omittedGrants = grants.count - kept.count
+        }
+        for (place, run) in runs.enumerated() {
+            part.versions = run
+            let secrets = try run.map { $0.wrapped == nil ? nil : try source.open($0.number, of: saved, under: tenant) }
+            if isRehearsal { continue }
+            try await add(part, secrets: secrets, grants: place == 0 ? kept : [], rules: rules, in: context)
+        }
+        if !isRehearsal { report.confirm(by: runtime.view.key(saved.id)?.key, against: saved) }
+        return report
+    }
+
+    /// A statement may forbid the restore of single keys, by their tags of then or of now. Returns the deciding ones.
+    private func authorize(_ saved: Key, in context: RequestContext) throws(KMSError) -> [String] {
+        let policies = runtime.view.policies
+        let decide = { (tags: [KeyTag]) in
+            let target = AccessTarget(saved.name, tags: tags)
+            return self.service.decide(
+                AccessRequest(principal: context.principal, action: .restoreBackup, target: target), by: policies)
+        }
+        let decision = decide(runtime.view.key(saved.id)?.key.tags ?? saved.tags)
+        guard decision.isAllowed, decide(saved.tags).verdict != .forbidden else {
+            throw KMSError(.permissionDenied, "this caller may not restore every one of these keys")
+        }
+        return decision.statements
+    }
+
+    /// Writes a run of versions under the tenant's present key; once more where a turnover has replaced that.
+    private func add(
+        _ run: Key, secrets: [SharedSecret?], grants: [Grant], rules: [String], in context: RequestContext
+    ) async throws(KMSError) {
+        let service = service
+        let runtime = runtime
+        let backup = scope.backup
+        while true {
+            let tenantKey = try await service.ensureTenant(run.tenant, at: runtime, in: context)
+            do throws(KMSError) {
+                var part = run
+                for (place, secret) in secrets.enumerated() {
+                    guard let secret else { continue }
+                    part.versions[place].wrapped = try KeyWrapper(service.materials, at: runtime).wrap(
+                        secret, as: part.versions[place].number, of: part.id, tenant: part.tenant, under: tenantKey,
+                        isChecked: true)
+                }
+                return try await service.add(part, grants: grants, of: backup, rules: rules, at: runtime, in: context)
+            } catch {
+                // The permission does not cover this, so the next run must ask for a new one.
+                if error.code == .generationConflict { try? await endPermission(in: context) }
+                guard error.code == .stale, runtime.view.tenant(run.tenant)?.current?.number != tenantKey
+                else { throw error }
+            }
+        }
+    }
+
+    private func endPermission(in context: RequestContext) async throws(KMSError) {
+        let granted = runtime.view.placement?.partialRestore
+        guard granted?.tenant == scope.tenant, granted?.key == scope.key else { return }
+        try await service.submit(
+            repeatable: .restoration(.finishPartial(backup: scope.backup)), at: runtime, in: context)
+    }
+
+    private static func cut(_ versions: [KeyVersion]) -> [[KeyVersion]] {
+        var runs: [[KeyVersion]] = []
+        var bytes = wrapBytes
+        for version in versions {
+            if bytes >= wrapBytes {
+                runs.append([])
+                bytes = 0
+            }
+            runs[runs.count - 1].append(version)
+            bytes += (version.wrapped?.bytes.count ?? 0) + 100
+        }
+        return runs
+    }
+
+    private static func fitting(_ grants: [Grant], beside part: Key) -> [Grant] {
+        var room = entryBytes - part.bytes.count
+        return grants.prefix { grant in
+            room -= grant.bytes.count + 8
+            return room >= 0
+        }
+    }
+}
+
+extension KeyService {
+    /// Writes one part of a key, with an audit record that names it.
+    fileprivate func add(
+        _ part: Key, grants: [Grant], of backup: String, rules: [String], at runtime: PlacementRuntime,
+        in context: RequestContext
+    ) async throws(KMSError) {
+        try await audited(.restoreBackup, in: context) { record in
+            record.describe(part.name)
+            record.keyID = part.id.bytes
+            record.decision = .allow
+            record.rules = rules
+            let numbers = part.versions.map { "\($0.number)" }.joined(separator: ",")
+            record.effect = "versions \(numbers) added from backup \(backup)"
+            let step = RestoreStep.add(part, grants: grants, backup: backup)
+            _ = try await change(.backup(.restoration(step)), at: runtime, [], context, &record)
+        }
+    }
+}

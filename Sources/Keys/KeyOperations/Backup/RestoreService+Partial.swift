@@ -1,0 +1,82 @@
+import Audit
+import Backup
+package import KeyModel
+import KeyReplication
+
+/// Restores one tenant or one key into a running placement.
+extension RestoreService {
+    /// Opens a backup for a tenant's keys, or with `key` for one of them. The real run uses up its approval here.
+    package func beginPartial(
+        _ file: [UInt8], shares: [[UInt8]], tenant: String, key: String, isRehearsal: Bool, in context: RequestContext
+    ) async throws(KMSError) -> StartedRestore {
+        try await audited(.restoreBackup, in: context) { record in
+            let manifest = try BackupManifest(file: file)
+            let runtime = try await service.confirmed(manifest.placement, in: context, record: &record)
+            let tenant = try TenantName(tenant)
+            let name = key.isEmpty ? nil : try KeyName(placement: runtime.name, tenant: tenant, key: key)
+            let scope = PartialRestore(backup: manifest.id, tenant: tenant, key: name)
+            let present = try authorize(scope, at: runtime, in: context, record: &record)
+            let released = try shares.map(EpochShare.init(file:))
+            let custodians = Set(released.map(\.label.custodian)).sorted().joined(separator: ", ")
+            let kind = isRehearsal ? "rehearsal of a partial restore" : "partial restore"
+            record.effect = "\(kind) from backup \(manifest.id) begun, shares: [\(custodians)]"
+            let source = try RestoreSource(
+                file, shares: released, for: present.placement, at: runtime, of: service, nodeKeys: keys)
+            var started = StartedRestore(session: try service.randomBytes(16))
+            if !isGranted(scope, in: present, to: context.principal) {
+                if isRehearsal {
+                    started.missingApprovals = try runtime.view.missingApprovals(for: context.principal) {
+                        $0.contains("\(name?.description ?? "tenant \(tenant)") from backup \"\(manifest.id)\"")
+                    }
+                } else {
+                    let begin = BackupCommand.restoration(.beginPartial(scope))
+                    _ = try await service.change(.backup(begin), at: runtime, [], context, &record)
+                }
+            }
+            let job = PartialRestoreJob(source, scope: scope, isRehearsal: isRehearsal, at: runtime, of: service)
+            partialSessions.open(job, as: started.session, for: context)
+            return started
+        }
+    }
+
+    /// Takes a chunk, and returns what became of the keys that end with it. The last chunk ends the restore.
+    package func takePartial(
+        _ chunk: [UInt8], as number: Int, of session: [UInt8], in context: RequestContext
+    ) async throws(KMSError) -> [RestoredKey] {
+        try await audited(.restoreBackup, in: context) { record in
+            let job = try partialSessions.find(session, for: context)
+            record.continueSession(at: job.runtime)
+            record.tenant = job.scope.tenant.rawValue
+            record.effect = "chunk \(number) of backup \(job.scope.backup)"
+            record.bytesIn = UInt64(chunk.count)
+            return try await job.take(chunk, as: number, in: context)
+        }
+    }
+
+    /// An interrupted restore goes on under its approval, as long as enough of that one's time is left.
+    private func isGranted(_ scope: PartialRestore, in record: PlacementRecord, to principal: String) -> Bool {
+        guard let granted = record.partialRestore else { return false }
+        let isSame = granted.backup == scope.backup && granted.tenant == scope.tenant && granted.key == scope.key
+        let isRecent = (service.wallClock() - granted.grantedAt).magnitude < PartialRestore.lifetime / 2
+        return isSame && isRecent && granted.requester == principal
+    }
+
+    /// The right on the tenant or the key is enough. The job asks again for each key, whose tags are not known here.
+    private func authorize(
+        _ scope: PartialRestore, at runtime: PlacementRuntime, in context: RequestContext, record: inout AuditRecord
+    ) throws(KMSError) -> PlacementRecord {
+        record.tenant = scope.tenant.rawValue
+        var target = AccessTarget(placement: runtime.name, tenant: scope.tenant)
+        if let name = scope.key {
+            record.describe(name)
+            target = AccessTarget(name, tags: runtime.view.key(named: name)?.key.tags ?? [])
+        }
+        try requireOperator(at: runtime, in: runtime.view.rules.stage, context, record: &record)
+        try service.authorize(.restoreBackup, target, at: runtime, in: context, record: &record)
+        try FeatureLevel.require(FeatureLevel.safeRestores, inForce: runtime.view.featureLevel)
+        guard let present = runtime.view.placement else { throw KMSError(Refusal(.groupNotInitialized)) }
+        if let refusal = present.restoreRefusal { throw KMSError(.invalidKeyState, refusal.message) }
+        guard !present.isClosed else { throw KMSError(Refusal(.placementBeingRemoved, .placement(runtime.name))) }
+        return present
+    }
+}

@@ -1,0 +1,104 @@
+import Audit
+package import KeyModel
+import KeyReplication
+
+/// What a caller does with a placement that a restore or a recovery has closed.
+package enum StageRequest: Sendable {
+    case describe
+    case abandon
+    /// Texts of `RepeatedChange`. A held placement is closed to everybody for them.
+    case redo([String])
+    case finishRedo
+    case open
+}
+
+/// Where the restore or recovery of a placement stands.
+package struct RestoreState: Sendable {
+    package let record: PlacementRecord
+    package let keys: Int
+
+    /// Why the rows cannot be given up, or nil.
+    package var abandonRefusal: String? {
+        do {
+            try record.checkAbandonable(record.restoration?.attempt ?? 0, for: nil)
+            return nil
+        } catch {
+            return error.message
+        }
+    }
+}
+
+extension RestoreService {
+    /// Carries the request out for the attempt that the caller has seen, and returns the state after it.
+    package func advance(
+        _ placement: String, by request: StageRequest, attempt: UInt64, idempotencyKey: [UInt8],
+        in context: RequestContext
+    ) async throws(KMSError) -> RestoreState {
+        try await audited(.restoreBackup, in: context) { record in
+            let runtime = try await service.confirmed(placement, in: context, record: &record)
+            try authorize(request, at: runtime, in: context, record: &record)
+            try FeatureLevel.require(FeatureLevel.safeRestores, inForce: runtime.view.featureLevel)
+            var step: RestoreStep?
+            switch request {
+            case .describe: record.effect = "state of the restore read"
+            case .abandon:
+                record.effect = "restore abandoned"
+                try await service.abandon(attempt, for: nil, at: runtime, idempotencyKey, in: context, record: &record)
+            case .redo(let texts):
+                let changes = try Self.changes(texts)
+                try await closeIfHeld(runtime, attempt: attempt, in: context, record: &record)
+                record.effect =
+                    RepeatedChange.effectPrefix + changes.map(\.text).joined(separator: RepeatedChange.separator)
+                step = .redo(changes, attempt: attempt)
+            case .finishRedo:
+                record.effect = "redo ended"
+                step = .finishRedo(attempt: attempt)
+            case .open:
+                record.effect = "placement opened"
+                step = .open(attempt: attempt)
+            }
+            if let step {
+                _ = try await service.change(.backup(.restoration(step)), at: runtime, idempotencyKey, context, &record)
+            }
+            guard let present = runtime.view.placement else { throw KMSError(Refusal(.groupNotInitialized)) }
+            return RestoreState(record: present, keys: runtime.view.keyCount)
+        }
+    }
+
+    private static func changes(_ texts: [String]) throws(KMSError) -> [RepeatedChange] {
+        guard
+            texts.reduce(0, { $0 + $1.utf8.count + RepeatedChange.separator.utf8.count }) <= RepeatedChange.longestList
+        else {
+            throw KMSError(.invalidRequest, "one call repeats changes of at most \(RepeatedChange.longestList) bytes")
+        }
+        let changes = texts.compactMap(RepeatedChange.init(text:))
+        guard changes.count == texts.count else { throw KMSError(.invalidRequest, "a repeated change is malformed") }
+        return changes
+    }
+
+    private func closeIfHeld(
+        _ runtime: PlacementRuntime, attempt: UInt64, in context: RequestContext, record: inout AuditRecord
+    ) async throws(KMSError) {
+        guard let held = runtime.view.placement?.restoration, held.stage == .held, held.attempt == attempt else {
+            return
+        }
+        record.effect = "placement closed for the redo"
+        let step = RestoreStep.close(held.origin, Restoration.Opening(redoes: true, holds: true))
+        _ = try await service.change(.backup(.restoration(step)), at: runtime, [], context, &record)
+    }
+
+    /// No policy of a backup keeps an operator from opening the placement, since it might never be changed otherwise.
+    private func authorize(
+        _ request: StageRequest, at runtime: PlacementRuntime, in context: RequestContext, record: inout AuditRecord
+    ) throws(KMSError) {
+        if case .abandon = request {
+            try authorize(.restoreBackup, at: runtime, in: context, record: &record)
+        } else if service.isOperator(context.principal) {
+            record.decision = .allow
+            record.rules = ["operator"]
+        } else {
+            let isRecovery = runtime.view.placement?.restoration?.origin.isRecovery == true
+            try authorize(isRecovery ? .recoverPlacement : .restoreBackup, at: runtime, in: context, record: &record)
+        }
+    }
+}

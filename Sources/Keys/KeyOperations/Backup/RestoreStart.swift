@@ -1,0 +1,170 @@
+import Audit
+import KeyModel
+import KeyReplication
+
+/// How a restore begins, given what the placement has. A rehearsal and the real run decide that alike.
+struct RestoreStart: Sendable {
+    enum Step: Hashable {
+        /// The placement is empty, or has a part of the same backup.
+        case load
+        /// What the placement has is given up first.
+        case replace
+        /// All rows are there, and the lost changes have yet to be repeated.
+        case redo
+    }
+
+    /// A restore that has written nothing for this long counts as interrupted.
+    private static let quietTime = Duration.milliseconds(1500)
+    /// More entries than one chunk makes. A node may finish its chunk after the command has died.
+    private static let entriesOfLiveRestore: UInt64 = 32
+
+    let step: Step
+    private let origin: Restoration.Origin
+    private let options: RestoreOptions
+    private let runtime: PlacementRuntime
+    private let service: KeyService
+    /// Nil in a replica without rows.
+    private let present: PlacementRecord?
+
+    /// Throws where the backup cannot be restored now, and says what to do.
+    init(
+        _ origin: Restoration.Origin, _ options: RestoreOptions, at runtime: PlacementRuntime, of service: KeyService,
+        in context: RequestContext
+    ) async throws(KMSError) {
+        self.origin = origin
+        self.options = options
+        self.runtime = runtime
+        self.service = service
+        let record = try await Self.recordAtRest(of: runtime, in: context)
+        present = record
+        guard let record else {
+            step = .load
+            return
+        }
+        step = try Self.step(from: record, in: runtime.view, to: origin, options)
+    }
+
+    /// The placement's record, once it is plain that no other restore is running.
+    private static func recordAtRest(
+        of runtime: PlacementRuntime, in context: RequestContext
+    ) async throws(KMSError) -> PlacementRecord? {
+        var record = runtime.view.placement
+        guard let first = record?.restoration, first.stage == .loading else { return record }
+        var quietSince = ContinuousClock.now
+        while .now - quietSince < quietTime {
+            try? await Task.sleep(for: .milliseconds(50))
+            let latest = runtime.view.placement
+            if latest?.restoration != record?.restoration { quietSince = .now }
+            record = latest
+            guard let now = latest?.restoration, now.attempt == first.attempt, now.stage == .loading,
+                now.entries &- first.entries <= entriesOfLiveRestore, !Task.isCancelled, context.deadline > .now
+            else {
+                throw KMSError(
+                    .generationConflict,
+                    "another restore of placement \(runtime.name) is running: let it finish, or end it by `claviger "
+                        + "restore \(runtime.name) --abandon`")
+            }
+        }
+        return record
+    }
+
+    private static func step(
+        from record: PlacementRecord, in view: KeyView, to origin: Restoration.Origin, _ options: RestoreOptions
+    ) throws(KMSError) -> Step {
+        let name = record.placement.name
+        guard let stage = record.stage else {
+            let isEmpty = view.keyCount == 0 && view.openEpochs.allSatisfy { $0.tenantKeys == 0 }
+            guard !record.isClosed else { throw KMSError(Refusal(.placementBeingRemoved, .placement(name))) }
+            guard isEmpty else {
+                throw KMSError(
+                    .invalidKeyState,
+                    "placement \(name) is not empty, and is open: add what it lacks with --key or --tenant")
+            }
+            return .load
+        }
+        if record.restoring == origin.backup { return stage == .discarding ? .replace : .load }
+        if options.replaces {
+            do throws(Refusal) {
+                try record.checkAbandonable(record.restoration?.attempt ?? 0, for: origin.position)
+            } catch {
+                throw KMSError(error)
+            }
+            return .replace
+        }
+        if let restoration = record.restoration, stage == .redoing, restoration.origin.backup == origin.backup,
+            options.opening.redoes, restoration.holds == options.opening.holds
+        {
+            return .redo
+        }
+        // Clients would retry the stage's own refusal until their time is up.
+        let state =
+            stage == .loading
+            ? Refusal(.anotherRestoreUnfinished, .name(record.restoring)).message : record.refusal(in: stage).message
+        let canReplace = view.featureLevel >= FeatureLevel.safeRestores
+        throw KMSError(.invalidKeyState, state + (canReplace ? "; to restore this backup instead, add --replace" : ""))
+    }
+
+    /// How many approvers the real run would wait for.
+    func missingApprovals(for requester: String) throws(KMSError) -> UInt32 {
+        guard let present, step != .redo, present.restoring != origin.backup else { return 0 }
+        guard step == .load || present.needsApprovalToReplace else { return 0 }
+        return try runtime.view.missingApprovals(for: requester) { $0.contains("\"\(origin.backup)\", with") }
+    }
+
+    /// Closes the placement for the rows of the backup. Returns the attempt, at the feature level that counts them.
+    func carryOut(in context: RequestContext, record: inout AuditRecord) async throws(KMSError) -> UInt64? {
+        guard runtime.view.featureLevel >= FeatureLevel.safeRestores else {
+            guard !options.replaces, options.opening.firstStage == nil else {
+                throw KMSError(Refusal(.upgradeNotFinished))
+            }
+            _ = try await service.change(
+                .backup(.beginRestore(backup: origin.backup)), at: runtime, [], context, &record)
+            return nil
+        }
+        var seen = present?.restoration?.attempt ?? 0
+        if step == .replace {
+            let effect = exchange(&record.effect, with: "rows given up for backup \(origin.backup)")
+            let replacement = Restoration.Replacement(backup: origin.backup, position: origin.position)
+            try await service.abandon(seen, for: replacement, at: runtime, [], in: context, record: &record)
+            record.effect = effect
+            seen = 0
+        }
+        let begin = RestoreStep.begin(origin, generation: options.generation, after: seen)
+        _ = try await service.change(.backup(.restoration(begin)), at: runtime, [], context, &record)
+        // The entry may stand in the log twice, so its index does not tell the attempt. Whoever took over since has
+        // named this one, and the two then write the same rows.
+        guard let restoration = runtime.view.placement?.restoration, restoration.origin == origin,
+            restoration.stage == .loading
+        else { throw KMSError(Refusal(.restoreTakenOver)) }
+        return restoration.attempt
+    }
+}
+
+extension KeyService {
+    /// Gives the rows of a restore or a recovery up, and returns when the last one is gone.
+    func abandon(
+        _ attempt: UInt64, for replacement: Restoration.Replacement?, at runtime: PlacementRuntime,
+        _ idempotencyKey: [UInt8], in context: RequestContext, record: inout AuditRecord
+    ) async throws(KMSError) {
+        let step = RestoreStep.abandon(attempt: attempt, replacement: replacement)
+        _ = try await change(.backup(.restoration(step)), at: runtime, idempotencyKey, context, &record)
+        while runtime.view.rules.stage == .discarding {
+            try await submit(repeatable: .restoration(.discard), at: runtime, in: context)
+        }
+    }
+}
+
+extension KeyView {
+    /// How many approvers have yet to sign the requester's request with such a summary. Throws if too few could.
+    func missingApprovals(for requester: String, isMeant: (String) -> Bool) throws(KMSError) -> UInt32 {
+        let approvers = approvers
+        guard !approvers.isEmpty else { return 0 }
+        guard approvers.members.count(where: { $0.principal != requester }) >= approvers.required else {
+            throw KMSError(Refusal(.tooFewEligibleApprovers))
+        }
+        let request = approvalRequests.last { $0.requester == requester && isMeant($0.summary) }
+        guard let request, request.state(under: approvers) != .rejected else { return approvers.required }
+        let signed = UInt32(request.voters(approving: true, among: approvers).count)
+        return approvers.required - min(signed, approvers.required)
+    }
+}

@@ -1,0 +1,165 @@
+import ClientAPI
+import KeyModel
+import NIOCore
+
+/// Repeats what a restore or a recovery has undone, while the placement serves nobody.
+struct PlacementOpening {
+    struct Outcome: Encodable {
+        /// The changes of keys, versions and grants that were sent, and the certificates that were revoked again.
+        var repeated = 0
+        var revoked: [String] = []
+        /// The stage that the placement is in now: `open` or `held`.
+        var stage = RestoreStage.open
+
+        var text: String { "repeated \(repeated) changes of keys and grants, and \(revoked.count) revocations" }
+    }
+
+    private let client: FailoverClient
+    private let placement: String
+    private let evidence: AuditEvidence
+
+    init(_ client: FailoverClient, _ placement: String, _ evidence: AuditEvidence) {
+        self.client = client
+        self.placement = placement
+        self.evidence = evidence
+    }
+
+    /// Throws unless the files can be the basis of a redo. To be asked before anything is closed.
+    static func check(_ evidence: AuditEvidence) throws {
+        guard evidence.hasRecords else {
+            throw CommandFailure(
+                "the audit files have no record of \(evidence.subject), so --redo would repeat nothing: give its "
+                    + "exports with --audit")
+        }
+    }
+
+    /// Ends the stage `redoing`, after which the placement opens or is held. A failure leaves it closed.
+    @discardableResult
+    func run() async throws -> Outcome {
+        do {
+            return try await redo()
+        } catch let error as ClientError {
+            throw CommandFailure(
+                "\(error)\nthe redo has not ended: run `claviger placement open \(placement) --redo --audit FILE`")
+        }
+    }
+
+    private func redo() async throws -> Outcome {
+        try Self.check(evidence)
+        var state = try await client.restoreState(of: placement)
+        guard state.knownStage == .redoing || state.knownStage == .held else {
+            throw CommandFailure("nothing was repeated: \(state.knownStage.text(of: placement))")
+        }
+        let attempt = state.attempt
+        var outcome = Outcome(revoked: try await revokeCertificates())
+        for batch in Self.batches(evidence.changes(after: state.origin).flatMap(\.redo)) {
+            state = try await client.restoreState(of: placement, .repeatChanges, attempt: attempt, changes: batch)
+            outcome.repeated += batch.count
+        }
+        if state.knownStage == .redoing {
+            state = try await client.restoreState(of: placement, .finishRedo, attempt: attempt)
+        }
+        outcome.stage = state.knownStage
+        return outcome
+    }
+
+    /// Revokes the certificates again whose revocation the directory lacks, and returns their subjects.
+    func revokeCertificates() async throws -> [String] {
+        let revoked = try await client.revocations().entries.map(\.subject)
+        let lost = evidence.lostRevocations(revoked: revoked).compactMap(\.revokes)
+        for subject in lost { _ = try await client.setRevoked(true, subject: subject, reason: "repeated after a loss") }
+        guard !lost.isEmpty, client.asksOthers else { return lost }
+        // A holder answers once it has the list. One that does not answer here learns of it from the directory.
+        for holder in try await client.describeFederation().placements.first(where: { $0.name == placement })?.holders
+            ?? []
+        {
+            _ = try? await client.revocations(node: holder, timeout: .seconds(3))
+        }
+        return lost
+    }
+
+    private static func batches(_ changes: [RepeatedChange]) -> [[String]] {
+        var batches: [[String]] = []
+        var room = 0
+        var seen: Set<RepeatedChange> = []
+        for change in changes where seen.insert(change).inserted {
+            let size = change.text.utf8.count + RepeatedChange.separator.utf8.count
+            if size > room {
+                batches.append([])
+                room = RepeatedChange.longestList
+            }
+            batches[batches.count - 1].append(change.text)
+            room -= size
+        }
+        return batches
+    }
+}
+
+/// What a placement waits for after a restore or a recovery.
+enum RestoreStage: String, Encodable {
+    case open, loading, redoing, held, discarding
+    /// A stage of a newer program.
+    case unknown
+
+    /// The state, with the next command.
+    func text(of placement: String) -> String {
+        switch self {
+        case .open: "placement \(placement) is open"
+        case .loading: "placement \(placement) has only a part of its backup: repeat `claviger restore \(placement)`"
+        case .redoing:
+            "placement \(placement) waits for its redo: run `claviger placement open \(placement) --redo --audit FILE`"
+        case .held: "placement \(placement) serves operators only: open it by `claviger placement open \(placement)`"
+        case .discarding: "placement \(placement) is being emptied: run `claviger restore \(placement) --abandon`"
+        case .unknown: "placement \(placement) is in a stage that this program does not know: use a newer one"
+        }
+    }
+}
+
+extension Claviger_V1_RestoreState {
+    var knownStage: RestoreStage { RestoreStage(rawValue: stage) ?? .unknown }
+
+    var origin: Restoration.Origin {
+        Restoration.Origin(
+            backup: backup, group: group, position: HistoryPosition(generation: generation, term: term, index: index),
+            time: time)
+    }
+}
+
+/// The writes that a placement lacks when it goes back to an earlier state, and how far that knowledge reaches.
+struct LossReport {
+    let changes: [LostChange]
+    let reach: [String]
+    let text: String
+
+    init(_ evidence: AuditEvidence, changes: [LostChange], reach: [String], redoes: Bool) {
+        self.changes = changes
+        self.reach = reach
+        text = evidence.text(of: changes, reach: reach, redoes: redoes)
+    }
+
+    /// Asks the directory for its revocations and nodes, if there are any files.
+    init(
+        _ evidence: AuditEvidence, after origin: Restoration.Origin, redoes: Bool, _ client: FailoverClient
+    ) async throws {
+        guard !evidence.files.isEmpty else {
+            self.init(evidence, changes: [], reach: [], redoes: redoes)
+            return
+        }
+        let revoked = try await client.revocations().entries.map(\.subject)
+        let changes = evidence.changes(after: origin) + evidence.lostRevocations(revoked: revoked)
+        let reach = evidence.reach(after: origin.time, backup: origin.backup, in: try await client.describeFederation())
+        self.init(evidence, changes: changes, reach: reach, redoes: redoes)
+    }
+}
+
+extension CommandFailure {
+    /// Runs calls that nodes of 0.2 do not have.
+    static func ifUnsupported<Value>(_ body: () async throws -> Value) async throws -> Value {
+        do {
+            return try await body()
+        } catch let error as ClientError where error.code == .unsupported {
+            throw CommandFailure(
+                "a node runs an older program, which cannot do this: upgrade all, then run `claviger cluster upgrade`")
+        }
+    }
+}

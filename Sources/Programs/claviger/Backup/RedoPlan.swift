@@ -1,0 +1,74 @@
+import KeyModel
+
+/// Which lost writes `--redo` repeats. It reads the records of every release since 0.2.
+enum RedoPlan {
+    /// The changes that repeat each of the writes, which are in the order of their time.
+    static func steps(for writes: [AuditLine]) -> [[RepeatedChange]] {
+        var steps = [[RepeatedChange]](repeating: [], count: writes.count)
+        var schedules: [KeyID: [Int]] = [:]
+        for (place, line) in writes.enumerated() {
+            if line.action == "restoreBackup", line.effect.hasPrefix(RepeatedChange.effectPrefix) {
+                let texts = line.effect.dropFirst(RepeatedChange.effectPrefix.count).split(separator: ",")
+                steps[place] = texts.compactMap { RepeatedChange(text: String($0)) }
+            }
+            guard let key = KeyID(hexadecimal: line.keyID) else { continue }
+            let change = { (number: UInt32, kind: RepeatedChange.VersionChange) in
+                RepeatedChange.changeVersion(key, number == 0 ? nil : KeyVersionNumber(number), kind, at: line.time)
+            }
+            switch line.action {
+            case "disableKey": steps[place] = [.disableKey(key)]
+            case "deactivateKey": steps[place] = [change(line.keyVersion, .deactivated)]
+            case "compromiseKey": steps[place] = [change(line.keyVersion, .compromised)]
+            case "revokeGrant": steps[place] = revokedGrant(in: line.effect, of: key).map { [$0] } ?? []
+            case "scheduleDestruction":
+                steps[place] = [change(line.keyVersion, .scheduledForDestruction)]
+                schedules[key, default: []].append(place)
+            case "cancelDestruction" where line.outcome == "ok":
+                let isCancelled = { (earlier: Int) in
+                    line.keyVersion == 0 || writes[earlier].keyVersion == line.keyVersion
+                }
+                for earlier in schedules[key, default: []] where isCancelled(earlier) { steps[earlier] = [] }
+                schedules[key]?.removeAll(where: isCancelled)
+            case "destroyKey":
+                // Without a version the call destroyed what was scheduled, and left the others alone.
+                let scheduled = schedules[key, default: []].map { writes[$0].keyVersion }
+                let named = line.keyVersion != 0 ? [line.keyVersion] : destroyedVersions(in: line.effect)
+                steps[place] = (named ?? (scheduled.isEmpty ? [0] : scheduled)).map { change($0, .destroyed) }
+            default: break
+            }
+        }
+        return steps
+    }
+
+    /// What a person must see to, since no redo does.
+    static func note(on line: AuditLine) -> String? {
+        switch line.action {
+        case "cancelDestruction": "CANCEL AGAIN if the version is still scheduled, or it is destroyed"
+        case "putPolicy", "setApprovers", "setKeyFloor", "tagKey", "setLimit": "MAY HAVE TIGHTENED ACCESS"
+        case "enableKey": "a redo enables nothing"
+        default: nil
+        }
+    }
+
+    /// Reads `grant:ID revoked`.
+    private static func revokedGrant(in effect: String, of key: KeyID) -> RepeatedChange? {
+        let words = effect.split { $0 == ":" || $0 == " " }
+        guard words.count == 3, words[0] == "grant" else { return nil }
+        return RepeatedChange(text: RepeatedChange.revokeGrant(key, id: String(words[1])).text)
+    }
+
+    /// Reads `version 1 destroyed, version 3 destroyed` and `7 versions from 1 to 7 destroyed`. Nil where the effect
+    /// does not name the versions. What follows a semicolon is the caller's own text.
+    private static func destroyedVersions(in effect: String) -> [UInt32]? {
+        let parts = effect.prefix { $0 != ";" }.split(separator: ",").map { $0.split(separator: " ") }
+        if let words = parts.first, words.count >= 7, words[1] == "versions", words[6] == "destroyed",
+            let count = UInt32(words[0]), let first = UInt32(words[3]), let last = UInt32(words[5])
+        {
+            let isWholeRange = first >= 1 && first <= last && last <= Key.mostVersions && last - first + 1 == count
+            return isWholeRange ? Array(first...last) : nil
+        }
+        guard parts.allSatisfy({ $0.count >= 3 && $0[0] == "version" }) else { return nil }
+        let numbers = parts.filter { $0[2] == "destroyed" }.compactMap { UInt32($0[1]) }
+        return numbers.isEmpty ? nil : numbers
+    }
+}

@@ -1,0 +1,147 @@
+import ArgumentParser
+import Backup
+import ClientAPI
+import KeyModel
+import SwiftProtobuf
+
+/// `claviger restore --key` and `--tenant`
+extension RestoreCommand {
+    /// A tenant, or one of its keys.
+    struct Part {
+        let tenant: String
+        /// The third part of the key's name; empty for all keys.
+        let key: String
+    }
+
+    private struct PartResult: Encodable {
+        let backup: String
+        @Nullable var time: String?
+        var keys: [RestoredKeyRow]
+        var missingApprovals: UInt32
+        var restored = false
+    }
+
+    /// Nil for the whole placement.
+    func part() throws -> Part? {
+        guard key == nil || tenant == nil else { throw ValidationError("give at most one of --key and --tenant") }
+        let prefix = placement.name + "/"
+        if let key {
+            guard let name = try? KeyName(parsing: key), key.hasPrefix(prefix) else {
+                throw ValidationError("--key takes the full name of a key, as \(prefix)TENANT/KEY")
+            }
+            return Part(tenant: name.tenant.rawValue, key: name.key)
+        }
+        guard let tenant else { return nil }
+        guard let name = try? TenantName(String(tenant.dropFirst(tenant.hasPrefix(prefix) ? prefix.count : 0))) else {
+            throw ValidationError("--tenant takes the name of a tenant, as TENANT or \(prefix)TENANT")
+        }
+        return Part(tenant: name.rawValue, key: "")
+    }
+
+    func restore(_ part: Part) async throws {
+        let shares = try released.read()
+        let choice = try choice()
+        let result = try await choice.source.use { archive in
+            let (manifest, file, _) = try await choice.choose(in: archive)
+            return try await federation.use { client in
+                let transfer = RestoreTransfer(client, archive, options: federation)
+                var options = Claviger_V1_StartRestoreRequest()
+                options.tenant = part.tenant
+                options.key = part.key
+                options.rehearsal = true
+                let plan = try await transfer.restorePart(file, shares: shares, node: released.node, as: options)
+                guard !plan.keys.isEmpty else {
+                    let subject = key.map { "key \($0)" } ?? "key of tenant \(part.tenant)"
+                    throw CommandFailure(
+                        "backup \(manifest.id) has no \(subject): choose another with --backup or --at")
+                }
+                var result = PartResult(
+                    backup: manifest.id, time: Timestamp.text(manifest.time), keys: RestoredKeyRow.sorted(plan.keys),
+                    missingApprovals: plan.missingApprovals)
+                guard result.keys.contains(where: \.isChanged) else { return result }
+                let lines = [
+                    "backup \(manifest.id) of \(result.time ?? "-") would give:", RestoredKeyRow.text(result.keys),
+                    Self.text(ofMissingApprovals: plan.missingApprovals),
+                ]
+                guard try consent.isGiven(to: "Restore", after: lines.compactMap(\.self).joined(separator: "\n")) else {
+                    return result
+                }
+                options.rehearsal = false
+                let done = try await transfer.restorePart(file, shares: shares, node: released.node, as: options)
+                result.keys = RestoredKeyRow.sorted(done.keys)
+                result.restored = result.keys.contains(where: \.isChanged)
+                result.missingApprovals = 0
+                return result
+            }
+        }
+        try report(result)
+    }
+
+    /// Fails where the backup brings nothing back although the placement lacks some of its versions.
+    private func report(_ result: PartResult) throws {
+        let versions = result.keys.reduce(0) { $0 + $1.added.count + $1.returned.count }
+        let isInVain = versions == 0 && result.keys.contains { !$0.goneForGood.isEmpty || !$0.differing.isEmpty }
+        let table = RestoredKeyRow.text(result.keys)
+        let text =
+            if result.restored {
+                "\(table)\nrestored \(versions) versions from backup \(result.backup)"
+            } else if versions > 0 {
+                "nothing was changed"
+            } else if isInVain {
+                "\(table)\nnothing was changed: backup \(result.backup) cannot bring back what the placement lacks"
+            } else {
+                "nothing was changed: the placement has every one of these versions"
+            }
+        try federation.output.item(result, text: text)
+        if isInVain { throw ExitCode.failure }
+    }
+}
+
+/// What became of the versions that a backup has of one key.
+private struct RestoredKeyRow: Encodable {
+    let name: String
+    let added: [UInt32]
+    let returned: [UInt32]
+    let goneForGood: [UInt32]
+    let differing: [UInt32]
+    let present: [UInt32]
+    let grants: UInt32
+    let omittedGrants: UInt32
+
+    var isChanged: Bool { !added.isEmpty || !returned.isEmpty }
+
+    static func sorted(_ keys: [Claviger_V1_RestoredKeys.Key]) -> [RestoredKeyRow] {
+        keys.sorted { $0.name < $1.name }.map {
+            RestoredKeyRow(
+                name: $0.name, added: $0.added, returned: $0.returned, goneForGood: $0.goneForGood,
+                differing: $0.differing, present: $0.present, grants: $0.grants, omittedGrants: $0.omittedGrants)
+        }
+    }
+
+    /// Leaves out the keys that the placement has whole.
+    static func text(_ keys: [RestoredKeyRow]) -> String {
+        let shown = keys.filter { $0.isChanged || !$0.goneForGood.isEmpty || !$0.differing.isEmpty }
+        let rows = shown.map { key in
+            let omitted = key.omittedGrants == 0 ? "" : ", and \(key.omittedGrants) to create again"
+            return [key.name] + [key.added, key.returned, key.goneForGood, key.differing, key.present].map(ranges)
+                + ["\(key.grants)\(omitted)"]
+        }
+        let titles = ["key", "added", "brought back", "gone for good", "differs", "present", "grants added"]
+        let rest = keys.count - shown.count
+        return Output.table(titles, rows) + (rest == 0 ? "" : "\n\(rest) further keys lack nothing")
+    }
+
+    /// As `1-3,7`.
+    private static func ranges(_ numbers: [UInt32]) -> String {
+        var runs: [ClosedRange<UInt32>] = []
+        for number in numbers {
+            if let last = runs.last, number > last.upperBound, number - last.upperBound == 1 {
+                runs[runs.count - 1] = last.lowerBound...number
+            } else {
+                runs.append(number...number)
+            }
+        }
+        let texts = runs.map { $0.count == 1 ? "\($0.lowerBound)" : "\($0.lowerBound)-\($0.upperBound)" }
+        return texts.isEmpty ? "-" : texts.joined(separator: ",")
+    }
+}

@@ -1,0 +1,323 @@
+"""Restores that are interrupted, meet another one, or meet the programs of 0.2."""
+
+import os
+import pty
+import subprocess
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from datetime import UTC, datetime, timedelta
+
+import pytest
+from conftest import start
+from disasters import CENTRAL, NORTH, WEST, at, await_voters, launch, lose
+from restore_site import CUSTODIANS, NODES, RestoreSite
+
+from local_federation import ROOT, Federation, Programs, wait_for
+from local_federation.federation import OPERATOR, TRUST_DOMAIN
+from local_federation.waiting import PATIENCE_SECONDS
+
+RELEASED = ROOT / ".build/released/b57767f/bin"
+EXPORT = f"audit export eu --node {WEST} --jurisdiction EU"
+
+
+class Question:
+    """A command that has finished its rehearsal and asks at a terminal."""
+
+    def __init__(self, process: subprocess.Popen[bytes], terminal: int) -> None:
+        self.process = process
+        self.terminal = terminal
+
+    def agree(self) -> None:
+        os.write(self.terminal, b"y\n")
+
+    def outcome(self) -> tuple[int, str]:
+        output, _ = self.process.communicate(timeout=PATIENCE_SECONDS)
+        return self.process.returncode, output.decode()
+
+
+@contextmanager
+def asking(site: RestoreSite, line: str) -> Iterator[Question]:
+    terminal, stdin = pty.openpty()
+    environment = site.federation.programs.environment()
+    output = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+    with subprocess.Popen(["claviger", *line.split()], cwd=site.folder, env=environment, stdin=stdin, **output) as run:
+        try:
+            said = b""
+            while b"[y/N]" not in said:
+                more = os.read(run.stdout.fileno(), 65536)
+                assert more, said.decode()
+                said += more
+            yield Question(run, terminal)
+        finally:
+            run.kill()
+            os.close(terminal)
+            os.close(stdin)
+
+
+def interrupt(site: RestoreSite, line: str, backup: str) -> None:
+    """Runs a restore whose last chunk goes away after the rehearsal."""
+    manifest = site.manifest(backup)
+    chunk = site.folder / "vault/backups/eu/chunks" / manifest["chunks"][-1]
+    with asking(site, line) as question:
+        chunk.rename(site.folder / "away")
+        question.agree()
+        code, said = question.outcome()
+    (site.folder / "away").rename(chunk)
+    assert code == 1 and "missing or damaged" in said, said
+
+
+def fill(site: RestoreSite, count: int) -> None:
+    site.claviger("key create --file -", stdin="".join(f"eu/acme/k-{number}\n" for number in range(count)).encode())
+
+
+@pytest.fixture
+def site(federation: Federation) -> RestoreSite:
+    site = RestoreSite(federation)
+    site.create("orders")
+    return site
+
+
+def test_an_interrupted_restore_is_replaced_or_abandoned_or_goes_on_at_another_node(site: RestoreSite) -> None:
+    older = site.back_up()
+    fill(site, 2200)
+    newer = site.back_up()
+    site.lose_everything()
+    restore = site.release()
+
+    interrupt(site, restore, newer)
+    site.expect_refused("orders", "being restored")
+    assert "only a part" in site.refusal("placement open eu")
+    assert "--replace" in site.refusal(f"{restore} --backup {older} --dry-run")
+    assert site.json("restore eu --abandon --yes")["keys"] == 2201
+
+    interrupt(site, f"{restore} --backup {older}", older)
+    interrupt(site, f"{restore} --replace", newer)
+    assert site.json(f"{site.release(NODES[1])} --yes")["keys"] == 2201
+    site.expect_opens("orders", "--identity app")
+    site.claviger(f"placement turnover eu --wait --timeout {PATIENCE_SECONDS}")
+    site.expect_opens("orders", "--identity app")
+
+
+def test_of_two_restores_that_would_found_the_group_at_most_one_succeeds(site: RestoreSite) -> None:
+    federation = site.federation
+    site.back_up()
+    lose(federation, WEST, CENTRAL)
+    site.insist("placement recover --directory --yes")
+    launch(federation, WEST, CENTRAL)
+    await_voters(federation, "directory")
+    lose(federation, NORTH)
+    launch(federation, NORTH)
+    site.insist(f"node rejoin {NORTH}")
+    restores = [site.release(WEST), site.release(CENTRAL)]
+    for restore in restores:
+        site.insist(f"{restore} --dry-run")
+    with asking(site, restores[0]) as first, asking(site, restores[1]) as second:
+        first.agree()
+        second.agree()
+        outcomes = sorted([first.outcome(), second.outcome()])
+    assert outcomes[1][0] == 1, outcomes
+    if outcomes[0][0] != 0:
+        site.insist(f"{restores[0]} --yes")
+    for node in NODES:
+        site.expect_opens("orders", " ".join(at(federation, node)))
+
+
+def test_a_second_restore_is_refused_while_the_first_is_running(site: RestoreSite) -> None:
+    fill(site, 6000)
+    site.back_up()
+    site.lose_everything()
+    with asking(site, site.release(NODES[0])) as first, asking(site, site.release(NODES[1])) as second:
+        first.agree()
+        wait_for("the first has begun", lambda: site.claviger("key show eu/acme/orders", check=False).code == 0)
+        second.agree()
+        outcomes = sorted([first.outcome(), second.outcome()])
+    assert [code for code, _ in outcomes] == [0, 1], outcomes
+
+
+def test_a_redo_that_fails_leaves_the_placement_closed_to_everybody(site: RestoreSite) -> None:
+    site.back_up()
+    site.claviger("key disable eu/acme/orders")
+    audit = site.export("disableKey")
+    lockout = {**site.records()[-1], "placement": "", "action": "manageNodes", "effect": f"revoke {OPERATOR}"}
+    site.write_records("lockout.jsonl", [lockout])
+    site.lose_everything()
+    restore = f"{site.release()} --redo --yes {audit}"
+
+    assert "the redo has not ended" in site.refusal(f"{restore} --audit lockout.jsonl")
+    site.expect_refused("orders", "closed until")
+    assert "--without-redo" in site.refusal("placement open eu")
+    assert site.json(restore)["stage"] == "open"
+    site.expect_refused("orders", "disabled")
+
+    # The redo's own records are enough for the next loss.
+    for node in NODES:
+        (site.folder / f"{node}.jsonl").unlink()
+    site.export("redo ended")
+    site.lose_everything()
+    site.claviger(f"{site.release()} --redo --hold --yes --audit eu.jsonl")
+    site.expect_refused("orders", "disabled")
+
+    site.refusal(f"{site.release()} --replace --redo --yes --audit eu.jsonl --audit lockout.jsonl")
+    site.claviger("placement open eu --without-redo")
+    site.expect_opens("orders", "--identity app")
+
+
+def test_a_held_recovery_is_replaced_by_a_backup_that_is_ahead_and_by_no_other(site: RestoreSite) -> None:
+    federation = site.federation
+    behind = site.back_up()
+    site.create("known")
+    site.expect_opens("known", " ".join(at(federation, NORTH)))
+    federation.kill(NORTH)
+    site.insist("key create eu/acme/late")
+    site.seal("late")
+    site.back_up()
+    site.claviger("key disable eu/acme/orders")
+    wait_for("the export has the write", lambda: "disableKey" in site.claviger(EXPORT, check=False).text)
+    (site.folder / "eu.jsonl").write_bytes(site.claviger(EXPORT, check=False).stdout)
+    lose(federation, WEST, CENTRAL)
+    launch(federation, NORTH)
+    site.insist("placement recover --directory --yes")
+    site.insist("placement recover eu --hold --redo --audit eu.jsonl --yes")
+    site.expect_refused("orders", "disabled")
+    site.expect_refused("known", "serves operators only", "--identity app")
+    launch(federation, WEST, CENTRAL)
+    await_voters(federation, "eu")
+
+    restore = f"{site.release(NORTH)} --replace --yes"
+    for refused in ["restore eu --abandon --yes", f"{restore} --backup {behind}"]:
+        assert "not behind that node" in site.refusal(refused)
+    site.insist(f"{restore} --redo --audit eu.jsonl")
+    for label in ["known", "late"]:
+        site.expect_opens(label, "--identity app")
+    site.expect_refused("orders", "disabled", "--identity app")
+
+
+def test_nothing_happens_by_itself_while_a_placement_is_held(site: RestoreSite) -> None:
+    site.claviger("key auto-rotate eu/acme/orders --uses 3")
+    site.back_up()
+    site.lose_everything()
+    site.claviger(f"{site.release()} --hold --yes")
+    for _ in range(5):
+        site.seal("orders")
+    site.claviger("key usage eu/acme/orders")
+    site.claviger(f"placement turnover eu --wait --timeout {PATIENCE_SECONDS}")
+    for line in ["key show eu/acme/orders", "grant list eu/acme/orders", "policy get eu"]:
+        site.told(f"{line} --identity app --timeout 1", "serves operators only")
+    for line in ["key create eu/acme/new", "key rotate eu/acme/orders"]:
+        site.refusal(f"{line} --identity app --timeout 2")
+    assert "permissionDenied" in site.refusal("placement open eu --identity app")
+    assert len(site.json("key list eu")) == 1
+    assert len(site.json("key show eu/acme/orders")["versions"]) == 1
+    assert "serves operators only" not in site.federation.logs(lines=1000)
+
+    site.claviger("placement open eu")
+    wait_for("the key rotates", lambda: len(site.json("key show eu/acme/orders")["versions"]) == 2)
+
+
+def test_a_tenant_gets_what_it_lacks_across_an_interruption_and_turnovers(site: RestoreSite) -> None:
+    older = site.back_up()
+    site.claviger("key rotate eu/acme/orders")
+    site.create("late")
+    for _ in range(60):
+        site.claviger("key rotate eu/acme/late")
+    site.seal("late", "latest")
+    until = (datetime.now(UTC) + timedelta(days=1)).strftime("%Y-%m-%dT%H:%M:%SZ")
+    site.claviger(f"grant create eu/acme/late --principal {site.issue('till')} --action decrypt --until {until}")
+    fill(site, 600)
+    newer = site.back_up()
+    site.lose_everything()
+    restore = site.release()
+    site.claviger(f"{restore} --backup {older} --yes")
+    site.claviger("key rotate eu/acme/orders")
+    site.seal("orders", "own")
+    site.name_approvers()
+    restore += f" --backup {newer} --tenant eu/acme"
+    assert "approvalRequired" in site.refusal(f"{restore} --yes")
+    site.approve()
+
+    with ThreadPoolExecutor() as pool:
+        with asking(site, restore) as question:
+            chunk = site.folder / "vault/backups/eu/chunks" / site.manifest(newer)["chunks"][-1]
+            chunk.rename(site.folder / "away")
+            question.agree()
+            turnover = pool.submit(site.claviger, "placement turnover eu --tenant-keys", check=False)
+            assert question.outcome()[0] == 1
+        (site.folder / "away").rename(chunk)
+        turnover.result()
+    keys = {key["name"]: key for key in site.json(f"{restore} --yes")["keys"]}
+
+    assert (keys["eu/acme/orders"]["present"], keys["eu/acme/orders"]["differing"]) == ([1], [2])
+    assert len(site.json("key list eu/acme")) == 602
+    site.claviger(f"placement turnover eu --wait --timeout {PATIENCE_SECONDS}")
+    for label in ["late", "latest"]:
+        site.expect_opens(label, "--identity till")
+    site.expect_opens("own")
+    site.seal("late")
+
+
+def test_a_version_whose_receipt_is_complete_is_gone_for_good(site: RestoreSite) -> None:
+    site.claviger("placement configure eu --backup-retention 0d")
+    backup = site.back_up()
+    restore = f"{site.release()} --backup {backup} --key eu/acme/orders --yes"
+    site.destroy("orders")
+    site.claviger(f"placement turnover eu --wait --timeout {PATIENCE_SECONDS}")
+    site.back_up()
+    for name in CUSTODIANS:
+        site.claviger(f"custodian attest-wipe eu spiffe://{TRUST_DOMAIN}/operator/{name}")
+    assert site.json("key receipt eu/acme/orders")["goneFromBackupsFrom"]
+    assert "cannot bring back" in site.refusal(restore)
+    site.expect_refused("orders", "destroyed")
+
+
+@pytest.mark.skipif(not RELEASED.is_dir(), reason="SKIPPED: the programs of 0.2 are missing; run 'make deps-test'")
+def test_the_programs_of_0_2_work_with_these(programs: Programs, request: pytest.FixtureRequest) -> None:
+    released = Programs(RELEASED.resolve())
+    site = RestoreSite(start(released, ROOT / "topology/three.yaml", request))
+    federation = site.federation
+    site.create("orders", "disabled")
+    site.claviger("key rotate eu/acme/orders")
+    site.seal("orders", "second version")
+    site.back_up()
+    site.claviger("key disable eu/acme/disabled")
+    site.destroy("orders", "--version 1")
+    audit = site.export("destroyKey")
+    site.lose_everything()
+    restore = site.release()
+
+    federation.programs = programs
+    for option in ["--hold", "--replace", f"--redo {audit}", "--tenant acme"]:
+        assert "cluster upgrade" in site.refusal(f"{restore} {option} --yes")
+    assert "older program" in site.claviger(f"{restore} --dry-run").stderr
+    federation.kill(*NODES)
+    federation.start(*NODES)
+    site.told(f"{restore} --hold --yes", "finish the upgrade")
+    site.insist(f"{restore} --yes")
+    site.expect_opens("disabled")
+
+    site.lose_everything()
+    site.claviger(f"{site.release()} --redo {audit} --yes")
+    site.expect_opens("second version")
+    for label in ["orders", "disabled"]:
+        site.expect_refused(label, "disabled")
+
+    site.lose_everything()
+    restore = site.release()
+    federation.programs = released
+    site.claviger(f"{restore} --yes")
+    site.expect_opens("orders")
+
+
+def test_records_that_are_missing_from_an_export_are_found_by_its_heads(site: RestoreSite) -> None:
+    site.back_up()
+    site.claviger("audit heads eu --fresh")
+    site.claviger("key disable eu/acme/orders")
+    site.export("disableKey")
+    site.claviger("audit heads eu --fresh")
+    (site.folder / "eu.jsonl").unlink()
+    site.claviger("audit export eu --jurisdiction EU --file eu.jsonl")
+    site.write_records("cut.jsonl", [record for record in site.records() if record["action"] != "disableKey"])
+    site.lose_everything()
+    plan = f"{site.release()} --dry-run --audit"
+    assert "GAP" not in site.claviger(f"{plan} eu.jsonl").stderr
+    assert "GAP: 1 records are missing" in site.claviger(f"{plan} cut.jsonl").stderr
