@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClientAPI
 import Files
+import KeyModel
 import NIOCore
 import ObjectStorage
 import ProgramSupport
@@ -23,6 +24,7 @@ struct RecoverCommand: AsyncParsableCommand {
         let lost: [String]
         @Nullable var confirmed: String?
         let later: [LostChange]
+        let auditReach: [String]
         var warnings: [String] = []
         var newestBackup: BackupComparison?
         var recovered = false
@@ -82,16 +84,19 @@ struct RecoverCommand: AsyncParsableCommand {
 
     private func recover(_ asked: Claviger_V1_RecoverRequest, _ client: FailoverClient) async throws -> Result {
         var call = asked
+        let records = try evidence.read(placement: call.placement)
+        if redo { try PlacementOpening.check(records) }
         let plan = try await plan(call, client)
         guard let best = plan.survivors.first else { throw CommandFailure("the node named no survivor") }
         guard plan.knowsOptions || !redo && !hold && fromFenced == nil else {
             throw CommandFailure("node \(best.node) runs an older program, which knows neither --redo nor --hold")
         }
+        let loss = try await loss(by: records, after: plan, best, client)
         var result = Result(
             survivors: plan.survivors.map {
                 .init(node: $0.node, lastTerm: $0.lastTerm, lastIndex: $0.lastIndex, commit: $0.commit)
             }, lost: plan.lost, confirmed: Timestamp.text(plan.confirmed),
-            later: try evidence.changes(of: plan.group, afterTerm: best.lastTerm, index: best.lastIndex))
+            later: loss.changes, auditReach: loss.reach)
         result.warnings = plan.warnings
         if !directory {
             let end = LogEnd(generation: plan.generation, term: best.lastTerm, index: best.lastIndex)
@@ -102,15 +107,34 @@ struct RecoverCommand: AsyncParsableCommand {
             try PrivateFile.write(plan.request, to: request, mode: 0o644, replacing: true)
         }
         guard consent.dryRun || plan.approvedBy.count >= plan.threshold else {
-            Console.complain(consequences(result))
+            Console.complain(consequences(result, loss))
             throw CommandFailure(
                 "the recovery has \(plan.approvedBy.count) of \(plan.threshold) valid approvals: approvers run "
                     + "`claviger approval sign` on the file of --request; give theirs with --approval")
         }
-        guard try consent.isGiven(to: "Recover", after: consequences(result)) else { return result }
+        guard try consent.isGiven(to: "Recover", after: consequences(result, loss)) else { return result }
         call.fromIndex = best.lastIndex
         result.recovered = try await send(call, to: best.node, client).done
+        guard redo, result.recovered else { return result }
+        let opening = PlacementOpening(client, call.placement, records)
+        if directory { _ = try await opening.revokeCertificates() } else { try await opening.run() }
         return result
+    }
+
+    private func loss(
+        by records: AuditEvidence, after plan: Plan, _ best: Plan.Survivor, _ client: FailoverClient
+    ) async throws -> LossReport {
+        guard directory else {
+            let position = HistoryPosition(generation: plan.generation, term: best.lastTerm, index: best.lastIndex)
+            let origin = Restoration.Origin(backup: "", group: plan.group, position: position, time: plan.confirmed)
+            return try await LossReport(records, after: origin, redoes: redo, client)
+        }
+        let changes = records.directoryChanges(
+            revoked: plan.revoked, afterTerm: best.lastTerm, index: best.lastIndex, lastCommand: plan.lastCommand)
+        // A fenced node does not describe the federation.
+        let described = records.files.isEmpty || fromFenced != nil ? .init() : try await client.describeFederation()
+        let reach = records.reach(after: plan.lastCommand, in: described)
+        return LossReport(records, changes: changes, reach: reach, redoes: redo)
     }
 
     /// The plan of the survivor with the most advanced log. Any one tells who that is.
@@ -156,7 +180,7 @@ struct RecoverCommand: AsyncParsableCommand {
         return try await client.call(.recover, call, node: node, placement: call.placement, timeout: timeout)
     }
 
-    private func consequences(_ result: Result) -> String {
+    private func consequences(_ result: Result, _ loss: LossReport) -> String {
         let rows = result.survivors.map { [$0.node, "\($0.lastTerm)", "\($0.lastIndex)", "\($0.commit)"] }
         let since = result.confirmed.map { "were acknowledged after \($0)" } ?? "it did not hear of"
         let givenUp = result.lost.isEmpty ? "" : "; \(result.lost.joined(separator: ", ")) are given up for good"
@@ -165,7 +189,7 @@ struct RecoverCommand: AsyncParsableCommand {
             Output.table(["survivor", "last term", "last entry", "known as committed"], rows), "",
             "the whole log of \(rows[0][0]) is kept\(givenUp)",
             "lost are the writes behind entry \(rows[0][2]), if any: those that \(since)", fence,
-            result.newestBackup?.text, LostChange.text(result.later, areKnown: !evidence.audit.isEmpty),
+            result.newestBackup?.text, loss.text,
         ]
         return (lines.compactMap(\.self) + result.warnings.map { "WARNING: \($0)" }).joined(separator: "\n")
     }
