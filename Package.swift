@@ -214,7 +214,7 @@ let package = Package(
                 "Bytes", "Addressing", "Files", "UnaryGRPC", "ClientAPI", "ProgramSupport", "Topology", "Identity",
                 "Authority", "LocalDeployment", "Verification", "Sovereignty", "Telemetry", "Enrollment", "Signer",
                 "KeyCrypto", "SealControl", "AuditFormats", "Backup", "Compliance", "KeyModel", "ObjectStorage", nio,
-                protobuf, logging, arguments, asn1, nioPosix, nioSSL, "HTTPClient", nioHTTP1,
+                protobuf, logging, arguments, asn1, nioPosix, nioSSL, "HTTPClient", "YAMLGuard", nioHTTP1,
             ]),
         .executableTarget(
             name: "claviger-kms-plugin",
