@@ -17,6 +17,8 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     }
 
     package static let sizeLimit = 900_000
+    /// The highest format that this version reads.
+    package static let newestFormat = 2
 
     package var format = 1
     package var cluster = ""
@@ -39,11 +41,15 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     package var generation: UInt64?
     /// How many of the first chunks hold the federation's revocations, policies and topology.
     package var federationChunks: Int?
+    /// Where the caller said that the shares go.
+    package var sharesLocation: String?
 
     package init() {}
 
-    /// As `20261225T221500123Z`, so that names sort by time.
-    package var id: String {
+    /// The backup's name, as `20261225T221500123Z`. It says nothing of the order of backups.
+    package var id: String { Self.id(at: time) }
+
+    static func id(at time: Int64) -> String {
         let date = Date(timeIntervalSince1970: Double(time / 1000)).formatted(.iso8601).filter(\.isNumber)
         return "\(date.prefix(8))T\(date.suffix(6))\(String(1000 + time % 1000).suffix(3))Z"
     }
@@ -67,7 +73,8 @@ package struct BackupManifest: Codable, Hashable, Sendable {
         {
             throw BackupError("the manifest was changed: the epoch key does not authenticate it")
         }
-        guard let manifest = try? JSONDecoder().decode(Self.self, from: Data(body)), (1...2).contains(manifest.format),
+        guard let manifest = try? JSONDecoder().decode(Self.self, from: Data(body)),
+            (1...Self.newestFormat).contains(manifest.format),
             try CanonicalJSON.encode(manifest) == body
         else { throw BackupError("the manifest is of a format that this version does not know") }
         guard manifest.isSound else { throw BackupError("the manifest has a field that is out of range") }
@@ -85,8 +92,9 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     }
 
     private var fitsFormat: Bool {
-        guard format == 2 else { return generation == nil && federationChunks == nil }
+        guard format == 2 else { return generation == nil && federationChunks == nil && sharesLocation == nil }
         return generation ?? .max < 1 << 60 && (0...chunks.count).contains(federationChunks ?? 0)
+            && sharesLocation.map { NameRules.isPrintable($0, 1...2048) } ?? true
     }
 }
 

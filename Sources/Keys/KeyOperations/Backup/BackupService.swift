@@ -22,6 +22,7 @@ package final class BackupService: Sendable {
         let runtime: PlacementRuntime
         let epoch: EpochNumber
         let runs: BackupRuns
+        let record: NewestBackup
         /// Where each chunk comes from. Chunks are made again when asked for, so that none is kept.
         var places: [(run: Int, part: Int)] = []
         var summary = ""
@@ -30,6 +31,7 @@ package final class BackupService: Sendable {
 
     private let service: KeyService
     private let sessions = Sessions<Source>()
+    private let dates = BackupDates()
 
     package init(service: KeyService) { self.service = service }
 
@@ -37,8 +39,9 @@ package final class BackupService: Sendable {
     package func run() async { await repeatUntilCancelled(every: .seconds(60)) { sessions.closeIdle() } }
 
     /// Takes an image of all that was acknowledged before the call, and issues the shares that open it.
+    /// `manifestFormat` is the highest one that the caller reads.
     package func begin(
-        _ placement: String, to location: String, shares: String, in context: RequestContext
+        _ placement: String, to location: String, shares: String, manifestFormat: Int, in context: RequestContext
     ) async throws(KMSError) -> Plan {
         try await service.audited(.createBackup, in: context) { record in
             let time = service.wallClock()
@@ -51,7 +54,13 @@ package final class BackupService: Sendable {
             for place in [location, shares] { try check(place, for: image, in: context) }
             let keys = try epochs.map { try service.materials.epochKey($0.number, at: runtime) }
             var manifest = manifest(of: image, at: runtime, epochs: epochs)
-            manifest.time = time
+            let place = image.holders.firstIndex { $0.node == service.node } ?? 0
+            manifest.time = dates.take(at: time, place: place, among: image.holders.count)
+            if manifestFormat >= 2, runtime.view.featureLevel >= FeatureLevel.safeRestores {
+                manifest.format = 2
+                manifest.generation = image.placement?.generation ?? 0
+                manifest.sharesLocation = shares
+            }
             record.effect = "backup \(manifest.id) begun: to \(location), shares to \(shares)"
             let issue = BackupCommand.issueShares(
                 epochs.map(\.number), custodians: manifest.custodians, locations: [location, shares])
@@ -59,7 +68,7 @@ package final class BackupService: Sendable {
             let issued = runtime.view.image()
             var source = Source(
                 runtime: runtime, epoch: epochs[epochs.count - 1].number,
-                runs: BackupChunks.runs(of: image, issued: issued))
+                runs: BackupChunks.runs(of: image, issued: issued), record: Self.record(of: image, epochs: epochs))
             let cipher = BackupCipher(epochKey: keys[keys.count - 1])
             for (run, items) in source.runs.enumerated() {
                 for (part, chunk) in BackupChunks.encode(items).enumerated() {
@@ -103,9 +112,11 @@ package final class BackupService: Sendable {
         try await service.audited(.createBackup, in: context) { record in
             let source = try authorized(session, in: context, record: &record)
             record.effect = source.summary
-            _ = try await service.change(
-                .backup(.completeBackup(issuedAt: source.issuedAt, interval: interval)), at: source.runtime, session,
-                context, &record)
+            let command: BackupCommand =
+                source.runtime.view.featureLevel >= FeatureLevel.safeRestores
+                ? .recordBackup(source.record, issuedAt: source.issuedAt, interval: interval)
+                : .completeBackup(issuedAt: source.issuedAt, interval: interval)
+            _ = try await service.change(.backup(command), at: source.runtime, session, context, &record)
             sessions.close(session)
         }
     }
@@ -118,6 +129,17 @@ package final class BackupService: Sendable {
         let target = AccessTarget(placement: source.runtime.name)
         try service.authorize(.createBackup, target, at: source.runtime, in: context, record: &record)
         return source
+    }
+
+    /// An image is later than the backup that it has on record. That one can seem further only if a restore has brought
+    /// it from a history whose restores were not counted, and it must not keep new backups from counting.
+    private static func record(of image: KeyImage, epochs: [Epoch]) -> NewestBackup {
+        let position = HistoryPosition(
+            generation: image.placement?.generation ?? 0, term: image.position.term.rawValue,
+            index: image.position.index.rawValue)
+        return NewestBackup(
+            position: max(position, image.backupSettings.newest?.position ?? position),
+            epochKeys: epochs.map(\.keyCheckValue))
     }
 
     /// The epochs whose keys open the image; the current one is the last.

@@ -3,20 +3,10 @@ import Bytes
 package import KeyModel
 import KeyReplication
 
-/// Who can open the backups of a placement, and which shares are out.
-package struct BackupStatus: Sendable {
-    package let settings: BackupSettings
-    /// Those that somebody has not confirmed as wiped, the oldest first.
-    package let escrows: [EpochEscrow]
-
-    init(_ view: KeyView) {
-        settings = view.backupSettings
-        escrows = view.escrows.filter { $0.shares.contains { $0.confirmedAt == nil } }
-            .sorted { ($0.lastBackupAt, $0.epoch) < ($1.lastBackupAt, $1.epoch) }
-    }
-}
-
 extension KeyService {
+    /// As many as the status lists.
+    private static let mostReportedShares = 1000
+
     /// As a quorum confirms it. Custodians need no policy for that.
     package func backupStatus(of placement: String, in context: RequestContext) async throws(KMSError) -> BackupStatus {
         try await audited(.describeBackups, in: context) { record in
@@ -59,13 +49,66 @@ extension KeyService {
             "share of epoch key \(Hexadecimal.encode(checkValue.prefix(16))) wiped by \(name)", idempotencyKey, context)
     }
 
+    /// Records which of the caller's own shares they found whole, and which not, by the check values of the epoch keys.
+    package func reportShares(
+        present: [[UInt8]], missing: [[UInt8]], of placement: String, idempotencyKey: [UInt8],
+        in context: RequestContext
+    ) async throws(KMSError) -> BackupStatus {
+        guard present.count + missing.count <= Self.mostReportedShares,
+            (present + missing).allSatisfy({ $0.count == 16 }), Set(present).isDisjoint(with: missing)
+        else {
+            throw KMSError(
+                .invalidRequest,
+                "a report names at most \(Self.mostReportedShares) check values of 16 bytes, each as present or missing"
+            )
+        }
+        return try await manageBackups(
+            of: placement, .reportShares(present: present, missing: missing),
+            "shares reported: \(present.count) present, \(missing.count) missing", idempotencyKey, context)
+    }
+
+    /// Has the nodes expect a backup every `interval` milliseconds, before any has succeeded.
+    package func declareBackupInterval(
+        _ interval: Int64, of placement: String, idempotencyKey: [UInt8], in context: RequestContext
+    ) async throws(KMSError) -> BackupStatus {
+        try await audited(.createBackup, in: context) { record in
+            let runtime = try await self.administered(placement, .createBackup, in: context, record: &record)
+            guard interval > 0 else { throw KMSError(.invalidRequest, "the interval of backups is missing") }
+            record.effect = "backups are expected every \(interval) ms"
+            if runtime.view.backupSettings.interval != interval {
+                let command = BackupCommand.completeBackup(issuedAt: 0, interval: interval)
+                _ = try await self.change(.backup(command), at: runtime, idempotencyKey, context, &record)
+            }
+            // The right to make backups is none to read their settings.
+            var settings = BackupSettings()
+            settings.interval = interval
+            return BackupStatus(settings, escrows: [], featureLevel: runtime.view.featureLevel)
+        }
+    }
+
+    /// As a quorum confirms it, for whoever may make backups.
+    package func backupRetention(of placement: String, in context: RequestContext) async throws(KMSError)
+        -> BackupRetention
+    {
+        try await audited(.createBackup, in: context) { record in
+            let runtime = try await self.administered(placement, .createBackup, in: context, record: &record)
+            record.effect = "retention of backups read"
+            return BackupRetention(runtime.view.image(), cluster: self.clusterID, now: self.wallClock())
+        }
+    }
+
     private func manageBackups(
         of placement: String, _ command: BackupCommand, _ effect: String, _ idempotencyKey: [UInt8],
         _ context: RequestContext
     ) async throws(KMSError) -> BackupStatus {
         try await audited(.manageBackups, in: context) { record in
             let runtime = try await self.confirmed(placement, in: context, record: &record)
-            if case .confirmWipe(_, context.principal) = command {
+            let isOfOwnShares =
+                switch command {
+                case .confirmWipe(_, context.principal), .reportShares: true
+                default: false
+                }
+            if isOfOwnShares {
                 try self.authorizeCustodian(.manageBackups, at: runtime, in: context, record: &record)
             } else {
                 let target = AccessTarget(placement: runtime.name)

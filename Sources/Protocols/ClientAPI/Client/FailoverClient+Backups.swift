@@ -16,12 +16,13 @@ extension PlacementMethod {
 package enum BackupMethod: String, PlacementMethod {
     case describeBackups, setCustodians, setDestination, confirmShareWipe
     case beginBackup, readChunk, finishBackup
+    case reportShares, declareBackupInterval, describeBackupRetention
 
     package var path: String { "/claviger.v1.BackupService/" + name }
 }
 
 extension FailoverClient {
-    /// Calls one of the four methods that return the settings.
+    /// Calls one of the methods that return the settings.
     package func backupSettings(
         of placement: String, _ method: BackupMethod = .describeBackups,
         _ fill: (inout Claviger_V1_BackupSettingsRequest) -> Void = { _ in }
@@ -29,6 +30,24 @@ extension FailoverClient {
         var request = Claviger_V1_BackupSettingsRequest.with(fill)
         (request.placement, request.idempotencyKey) = (placement, Data(Self.newIdempotencyKey()))
         return try await send(method.path, request, toKey: placement + "/", isWrite: true, timeout: nil)
+    }
+
+    /// Tells the placement which of the caller's shares are whole and which are not, by the check values of their epoch
+    /// keys. Throws `unsupported` below feature level 5.
+    package func reportShares(
+        of placement: String, present: [[UInt8]], missing: [[UInt8]]
+    ) async throws(ClientError) -> Claviger_V1_BackupSettings {
+        try await backupSettings(of: placement, .reportShares) {
+            $0.presentShares = present.map { Data($0) }
+            $0.missingShares = missing.map { Data($0) }
+        }
+    }
+
+    /// What decides which files of a placement's backups may be removed.
+    package func backupRetention(of placement: String) async throws(ClientError) -> Claviger_V1_BackupRetention {
+        let request = Claviger_V1_BackupSettingsRequest.with { $0.placement = placement }
+        let path = BackupMethod.describeBackupRetention.path
+        return try await send(path, request, toKey: placement + "/", isWrite: true, timeout: nil)
     }
 
     /// Calls one node, or any holder of a placement.

@@ -65,6 +65,14 @@ package nonisolated struct Claviger_V1_BackupSettingsRequest: Sendable {
 
   package var custodian: String = String()
 
+  /// ReportShares: check values of epoch keys, at most 1,000 in all. A damaged share is missing.
+  package var presentShares: [Data] = []
+
+  package var missingShares: [Data] = []
+
+  /// DeclareBackupInterval
+  package var intervalMs: Int64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -88,6 +96,10 @@ package nonisolated struct Claviger_V1_BackupSettings: Sendable {
   /// Those that somebody may still hold, the oldest first; at most 1,000.
   package var escrows: [Claviger_V1_BackupSettings.Escrow] = []
 
+  /// Whether is_needed follows from the placement's history. It follows from dates, which a wrong clock can mislead,
+  /// until a backup is made at feature level 5, and again between a restore and the next backup.
+  package var isOrderedByHistory: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct Destination: Sendable {
@@ -102,6 +114,23 @@ package nonisolated struct Claviger_V1_BackupSettings: Sendable {
     package var signedBy: String = String()
 
     package var signed: Int64 = 0
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  /// What a custodian found when they last looked for a share since it was written.
+  package nonisolated struct ShareReport: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var custodian: String = String()
+
+    package var checked: Int64 = 0
+
+    package var isMissing: Bool = false
 
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -125,10 +154,51 @@ package nonisolated struct Claviger_V1_BackupSettings: Sendable {
     /// Custodians who have not confirmed their wipe.
     package var heldBy: [String] = []
 
+    /// The shares are never due: they open the newest whole backup, or a later one. Nodes of 0.2 leave it out.
+    package var isNeeded: Bool {
+      get {_isNeeded ?? false}
+      set {_isNeeded = newValue}
+    }
+    /// Returns true if `isNeeded` has been explicitly set.
+    package var hasIsNeeded: Bool {self._isNeeded != nil}
+    /// Clears the value of `isNeeded`. Subsequent reads from it will return its default value.
+    package mutating func clearIsNeeded() {self._isNeeded = nil}
+
+    /// Of those in held_by who have reported.
+    package var reports: [Claviger_V1_BackupSettings.ShareReport] = []
+
+    /// They open the newest whole backup. Set only with is_ordered_by_history.
+    package var opensNewest: Bool = false
+
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
     package init() {}
+
+    fileprivate var _isNeeded: Bool? = nil
   }
+
+  package init() {}
+}
+
+package nonisolated struct Claviger_V1_BackupRetention: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var clusterID: String = String()
+
+  package var retentionMs: Int64 = 0
+
+  /// The node's clock.
+  package var now: Int64 = 0
+
+  /// Check values of the epoch keys that have encrypted backups since the last restore; the latest 1,000.
+  package var epochKeys: [Data] = []
+
+  /// A backup has begun within a day, and none has finished since.
+  package var isBackupUnfinished: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 }
@@ -143,6 +213,9 @@ package nonisolated struct Claviger_V1_BeginBackupRequest: Sendable {
   package var location: String = String()
 
   package var sharesLocation: String = String()
+
+  /// The highest format of manifests that the caller reads; zero means 1.
+  package var manifestFormat: UInt32 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -255,7 +328,7 @@ nonisolated extension Claviger_V1_BackupCustodian: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Claviger_V1_BackupSettingsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupSettingsRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{3}idempotency_key\0\u{1}custodians\0\u{1}threshold\0\u{1}location\0\u{1}jurisdictions\0\u{3}check_value\0\u{1}custodian\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{3}idempotency_key\0\u{1}custodians\0\u{1}threshold\0\u{1}location\0\u{1}jurisdictions\0\u{3}check_value\0\u{1}custodian\0\u{3}present_shares\0\u{3}missing_shares\0\u{3}interval_ms\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -271,6 +344,9 @@ nonisolated extension Claviger_V1_BackupSettingsRequest: SwiftProtobuf.Message, 
       case 6: try { try decoder.decodeRepeatedStringField(value: &self.jurisdictions) }()
       case 7: try { try decoder.decodeSingularBytesField(value: &self.checkValue) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self.custodian) }()
+      case 9: try { try decoder.decodeRepeatedBytesField(value: &self.presentShares) }()
+      case 10: try { try decoder.decodeRepeatedBytesField(value: &self.missingShares) }()
+      case 11: try { try decoder.decodeSingularInt64Field(value: &self.intervalMs) }()
       default: break
       }
     }
@@ -301,6 +377,15 @@ nonisolated extension Claviger_V1_BackupSettingsRequest: SwiftProtobuf.Message, 
     if !self.custodian.isEmpty {
       try visitor.visitSingularStringField(value: self.custodian, fieldNumber: 8)
     }
+    if !self.presentShares.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.presentShares, fieldNumber: 9)
+    }
+    if !self.missingShares.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.missingShares, fieldNumber: 10)
+    }
+    if self.intervalMs != 0 {
+      try visitor.visitSingularInt64Field(value: self.intervalMs, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -313,6 +398,9 @@ nonisolated extension Claviger_V1_BackupSettingsRequest: SwiftProtobuf.Message, 
     if lhs.jurisdictions != rhs.jurisdictions {return false}
     if lhs.checkValue != rhs.checkValue {return false}
     if lhs.custodian != rhs.custodian {return false}
+    if lhs.presentShares != rhs.presentShares {return false}
+    if lhs.missingShares != rhs.missingShares {return false}
+    if lhs.intervalMs != rhs.intervalMs {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -320,7 +408,7 @@ nonisolated extension Claviger_V1_BackupSettingsRequest: SwiftProtobuf.Message, 
 
 nonisolated extension Claviger_V1_BackupSettings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupSettings"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}custodians\0\u{1}threshold\0\u{1}destinations\0\u{3}interval_ms\0\u{3}last_backup\0\u{1}escrows\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}custodians\0\u{1}threshold\0\u{1}destinations\0\u{3}interval_ms\0\u{3}last_backup\0\u{1}escrows\0\u{3}is_ordered_by_history\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -334,6 +422,7 @@ nonisolated extension Claviger_V1_BackupSettings: SwiftProtobuf.Message, SwiftPr
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.intervalMs) }()
       case 5: try { try decoder.decodeSingularInt64Field(value: &self.lastBackup) }()
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.escrows) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.isOrderedByHistory) }()
       default: break
       }
     }
@@ -358,6 +447,9 @@ nonisolated extension Claviger_V1_BackupSettings: SwiftProtobuf.Message, SwiftPr
     if !self.escrows.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.escrows, fieldNumber: 6)
     }
+    if self.isOrderedByHistory != false {
+      try visitor.visitSingularBoolField(value: self.isOrderedByHistory, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -368,6 +460,7 @@ nonisolated extension Claviger_V1_BackupSettings: SwiftProtobuf.Message, SwiftPr
     if lhs.intervalMs != rhs.intervalMs {return false}
     if lhs.lastBackup != rhs.lastBackup {return false}
     if lhs.escrows != rhs.escrows {return false}
+    if lhs.isOrderedByHistory != rhs.isOrderedByHistory {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -418,9 +511,49 @@ nonisolated extension Claviger_V1_BackupSettings.Destination: SwiftProtobuf.Mess
   }
 }
 
+nonisolated extension Claviger_V1_BackupSettings.ShareReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Claviger_V1_BackupSettings.protoMessageName + ".ShareReport"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}custodian\0\u{1}checked\0\u{3}is_missing\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.custodian) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.checked) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.isMissing) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.custodian.isEmpty {
+      try visitor.visitSingularStringField(value: self.custodian, fieldNumber: 1)
+    }
+    if self.checked != 0 {
+      try visitor.visitSingularInt64Field(value: self.checked, fieldNumber: 2)
+    }
+    if self.isMissing != false {
+      try visitor.visitSingularBoolField(value: self.isMissing, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_BackupSettings.ShareReport, rhs: Claviger_V1_BackupSettings.ShareReport) -> Bool {
+    if lhs.custodian != rhs.custodian {return false}
+    if lhs.checked != rhs.checked {return false}
+    if lhs.isMissing != rhs.isMissing {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Claviger_V1_BackupSettings.Escrow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = Claviger_V1_BackupSettings.protoMessageName + ".Escrow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{3}check_value\0\u{3}last_backup\0\u{3}wipe_after\0\u{3}held_by\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}epoch\0\u{3}check_value\0\u{3}last_backup\0\u{3}wipe_after\0\u{3}held_by\0\u{3}is_needed\0\u{1}reports\0\u{3}opens_newest\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -433,12 +566,19 @@ nonisolated extension Claviger_V1_BackupSettings.Escrow: SwiftProtobuf.Message, 
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.lastBackup) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.wipeAfter) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.heldBy) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self._isNeeded) }()
+      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.reports) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.opensNewest) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.epoch != 0 {
       try visitor.visitSingularUInt32Field(value: self.epoch, fieldNumber: 1)
     }
@@ -454,6 +594,15 @@ nonisolated extension Claviger_V1_BackupSettings.Escrow: SwiftProtobuf.Message, 
     if !self.heldBy.isEmpty {
       try visitor.visitRepeatedStringField(value: self.heldBy, fieldNumber: 5)
     }
+    try { if let v = self._isNeeded {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 6)
+    } }()
+    if !self.reports.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.reports, fieldNumber: 7)
+    }
+    if self.opensNewest != false {
+      try visitor.visitSingularBoolField(value: self.opensNewest, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -463,6 +612,59 @@ nonisolated extension Claviger_V1_BackupSettings.Escrow: SwiftProtobuf.Message, 
     if lhs.lastBackup != rhs.lastBackup {return false}
     if lhs.wipeAfter != rhs.wipeAfter {return false}
     if lhs.heldBy != rhs.heldBy {return false}
+    if lhs._isNeeded != rhs._isNeeded {return false}
+    if lhs.reports != rhs.reports {return false}
+    if lhs.opensNewest != rhs.opensNewest {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_BackupRetention: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".BackupRetention"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_id\0\u{3}retention_ms\0\u{1}now\0\u{3}epoch_keys\0\u{3}is_backup_unfinished\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.clusterID) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.retentionMs) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.now) }()
+      case 4: try { try decoder.decodeRepeatedBytesField(value: &self.epochKeys) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.isBackupUnfinished) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.clusterID.isEmpty {
+      try visitor.visitSingularStringField(value: self.clusterID, fieldNumber: 1)
+    }
+    if self.retentionMs != 0 {
+      try visitor.visitSingularInt64Field(value: self.retentionMs, fieldNumber: 2)
+    }
+    if self.now != 0 {
+      try visitor.visitSingularInt64Field(value: self.now, fieldNumber: 3)
+    }
+    if !self.epochKeys.isEmpty {
+      try visitor.visitRepeatedBytesField(value: self.epochKeys, fieldNumber: 4)
+    }
+    if self.isBackupUnfinished != false {
+      try visitor.visitSingularBoolField(value: self.isBackupUnfinished, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_BackupRetention, rhs: Claviger_V1_BackupRetention) -> Bool {
+    if lhs.clusterID != rhs.clusterID {return false}
+    if lhs.retentionMs != rhs.retentionMs {return false}
+    if lhs.now != rhs.now {return false}
+    if lhs.epochKeys != rhs.epochKeys {return false}
+    if lhs.isBackupUnfinished != rhs.isBackupUnfinished {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -470,7 +672,7 @@ nonisolated extension Claviger_V1_BackupSettings.Escrow: SwiftProtobuf.Message, 
 
 nonisolated extension Claviger_V1_BeginBackupRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BeginBackupRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}location\0\u{3}shares_location\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{1}location\0\u{3}shares_location\0\u{3}manifest_format\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -481,6 +683,7 @@ nonisolated extension Claviger_V1_BeginBackupRequest: SwiftProtobuf.Message, Swi
       case 1: try { try decoder.decodeSingularStringField(value: &self.placement) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.location) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.sharesLocation) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.manifestFormat) }()
       default: break
       }
     }
@@ -496,6 +699,9 @@ nonisolated extension Claviger_V1_BeginBackupRequest: SwiftProtobuf.Message, Swi
     if !self.sharesLocation.isEmpty {
       try visitor.visitSingularStringField(value: self.sharesLocation, fieldNumber: 3)
     }
+    if self.manifestFormat != 0 {
+      try visitor.visitSingularUInt32Field(value: self.manifestFormat, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -503,6 +709,7 @@ nonisolated extension Claviger_V1_BeginBackupRequest: SwiftProtobuf.Message, Swi
     if lhs.placement != rhs.placement {return false}
     if lhs.location != rhs.location {return false}
     if lhs.sharesLocation != rhs.sharesLocation {return false}
+    if lhs.manifestFormat != rhs.manifestFormat {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1,3 +1,4 @@
+import Bytes
 import ClientAPI
 import FoundationEssentials
 import KeyModel
@@ -32,12 +33,17 @@ package struct BackupHandler: AsyncUnaryService {
         _ method: BackupMethod, _ call: UnaryCall, in context: RequestContext
     ) async throws(KMSError) -> any SwiftProtobuf.Message {
         switch method {
-        case .describeBackups, .setCustodians, .setDestination, .confirmShareWipe:
+        case .describeBackups, .setCustodians, .setDestination, .confirmShareWipe, .reportShares,
+            .declareBackupInterval:
             return try await settings(method, decode(call), in: context).message
+        case .describeBackupRetention:
+            let request: Claviger_V1_BackupSettingsRequest = try decode(call)
+            return try await service.backupRetention(of: request.placement, in: context).message
         case .beginBackup:
             let request: Claviger_V1_BeginBackupRequest = try decode(call)
             let plan = try await backups.begin(
-                request.placement, to: request.location, shares: request.sharesLocation, in: context)
+                request.placement, to: request.location, shares: request.sharesLocation,
+                manifestFormat: Int(request.manifestFormat), in: context)
             return Claviger_V1_BackupSession.with {
                 ($0.session, $0.node) = (Data(plan.session), service.node)
                 ($0.manifest, $0.shares) = (Data(plan.manifest), plan.shares.map { Data($0) })
@@ -71,6 +77,13 @@ package struct BackupHandler: AsyncUnaryService {
             return try await service.confirmShareWipe(
                 of: Array(request.checkValue), by: request.custodian.isEmpty ? nil : request.custodian, of: placement,
                 idempotencyKey: key, in: context)
+        case .reportShares:
+            return try await service.reportShares(
+                present: request.presentShares.map { Array($0) }, missing: request.missingShares.map { Array($0) },
+                of: placement, idempotencyKey: key, in: context)
+        case .declareBackupInterval:
+            return try await service.declareBackupInterval(
+                request.intervalMs, of: placement, idempotencyKey: key, in: context)
         default: return try await service.backupStatus(of: placement, in: context)
         }
     }
@@ -90,13 +103,40 @@ extension BackupStatus {
         }
         (message.threshold, message.intervalMs) = (settings.required, settings.interval)
         message.lastBackup = settings.lastBackupAt
-        message.escrows = escrows.prefix(1000).map { escrow in
+        message.isOrderedByHistory = newest != nil
+        message.escrows = escrows.prefix(1000).map(entry(of:))
+        return message
+    }
+
+    private func entry(of escrow: EpochEscrow) -> Claviger_V1_BackupSettings.Escrow {
+        let held = escrow.shares.filter { $0.confirmedAt == nil }
+        var message = Claviger_V1_BackupSettings.Escrow()
+        message.epoch = escrow.epoch.rawValue
+        message.checkValue = Data(escrow.checkValue)
+        message.lastBackup = escrow.lastBackupAt
+        message.wipeAfter = escrow.wipeAfter
+        message.heldBy = held.map(\.custodian)
+        message.isNeeded = isNeeded(escrow)
+        message.opensNewest = newest?.epochKeys.contains(escrow.checkValue) ?? false
+        message.reports = held.filter { $0.checkedAt > 0 }.map { share in
             .with {
-                ($0.epoch, $0.checkValue) = (escrow.epoch.rawValue, Data(escrow.checkValue))
-                ($0.lastBackup, $0.wipeAfter) = (escrow.lastBackupAt, escrow.wipeAfter)
-                $0.heldBy = escrow.shares.filter { $0.confirmedAt == nil }.map(\.custodian)
+                $0.custodian = share.custodian
+                $0.checked = share.checkedAt
+                $0.isMissing = share.isMissing
             }
         }
+        return message
+    }
+}
+
+extension BackupRetention {
+    fileprivate var message: Claviger_V1_BackupRetention {
+        var message = Claviger_V1_BackupRetention()
+        message.clusterID = Hexadecimal.encode(cluster)
+        message.retentionMs = retention
+        message.now = now
+        message.epochKeys = epochKeys.map { Data($0) }
+        message.isBackupUnfinished = hasUnfinishedBackup
         return message
     }
 }
