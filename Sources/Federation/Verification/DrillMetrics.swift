@@ -31,6 +31,10 @@ package enum DrillMetrics {
             ("restore_rto_seconds", "Time to read, restore and open the backup.", outcome?.recoverySeconds),
             ("restore_rpo_seconds", "Age of the backup when the drill began.", outcome?.dataLossSeconds),
             ("restore_keys", "Keys that the backup has.", outcome.map { Double($0.keys) }),
+            (
+                "restore_shares_checked", "1 when the drill found enough shares of custodians, 0 when it did not look.",
+                outcome.map { $0.sharesChecked ? 1 : 0 }
+            ),
         ]
         return families.flatMap { name, help, value in value.map { family(name, help, [(labels, $0)]) } ?? [] }
             .joined(separator: "\n") + "\n"
@@ -76,13 +80,19 @@ package struct RestoreOutcome: Encodable, Sendable {
     package let recoverySeconds: Double
     /// The age of the backup: what a loss at the beginning of the drill would have cost.
     package let dataLossSeconds: Double
+    /// Whether enough custodians' shares were found or tried. Without that the drill says nothing of a total loss.
+    package let sharesChecked: Bool
 
-    package init(backup: String, keys: Int, versions: UInt64, recoverySeconds: Double, dataLossSeconds: Double) {
+    package init(
+        backup: String, keys: Int, versions: UInt64, recoverySeconds: Double, dataLossSeconds: Double,
+        sharesChecked: Bool
+    ) {
         self.backup = backup
         self.keys = keys
         self.versions = versions
         self.recoverySeconds = recoverySeconds
         self.dataLossSeconds = dataLossSeconds
+        self.sharesChecked = sharesChecked
     }
 
     package var text: String {

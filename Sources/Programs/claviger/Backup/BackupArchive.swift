@@ -1,59 +1,210 @@
-import ArgumentParser
 import Backup
+import FoundationEssentials
 import ObjectStorage
-import Sovereignty
+import ProgramSupport
 
 /// The backups of one placement at one location.
-struct BackupArchive {
+struct BackupArchive: Sendable {
+    /// The most manifests that one command reads.
+    static let mostManifests = 200_000
+    /// How many objects are read at a time.
+    private static let readers = 16
+    private static let manifestLimit = BackupManifest.sizeLimit + 65
+
     let store: any ObjectStore
     let location: ObjectLocation
     let placement: String
 
-    private var manifests: String { "\(placement)/manifests/" }
+    /// This machine's clock, in milliseconds since 1970.
+    static var now: Int64 { Int64(Date().timeIntervalSince1970 * 1000) }
 
-    /// The names of the backups, the oldest first.
-    func ids() async throws -> [String] {
-        try await store.list(prefix: manifests).map { String($0.name.dropFirst(manifests.count)) }
-            .filter {
-                $0.utf8.count == 19 && $0.hasSuffix("Z") && $0.allSatisfy { $0.isASCII && ($0.isNumber || $0.isLetter) }
-            }
+    func path(ofManifest id: String) -> String { "\(placement)/manifests/\(id)" }
+    func path(ofChunk name: String) -> String { "\(placement)/chunks/\(name)" }
+
+    // MARK: - Manifests
+
+    /// The names of the backups with the sizes of their manifests. They are sorted by date, which is not their order.
+    func listing() async throws -> [(id: String, size: Int)] {
+        let folder = path(ofManifest: "")
+        return try await store.list(prefix: folder).map { (id: String($0.name.dropFirst(folder.count)), size: $0.size) }
+            .filter { Self.isID($0.id) }
+    }
+
+    static func isID(_ text: String) -> Bool {
+        text.utf8.count == 19 && text.hasSuffix("Z") && text.allSatisfy { $0.isASCII && ($0.isNumber || $0.isLetter) }
     }
 
     /// A manifest with the bytes of its file.
     func manifest(_ id: String) async throws -> (manifest: BackupManifest, file: [UInt8]) {
-        guard let file = try await store.get(manifests + id, limit: BackupManifest.sizeLimit + 65) else {
-            throw CommandFailure("\(location): there is no backup \(id) of placement \(placement)")
+        guard Self.isID(id), let file = try await file(ofManifest: id) else {
+            throw CommandFailure("\(location): there is no such backup of placement \(placement)")
         }
         do throws(BackupError) {
-            let manifest = try BackupManifest(file: file)
-            guard manifest.id == id, manifest.placement == placement else {
-                throw BackupError("the manifest is that of another backup")
-            }
-            return (manifest, file)
+            return (try parse(file, as: id), file)
         } catch {
             throw CommandFailure("backup \(id): \(error)")
         }
     }
 
-    func put(manifest file: [UInt8], as id: String) async throws { try await store.put(file, as: manifests + id) }
+    /// Nil if there is none.
+    func file(ofManifest id: String) async throws -> [UInt8]? {
+        try await store.get(path(ofManifest: id), limit: Self.manifestLimit)
+    }
+
+    /// Reads all manifests, or the `latest` ones by date.
+    func catalog(latest: Int? = nil) async throws -> BackupCatalog {
+        let listed = try await listing().suffix(latest ?? .max)
+        guard listed.count <= Self.mostManifests else {
+            throw CommandFailure(
+                "\(location) has more than \(Self.mostManifests) backups of placement \(placement): name one with "
+                    + "--backup, or move old manifests away")
+        }
+        var backups: [BackupSummary] = []
+        var damaged: [BackupCatalog.Damage] = []
+        try await Self.forEach(Array(listed)) {
+            try await read($0.id, size: $0.size)
+        } take: { reading in
+            switch reading {
+            case .whole(let summary): backups.append(summary)
+            case .damaged(let damage): damaged.append(damage)
+            case .gone: break
+            }
+        }
+        return BackupCatalog(backups, damaged: damaged)
+    }
+
+    /// The backup that is furthest in history; nil if there is none. Throws where that cannot be told.
+    ///
+    /// - Parameter cluster: the id of the federation whose backups count. Without it, backups of two are an error.
+    func newest(ofCluster cluster: String? = nil) async throws -> (manifest: BackupManifest, file: [UInt8])? {
+        guard let newest = try newest(in: await catalog(), ofCluster: cluster, upTo: nil) else { return nil }
+        return try await manifest(newest.id)
+    }
+
+    /// The most restores that a readable backup here has behind it; zero for none. A restore must go beyond it.
+    func highestGeneration(ofCluster cluster: String? = nil) async throws -> UInt64 {
+        let all = try await catalog(latest: Self.mostManifests)
+        return (cluster.map(all.of(cluster:)) ?? all).highestGeneration
+    }
+
+    /// Says on standard error what it passes over.
+    func newest(in all: BackupCatalog, ofCluster cluster: String?, upTo bound: Int64?) throws -> BackupSummary? {
+        let own = cluster.map(all.of(cluster:)) ?? all
+        if own.backups.count < all.backups.count {
+            Console.complain(
+                "warning: \(location): \(all.backups.count - own.backups.count) backups are of another federation, "
+                    + "and are passed over")
+        }
+        do throws(BackupError) {
+            let newest = try own.newest(upTo: bound, now: Self.now)
+            if let first = own.damaged.first {
+                Console.complain(
+                    "warning: \(own.damaged.count) damaged manifests are passed over because of their dates; the "
+                        + "first is \(first.id)")
+            }
+            return newest
+        } catch {
+            throw CommandFailure("\(location): \(error)")
+        }
+    }
+
+    private enum Reading: Sendable {
+        case whole(BackupSummary)
+        case damaged(BackupCatalog.Damage)
+        /// Pruned since it was listed.
+        case gone
+    }
+
+    private func read(_ id: String, size: Int) async throws -> Reading {
+        let stored: [UInt8]?
+        do {
+            stored = size <= Self.manifestLimit ? try await file(ofManifest: id) : []
+        } catch let error as ObjectStoreError {
+            // One file on a bad sector or in an archive tier must not keep all other backups from being used.
+            let isOfThisFile = location.isDirectory || error.isDenial || error.code == "InvalidObjectState"
+            guard isOfThisFile else { throw error }
+            return .damaged(BackupCatalog.Damage(id: id, problem: error.description, file: []))
+        }
+        guard let file = stored else { return .gone }
+        do throws(BackupError) {
+            return .whole(BackupSummary(try parse(file, as: id)))
+        } catch {
+            return .damaged(BackupCatalog.Damage(id: id, problem: error.description, file: file))
+        }
+    }
+
+    private func parse(_ file: [UInt8], as id: String) throws(BackupError) -> BackupManifest {
+        let manifest = try BackupManifest(file: file)
+        guard manifest.id == id, manifest.placement == placement else {
+            throw BackupError("the manifest is that of another backup")
+        }
+        return manifest
+    }
+
+    // MARK: - Chunks
 
     /// Nil where the chunk is missing or is not what its name says.
     func chunk(_ name: String) async throws -> [UInt8]? {
-        try await store.get("\(placement)/chunks/\(name)", limit: BackupCipher.chunkLimit)
+        try await store.get(path(ofChunk: name), limit: BackupCipher.chunkLimit)
             .flatMap { BackupCipher.name(of: $0) == name ? $0 : nil }
     }
 
-    func put(chunk: [UInt8], as name: String) async throws {
-        try await store.put(chunk, as: "\(placement)/chunks/\(name)")
+    /// Those of the chunks that are missing or damaged, sorted.
+    func lacking(_ names: [String]) async throws -> [String] {
+        var lacking: [String] = []
+        try await Self.forEach(names) {
+            try await chunk($0) == nil ? $0 : nil
+        } take: { name in
+            if let name { lacking.append(name) }
+        }
+        return lacking.sorted()
+    }
+
+    /// The sizes of all listed chunks, by name. Other files are left out.
+    func chunkSizes() async throws -> [String: Int] {
+        let folder = path(ofChunk: "")
+        var sizes: [String: Int] = [:]
+        for object in try await store.list(prefix: folder) {
+            let name = String(object.name.dropFirst(folder.count))
+            if name.utf8.count == 64, name.allSatisfy({ $0.isASCII && $0.isHexDigit }) { sizes[name] = object.size }
+        }
+        return sizes
+    }
+
+    // MARK: - Access
+
+    /// Reads several items at a time, and hands over each result as it comes.
+    static func forEach<Item: Sendable, Value: Sendable>(
+        _ items: [Item], read: @escaping @Sendable (Item) async throws -> Value, take: (Value) -> Void
+    ) async throws {
+        try await withThrowingTaskGroup(of: Value.self) { group in
+            for (place, item) in items.enumerated() {
+                if place >= readers, let value = try await group.next() { take(value) }
+                group.addTask { try await read(item) }
+            }
+            for try await value in group { take(value) }
+        }
     }
 
     /// Runs the body with the store of a location, and ends its connections.
     static func using<Result>(
         _ location: ObjectLocation, placement: String, _ body: (BackupArchive) async throws -> Result
     ) async throws -> Result {
-        let store = try location.open()
+        let store = try LastingFailure.wrapping { try location.open() }
+        return try await BackupArchive(store: store, location: location, placement: placement).closing(after: body)
+    }
+
+    /// As `using`, for the location of the custodians' shares.
+    static func usingShares<Result>(
+        _ location: ObjectLocation, placement: String, _ body: (BackupArchive) async throws -> Result
+    ) async throws -> Result {
+        let store = try LastingFailure.wrapping { try location.open() }
+        return try await BackupArchive(store: store, location: location, placement: placement).closing(after: body)
+    }
+
+    private func closing<Result>(after body: (BackupArchive) async throws -> Result) async throws -> Result {
         do {
-            let result = try await body(BackupArchive(store: store, location: location, placement: placement))
+            let result = try await body(self)
             await store.close()
             return result
         } catch {
@@ -63,64 +214,18 @@ struct BackupArchive {
     }
 }
 
-/// Which backup a command reads.
-struct BackupChoice: ParsableArguments {
-    @OptionGroup var source: BackupSource
-
-    @Option(help: ArgumentHelp("The backup, as `backup list` names it; the newest if absent.", valueName: "id"))
-    var backup: String?
-
-    @Option(help: ArgumentHelp("The newest backup up to this time, as 2031-05-01T12:00:00Z.", valueName: "time"))
-    var at: DateArgument?
-
-    func validate() throws {
-        guard backup == nil || at == nil else { throw ValidationError("give at most one of --backup and --at") }
+extension ObjectStoreError {
+    /// Whether the caller lacks the right to do this.
+    var isDenial: Bool {
+        code == "AccessDenied" || description.contains("answers 403") || description.contains("Permission denied")
     }
 
-    /// A damaged newest backup is an error, and no reason to take an older one unasked.
-    func choose(in archive: BackupArchive) async throws -> (manifest: BackupManifest, file: [UInt8], later: [String]) {
-        var bound = BackupManifest()
-        bound.time = max(0, (at?.milliseconds ?? 0) + 999)
-        let ids = try await archive.ids()
-        guard let id = ids.last(where: { backup?.uppercased() ?? $0 == $0 && (at == nil || $0 <= bound.id) }) else {
-            let wanted = backup == nil && at == nil ? "backup" : "such backup"
-            throw CommandFailure("\(archive.location): there is no \(wanted) of placement \(archive.placement)")
-        }
-        let (manifest, file) = try await archive.manifest(id)
-        return (manifest, file, ids.filter { $0 > id })
-    }
-}
-
-/// Where a command finds backups.
-struct BackupSource: ParsableArguments {
-    @OptionGroup var placement: BackupPlacement
-
-    @Option(help: .location("Where the backups are"), transform: ObjectLocation.init(argument:))
-    var from: ObjectLocation
-
-    func use<Result>(_ body: (BackupArchive) async throws -> Result) async throws -> Result {
-        try await BackupArchive.using(from, placement: placement.name, body)
-    }
-}
-
-/// A placement whose name becomes a part of paths.
-struct BackupPlacement: ParsableArguments {
-    @Argument(help: ArgumentHelp("The placement.", valueName: "placement"))
-    var name: String
-
-    func validate() throws {
-        guard NameRules.isName(name) else { throw ValidationError("a placement's name is of a-z, 0-9 and '-'") }
-    }
-}
-
-extension ObjectLocation {
-    init(argument: String) throws {
-        do { try self.init(parsing: argument) } catch { throw ValidationError(error.description) }
-    }
-}
-
-extension ArgumentHelp {
-    static func location(_ what: String) -> ArgumentHelp {
-        ArgumentHelp("\(what): a directory, or s3://BUCKET/PREFIX?endpoint=URL&region=NAME.", valueName: "location")
+    /// Whether Object Lock, a legal hold or a bucket's retention policy protects the object. Amazon S3 says that with
+    /// the code of a missing right, so the server's message decides.
+    var isLock: Bool {
+        guard let code else { return false }
+        let answer = description.ranges(of: code).first.map { description[$0.lowerBound...] } ?? ""
+        let words = ["object lock", "objectlocked", "worm", "retention", "legal hold"]
+        return code == "InvalidRequest" || words.contains { answer.lowercased().contains($0) }
     }
 }

@@ -1,4 +1,3 @@
-import ArgumentParser
 import Backup
 import ClientAPI
 import FoundationEssentials
@@ -8,6 +7,8 @@ import ProgramSupport
 import SwiftProtobuf
 
 /// Carries the files of a backup from a node to an archive. All of it is ciphertext here.
+///
+/// The nodes hear of a backup only after its files were listed and read back, because that makes older shares due.
 struct BackupTransfer {
     struct Written: Encodable {
         let backup: String
@@ -17,12 +18,18 @@ struct BackupTransfer {
         let chunks: Int
         var chunksWritten = 0
         var bytesWritten = 0
+        /// False where the caller may only write at the shares' location.
+        var sharesReadBack = true
 
         var text: String {
             "backup \(backup): \(keys) keys up to entry \(index); \(chunksWritten) of \(chunks) chunks written, "
                 + "\(bytesWritten) bytes"
+                + (sharesReadBack ? "" : "; the shares were not read back, since their location is write-only")
         }
     }
+
+    /// How many manifests show whose location this is, and how far its history has come.
+    private static let sampledManifests = 256
 
     let client: FailoverClient
     let archive: BackupArchive
@@ -34,72 +41,179 @@ struct BackupTransfer {
         timeout = .seconds(Int64(options.seconds ?? 120))
     }
 
+    /// Opens both locations and makes one backup.
+    ///
+    /// - Parameter interval: that of a schedule in milliseconds, or zero. The nodes learn it before anything can fail,
+    ///   so that they complain about a schedule that never succeeds.
+    static func backUp(
+        _ placement: String, to location: ObjectLocation, shares: ObjectLocation, interval: Int64,
+        by client: FailoverClient, options: FederationOptions
+    ) async throws -> Written {
+        if interval > 0 {
+            do throws(ClientError) {
+                _ = try await client.backupSettings(of: placement, .declareBackupInterval) { $0.intervalMs = interval }
+            } catch {
+                guard error.code == .unsupported else { throw error }
+                Console.complain("warning: these nodes learn the interval only with the first backup that succeeds")
+            }
+        }
+        return try await BackupArchive.using(location, placement: placement) { archive in
+            try await BackupArchive.usingShares(shares, placement: placement) {
+                try await BackupTransfer(client, archive, options: options).create(shares: $0, interval: interval)
+            }
+        }
+    }
+
     /// Writes the chunks that the archive lacks, then the shares, and last the manifest. A turnover or the loss of the
     /// node ends an attempt, and the next one goes on from the chunks that are there.
     func create(shares: BackupArchive, interval: Int64) async throws -> Written {
+        let present = try await ownBackups()
         for _ in 0..<5 {
             do {
-                return try await attempt(shares: shares, interval: interval)
+                return try await attempt(after: present, shares: shares, interval: interval)
             } catch let error as ClientError where [.generationConflict, .unreachable].contains(error.code) {
                 try await Task.sleep(for: .seconds(1))
             }
         }
-        return try await attempt(shares: shares, interval: interval)
+        return try await attempt(after: present, shares: shares, interval: interval)
     }
 
-    private func attempt(shares: BackupArchive, interval: Int64) async throws -> Written {
+    private func attempt(after present: BackupCatalog, shares: BackupArchive, interval: Int64) async throws -> Written {
         var request = Claviger_V1_BeginBackupRequest()
         request.placement = archive.placement
-        (request.location, request.sharesLocation) = (archive.location.description, shares.location.description)
+        request.location = archive.location.description
+        request.sharesLocation = shares.location.description
+        request.manifestFormat = UInt32(BackupManifest.newestFormat)
         let begun: Claviger_V1_BackupSession = try await call(.beginBackup, request, node: nil)
         let manifest = try BackupManifest(file: Array(begun.manifest))
+        try check(BackupSummary(manifest), follows: present)
         var written = Written(
             backup: manifest.id, time: Timestamp.text(manifest.time), index: manifest.index, keys: manifest.keys,
             chunks: manifest.chunks.count)
+        var prunes = PruneWatch(archive, chunks: manifest.chunks)
+        _ = try await prunes.wait()
         // Chunks that are there are read, since a new backup must not stand on a damaged one.
-        for (number, name) in manifest.chunks.enumerated() where try await archive.chunk(name) == nil {
-            let ask = Claviger_V1_ChunkRequest.with { ($0.session, $0.number) = (begun.session, UInt32(number)) }
-            let chunk = Array((try await call(.readChunk, ask, node: begun.node) as Claviger_V1_ChunkResponse).chunk)
+        try await store(archive.lacking(manifest.chunks), of: manifest, from: begun, counting: &written)
+        for file in begun.shares {
+            if try await !store(share: Array(file), in: shares) { written.sharesReadBack = false }
+        }
+        try await store(manifest: Array(begun.manifest), as: manifest.id)
+
+        // A prune that reads the manifests from now on spares these chunks. An earlier one may have taken some.
+        let contested = try await prunes.wait()
+        let doubtful = Set(contested).union(try await unlisted(manifest.chunks))
+        if !doubtful.isEmpty {
+            try await store(archive.lacking(doubtful.sorted()), of: manifest, from: begun, counting: &written)
+            if let name = try await unlisted(manifest.chunks).first { throw notKept("chunk \(name)", at: archive) }
+        }
+        var end = Claviger_V1_FinishBackupRequest()
+        end.session = begun.session
+        end.intervalMs = interval
+        let _: Claviger_V1_ChunkResponse = try await call(.finishBackup, end, node: begun.node)
+        return written
+    }
+
+    // MARK: - What the location has
+
+    /// The latest of this federation's backups at the location. Throws if it has only another federation's.
+    private func ownBackups() async throws -> BackupCatalog {
+        let cluster = try await client.describeFederation().clusterID
+        var found = try await archive.catalog(latest: Self.sampledManifests)
+        guard let other = found.clusters.first(where: { $0 != cluster }) else { return found }
+        if !found.clusters.contains(cluster) { found = try await archive.catalog(latest: BackupArchive.mostManifests) }
+        let problem =
+            "\(archive.location) has backups of placement \(archive.placement) of another federation, cluster \(other)"
+        guard found.clusters.contains(cluster) else {
+            throw LastingFailure("\(problem): give each federation a --to of its own")
+        }
+        // They are mixed already, and refusing would only end backups that have worked until now.
+        Console.complain("warning: \(problem): give each federation a --to of its own")
+        return found.of(cluster: cluster)
+    }
+
+    /// A backup behind one that the location had before would never be chosen as the newest.
+    private func check(_ backup: BackupSummary, follows present: BackupCatalog) throws {
+        guard backup.generation != nil,
+            let ahead = present.backups.last(where: { $0.generation != nil && backup.sortsBefore($0) })
+        else { return }
+        throw LastingFailure(
+            "\(archive.location) has backup \(ahead.id) at \(ahead.place), and placement \(archive.placement) is only "
+                + "at \(backup.place): it was set up anew, or brought back without that backup. Restore that backup, "
+                + "or use another --to")
+    }
+
+    private func unlisted(_ chunks: [String]) async throws -> [String] {
+        let listed = try await archive.chunkSizes()
+        return chunks.filter { listed[$0] == nil }
+    }
+
+    // MARK: - Writing and reading back
+
+    private func store(
+        _ names: [String], of manifest: BackupManifest, from begun: Claviger_V1_BackupSession,
+        counting written: inout Written
+    ) async throws {
+        var wanted = Set(names)
+        for (number, name) in manifest.chunks.enumerated() where wanted.remove(name) != nil {
+            var request = Claviger_V1_ChunkRequest()
+            request.session = begun.session
+            request.number = UInt32(number)
+            let answer: Claviger_V1_ChunkResponse = try await call(.readChunk, request, node: begun.node)
+            let chunk = Array(answer.chunk)
             guard BackupCipher.name(of: chunk) == name else {
                 throw CommandFailure("node \(begun.node) sent a chunk that its manifest does not have")
             }
-            try await archive.put(chunk: chunk, as: name)
+            try await archive.store.put(chunk, as: archive.path(ofChunk: name))
+            guard try await archive.chunk(name) != nil else { throw notKept("chunk \(name)", at: archive) }
             written.chunksWritten += 1
             written.bytesWritten += chunk.count
         }
-        for file in begun.shares.map(Array.init) { try await shares.store.put(file, as: EpochShare(file: file).name) }
-        try await archive.put(manifest: Array(begun.manifest), as: manifest.id)
-        let end = Claviger_V1_FinishBackupRequest.with { ($0.session, $0.intervalMs) = (begun.session, interval) }
-        let _: Claviger_V1_ChunkResponse = try await call(.finishBackup, end, node: begun.node)
-        return written
+    }
+
+    /// Returns false if the location does not let this caller read the share back.
+    private func store(share file: [UInt8], in shares: BackupArchive) async throws -> Bool {
+        let share = try EpochShare(file: file)
+        try await shares.store.put(file, as: share.name)
+        let stored: [UInt8]?
+        do throws(ObjectStoreError) {
+            stored = try await shares.store.get(share.name, limit: EpochShare.sizeLimit)
+        } catch {
+            guard error.isDenial else { throw error }
+            return false
+        }
+        // A backup at the same time writes the same share in other bytes.
+        guard let stored, (try? EpochShare(file: stored))?.name == share.name else {
+            throw notKept("a share of epoch \(share.label.epoch.number)", at: shares)
+        }
+        return true
+    }
+
+    private func store(manifest file: [UInt8], as id: String) async throws {
+        guard try await archive.file(ofManifest: id) == nil else {
+            // A clock that was set back gives a date twice. The next attempt has another.
+            throw ClientError(.generationConflict, "\(archive.location) already has another backup \(id)")
+        }
+        try await archive.store.put(file, as: archive.path(ofManifest: id))
+        guard try await archive.file(ofManifest: id) == file,
+            try await archive.listing().contains(where: { $0.id == id })
+        else { throw notKept("the manifest of backup \(id)", at: archive) }
+    }
+
+    private func notKept(_ what: String, at place: BackupArchive) -> LastingFailure {
+        LastingFailure(
+            "\(place.location) accepted \(what), but does not list it or give it back. The backup does not count: "
+                + "check that the location is a bucket or a directory, and that no proxy answers for it")
     }
 
     private func call<Response: Message>(
         _ method: BackupMethod, _ request: some Message, node: String?
     ) async throws -> Response {
-        try await client.call(method, request, node: node, placement: archive.placement, timeout: timeout)
-    }
-}
-
-/// Repeats work on a schedule, in the foreground.
-enum Schedule {
-    /// Runs until a signal ends the program. What fails is said, and tried again within a minute.
-    static func run(every period: PeriodArgument, _ work: () async throws -> Void) async throws -> Never {
-        while true {
-            var next = ContinuousClock.now + .milliseconds(period.milliseconds)
-            do {
-                try await work()
-            } catch {
-                Console.complain("claviger: \(error)")
-                next = min(next, .now + .seconds(60))
-            }
-            try await Task.sleep(until: next)
-        }
-    }
-
-    static func check(_ period: PeriodArgument?) throws {
-        guard period.map({ (60_000...366 * 86_400_000).contains($0.milliseconds) }) ?? true else {
-            throw ValidationError("--every: the time is not from 1m to 366d")
+        do throws(ClientError) {
+            return try await client.call(method, request, node: node, placement: archive.placement, timeout: timeout)
+        } catch {
+            // The node has lost the session, as in a restart. Another attempt begins a new one.
+            guard error.code == .keyNotFound, node != nil else { throw error }
+            throw ClientError(.generationConflict, error.message)
         }
     }
 }

@@ -10,11 +10,15 @@ import Verification
 struct RestoreDrill: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore", abstract: "Restores a backup into a scratch copy on a holder, and opens every version.",
-        discussion: "Without --share the holder uses its own epoch keys, which it has until their turnover.")
+        discussion: """
+            Without --share the holder uses its own epoch keys, which it has until their turnover. The custodians' \
+            shares are then counted at their location, and not opened.
+            """)
 
     @OptionGroup var federation: FederationOptions
     @OptionGroup var choice: BackupChoice
     @OptionGroup var released: ReleasedShares
+    @OptionGroup var shareCheck: ShareCheck
 
     @Option(help: ArgumentHelp("Repeats the drill until it is stopped, as 24h.", valueName: "time"))
     var every: PeriodArgument?
@@ -30,30 +34,46 @@ struct RestoreDrill: AsyncParsableCommand {
     }
 
     private func once() async throws {
-        let (started, began) = (Date().timeIntervalSince1970, ContinuousClock.now)
-        var outcome: RestoreOutcome?
-        let export = {
-            guard let metrics else { return }
-            let text = DrillMetrics.text(restoreOf: choice.source.placement.name, started: started, outcome)
-            try PrivateFile.write(text, to: metrics, mode: 0o644, replacing: true)
-        }
+        let started = Date().timeIntervalSince1970
+        let result: (outcome: RestoreOutcome, shares: String)
         do {
-            outcome = try await choice.source.use { archive in
-                let (manifest, file, _) = try await choice.choose(in: archive)
-                let versions = try await federation.use {
-                    try await RestoreTransfer($0, archive, options: federation)
-                        .restore(file, shares: released.read(), node: released.node, isRehearsal: true)
-                }
-                return RestoreOutcome(
-                    backup: manifest.id, keys: manifest.keys, versions: versions,
-                    recoverySeconds: ((ContinuousClock.now - began) / .milliseconds(1)).rounded() / 1000,
-                    dataLossSeconds: max(0, (started * 1000).rounded() - Double(manifest.time)) / 1000)
+            result = try await federation.use { client in
+                try await choice.source.use { try await rehearse(from: $0, by: client, started: started) }
             }
         } catch {
-            try export()
+            // The drill's own error matters more than a file that cannot be written.
+            try? export(nil, started: started)
             throw error
         }
-        try export()
-        try federation.output.item(outcome, text: outcome?.text ?? "")
+        try export(result.outcome, started: started)
+        try federation.output.item(result.outcome, text: "\(result.outcome.text); \(result.shares)")
+    }
+
+    /// Also returns what is known of the custodians' shares, in words.
+    private func rehearse(
+        from archive: BackupArchive, by client: FailoverClient, started: Double
+    ) async throws -> (outcome: RestoreOutcome, shares: String) {
+        let began = ContinuousClock.now
+        let cluster = try await client.describeFederation().clusterID
+        let (manifest, file, _) = try await choice.choose(in: archive, ofCluster: cluster)
+        let versions = try await RestoreTransfer(client, archive, options: federation)
+            .restore(file, shares: released.read(), node: released.node, isRehearsal: true)
+        let seconds = ((ContinuousClock.now - began) / .milliseconds(1)).rounded() / 1000
+        if manifest.time > BackupArchive.now + BackupCatalog.clockTolerance {
+            Console.complain("warning: backup \(manifest.id) is dated in the future, so its age (RPO) is not known")
+        }
+        let areSharesTried = !released.share.isEmpty
+        let counted = areSharesTried && shareCheck.shares == nil ? nil : try await shareCheck.run(for: manifest)
+        let outcome = RestoreOutcome(
+            backup: manifest.id, keys: manifest.keys, versions: versions, recoverySeconds: seconds,
+            dataLossSeconds: max(0, (started * 1000).rounded() - Double(manifest.time)) / 1000,
+            sharesChecked: areSharesTried || counted?.found != nil)
+        return (outcome, counted?.text ?? "the released shares open it")
+    }
+
+    private func export(_ outcome: RestoreOutcome?, started: Double) throws {
+        guard let metrics else { return }
+        let text = DrillMetrics.text(restoreOf: choice.source.placement.name, started: started, outcome)
+        try PrivateFile.write(text, to: metrics, mode: 0o644, replacing: true)
     }
 }

@@ -1,0 +1,79 @@
+import ArgumentParser
+import Backup
+import ObjectStorage
+import Sovereignty
+
+/// Which backup a command reads.
+struct BackupChoice: ParsableArguments {
+    @OptionGroup var source: BackupSource
+
+    @Option(help: ArgumentHelp("The backup, as `backup list` names it; the newest if absent.", valueName: "id"))
+    var backup: String?
+
+    @Option(help: ArgumentHelp("The newest backup up to this time, as 2031-05-01T12:00:00Z.", valueName: "time"))
+    var at: DateArgument?
+
+    func validate() throws {
+        guard backup == nil || at == nil else { throw ValidationError("give at most one of --backup and --at") }
+    }
+
+    /// The newest is the one that is furthest in history. Where that cannot be told, only `--backup` chooses.
+    ///
+    /// - Parameter cluster: the id of the federation whose backups count. Without it, backups of two are an error.
+    /// - Returns: also the backups that are later, or may be.
+    func choose(
+        in archive: BackupArchive, ofCluster cluster: String? = nil
+    ) async throws -> (manifest: BackupManifest, file: [UInt8], later: [String]) {
+        if let id = backup?.uppercased() {
+            let (manifest, file) = try await archive.manifest(id)
+            let others = try await archive.catalog(latest: BackupArchive.mostManifests)
+            let all = others.backups.filter { $0.id != id } + [BackupSummary(manifest)]
+            return (manifest, file, BackupCatalog(all, damaged: others.damaged).ids(after: id))
+        }
+        let catalog = try await archive.catalog()
+        let bound = at.map { max(0, $0.milliseconds + 999) }
+        guard let newest = try archive.newest(in: catalog, ofCluster: cluster, upTo: bound) else {
+            let wanted = at == nil ? "backup" : "such backup"
+            throw CommandFailure("\(archive.location): there is no \(wanted) of placement \(archive.placement)")
+        }
+        let (manifest, file) = try await archive.manifest(newest.id)
+        return (manifest, file, at == nil ? [] : catalog.ids(after: newest.id))
+    }
+}
+
+/// Where a command finds backups.
+struct BackupSource: ParsableArguments {
+    @OptionGroup var placement: BackupPlacement
+
+    @Option(help: .location("Where the backups are"), transform: ObjectLocation.init(argument:))
+    var from: ObjectLocation
+
+    func use<Result>(_ body: (BackupArchive) async throws -> Result) async throws -> Result {
+        try await BackupArchive.using(from, placement: placement.name, body)
+    }
+}
+
+/// A placement whose name becomes a part of paths.
+struct BackupPlacement: ParsableArguments {
+    @Argument(help: ArgumentHelp("The placement.", valueName: "placement"))
+    var name: String
+
+    func validate() throws {
+        guard NameRules.isName(name) else { throw ValidationError("a placement's name is of a-z, 0-9 and '-'") }
+    }
+}
+
+extension ObjectLocation {
+    init(argument: String) throws {
+        do { try self.init(parsing: argument) } catch { throw ValidationError(error.description) }
+    }
+
+    /// Whether neither location is the other, or lies below it.
+    func isApart(from other: ObjectLocation) -> Bool { !contains(other) && !other.contains(self) }
+}
+
+extension ArgumentHelp {
+    static func location(_ what: String) -> ArgumentHelp {
+        ArgumentHelp("\(what): a directory, or s3://BUCKET/PREFIX?endpoint=URL&region=NAME.", valueName: "location")
+    }
+}

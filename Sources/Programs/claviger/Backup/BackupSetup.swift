@@ -1,0 +1,147 @@
+import Files
+import Glibc
+import ObjectStorage
+import Sovereignty
+import YAMLGuard
+
+/// How a placement is to be backed up: the answers of the dialogue of `backup init`, or its file.
+struct BackupSetup {
+    struct Custodian {
+        let principal: String
+        let path: String
+        let publicKey: [UInt8]
+
+        /// Throws unless the principal is one SPIFFE ID, the file has a custodian's public key, and both are new.
+        init(_ principal: String, path: String, beside others: [Custodian]) throws {
+            guard principal.hasPrefix("spiffe://"), NameRules.isPrintable(principal, 10...2048),
+                !principal.contains("*"), !principal.contains(" ")
+            else { throw CommandFailure("this is no SPIFFE ID, as spiffe://keys.example/operator/ann") }
+            let publicKey = try CustodianKey.publicKey(path: path)
+            guard !others.contains(where: { $0.principal == principal || $0.publicKey == publicKey }) else {
+                throw CommandFailure("each custodian needs a name and a key of their own")
+            }
+            self.principal = principal
+            self.path = path
+            self.publicKey = publicKey
+        }
+    }
+
+    /// A location, and the laws that have power over it.
+    struct Destination {
+        let location: ObjectLocation
+        let jurisdictions: [String]
+    }
+
+    static let custodianCounts = 2...16
+    private static let sizeLimit = 64 << 10
+
+    /// Empty to keep those that the placement has.
+    var custodians: [Custodian] = []
+    var required = 0
+    var backups: Destination
+    var shares: Destination
+    /// Nil to keep the placement's.
+    var retention: PeriodArgument?
+    /// Nil for no schedule.
+    var every: PeriodArgument?
+
+    // MARK: - Values
+
+    static func retention(_ text: String) throws -> PeriodArgument {
+        guard let period = PeriodArgument(argument: text) else {
+            throw CommandFailure("this is no time, as 30d or 12h")
+        }
+        return period
+    }
+
+    static func interval(_ text: String) throws -> PeriodArgument {
+        guard let period = PeriodArgument(argument: text), Schedule.intervals.contains(period.milliseconds) else {
+            throw CommandFailure("this is no time from 1m to 366d, as 1h")
+        }
+        return period
+    }
+
+    static func jurisdictions(_ tags: [String]) throws -> [String] {
+        guard !tags.isEmpty, tags.allSatisfy(NameRules.isJurisdiction) else {
+            throw CommandFailure("name one or more jurisdictions as the topology does, such as EU")
+        }
+        return Set(tags).sorted()
+    }
+
+    static func checkApart(_ shares: ObjectLocation, from backups: ObjectLocation) throws {
+        guard shares.isApart(from: backups) else {
+            throw CommandFailure("shares must be apart from backups: shares are wiped, and copies of backups are not")
+        }
+    }
+}
+
+// MARK: - The file
+
+extension BackupSetup {
+    /// Relative paths begin at the file's directory, so that it means the same wherever it is used.
+    init(file path: String) throws {
+        let text = try TextFile.read(path, limit: Self.sizeLimit, droppingMark: true)
+        let fields = try YAMLValue(parsing: text, source: path)
+            .fields("custodians", "required", "backups", "shares", "retention", "every")
+        let folder = path.lastIndex(of: "/").map { String(path[...$0]) } ?? ""
+        let resolved = { (text: String) in text.hasPrefix("/") || text.contains("://") ? text : folder + text }
+        let backups = try Self.destination(fields.required("backups"), resolved)
+        let shares = try Self.destination(fields.required("shares"), resolved)
+        try Self.read(fields.required("shares")) { _ in try Self.checkApart(shares.location, from: backups.location) }
+        self.init(backups: backups, shares: shares)
+        retention = try fields.optional("retention").map { try Self.read($0) { try Self.retention($0.text()) } }
+        every = try fields.optional("every").map { try Self.read($0) { try Self.interval($0.text()) } }
+        guard let list = fields.optional("custodians") else {
+            if let value = fields.optional("required") { throw value.error("needs 'custodians' beside it") }
+            return
+        }
+        for item in try list.items() {
+            let member = try item.fields("principal", "publicKey")
+            let principal = try member.required("principal").text()
+            let key = resolved(try member.required("publicKey").text())
+            let others = custodians
+            custodians.append(try Self.read(item) { _ in try Custodian(principal, path: key, beside: others) })
+        }
+        guard Self.custodianCounts.contains(custodians.count) else { throw list.error("must have 2 to 16 custodians") }
+        required = try fields.required("required").integer(in: 2...custodians.count)
+    }
+
+    /// The text of a file that says the same.
+    var document: String {
+        var lines: [String] = []
+        if !custodians.isEmpty {
+            lines.append("custodians:")
+            lines += custodians.map {
+                "  - {principal: \(Self.quoted($0.principal)), publicKey: \(Self.quoted(Self.absolute($0.path)))}"
+            }
+            lines.append("required: \(required)")
+        }
+        for (name, place) in [("backups", backups), ("shares", shares)] {
+            let tags = place.jurisdictions.map(Self.quoted).joined(separator: ", ")
+            lines.append("\(name): {location: \(Self.quoted(place.location.description)), jurisdictions: [\(tags)]}")
+        }
+        if let retention { lines.append("retention: \(retention)") }
+        if let every { lines.append("every: \(every)") }
+        return lines.joined(separator: "\n") + "\n"
+    }
+
+    private static func destination(_ value: YAMLValue, _ resolved: (String) -> String) throws -> Destination {
+        let fields = try value.fields("location", "jurisdictions")
+        return Destination(
+            location: try read(fields.required("location")) { try ObjectLocation(parsing: resolved($0.text())) },
+            jurisdictions: try read(fields.required("jurisdictions")) { try jurisdictions($0.texts()) })
+    }
+
+    /// Gives a failure the line and the path of the value.
+    private static func read<Value>(_ value: YAMLValue, _ parse: (YAMLValue) throws -> Value) throws -> Value {
+        do { return try parse(value) } catch { throw error as? DocumentError ?? value.error("\(error)") }
+    }
+
+    private static func quoted(_ text: String) -> String { "'\(text.replacing("'", with: "''"))'" }
+
+    private static func absolute(_ path: String) -> String {
+        guard let real = realpath(path, nil) else { return path }
+        defer { free(real) }
+        return String(cString: real)
+    }
+}

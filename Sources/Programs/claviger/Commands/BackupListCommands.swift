@@ -1,0 +1,98 @@
+import ArgumentParser
+import Backup
+import ProgramSupport
+
+/// The commands of `claviger backup` that read a location and ask no node.
+extension BackupCommand {
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Lists the backups at a location in the order of their history, the newest last. Asks no node.")
+
+        private struct Row: Encodable {
+            let backup: String
+            @Nullable var time: String?
+            @Nullable var keys: Int?
+            var epochs: [UInt32] = []
+            @Nullable var cluster: String?
+            @Nullable var generation: UInt64?
+            @Nullable var term: UInt64?
+            @Nullable var index: UInt64?
+            @Nullable var problem: String?
+
+            init(_ summary: BackupSummary) {
+                backup = summary.id
+                time = Timestamp.text(summary.time)
+                keys = summary.keys
+                epochs = summary.epochs.map(\.number)
+                cluster = summary.cluster
+                generation = summary.generation
+                term = summary.term
+                index = summary.index
+            }
+
+            init(_ damage: BackupCatalog.Damage) {
+                backup = damage.id
+                problem = "backup \(damage.id): \(damage.problem)"
+            }
+        }
+
+        @OptionGroup var federation: FederationOptions
+        @OptionGroup var source: BackupSource
+
+        func run() async throws {
+            let catalog = try await source.use { try await $0.catalog() }
+            let number = { @Sendable (value: UInt64?) in value.map { "\($0)" } ?? "-" }
+            var columns: [Column<Row>] = [
+                Column("backup") { $0.backup }, Column("time") { $0.time ?? "-" },
+                Column("keys") { $0.keys.map { "\($0)" } ?? "-" },
+                Column("epochs") { $0.epochs.map { "\($0)" }.joined(separator: ",").unlessEmpty ?? "-" },
+                Column("generation") { number($0.generation) }, Column("term") { number($0.term) },
+                Column("index") { number($0.index) },
+            ]
+            if catalog.clusters.count > 1 { columns.append(Column("cluster") { $0.cluster ?? "-" }) }
+            columns.append(Column("problem") { $0.problem ?? "" })
+            try federation.output.list(catalog.damaged.map { Row($0) } + catalog.backups.map { Row($0) }, columns)
+            do throws(BackupError) {
+                _ = try catalog.newest(now: BackupArchive.now)
+            } catch {
+                Console.complain("warning: \(source.from): \(error)")
+            }
+        }
+    }
+
+    struct Verify: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Checks that every file of a backup is undamaged, and that enough shares exist. Asks no node.",
+            discussion: "That the keys in it open is shown by `claviger drill restore`.")
+
+        private struct Result: Encodable {
+            let backup: String
+            let sharesChecked: Bool
+            @Nullable var shares: Int?
+        }
+
+        @OptionGroup var federation: FederationOptions
+        @OptionGroup var choice: BackupChoice
+        @OptionGroup var shareCheck: ShareCheck
+
+        func run() async throws {
+            let manifest = try await choice.source.use { archive in
+                let manifest = try await choice.choose(in: archive).manifest
+                try await Self.checkChunks(of: manifest, in: archive)
+                return manifest
+            }
+            let shares = try await shareCheck.run(for: manifest)
+            try federation.output.item(
+                Result(backup: manifest.id, sharesChecked: shares.found != nil, shares: shares.found),
+                text: "backup \(manifest.id): all \(manifest.chunks.count) chunks are whole; \(shares.text)")
+        }
+
+        static func checkChunks(of manifest: BackupManifest, in archive: BackupArchive) async throws {
+            let bad = try await archive.lacking(manifest.chunks)
+            guard let first = manifest.chunks.first(where: Set(bad).contains) else { return }
+            throw CommandFailure(
+                "backup \(manifest.id): \(bad.count) of \(manifest.chunks.count) chunks are missing or damaged, the "
+                    + "first is \(first)")
+        }
+    }
+}
