@@ -2,8 +2,11 @@
 ///
 /// A placement dates its shares by the clocks of its nodes, and one of those may have been wrong. So an earlier date
 /// alone makes no share due. The numbers of the epochs must agree, or else the order in which the location received the
-/// files: numbers begin anew after a restore.
+/// files: numbers begin anew after a restore. From feature level 5 on, the placement says itself which are needed.
 package struct ShareSchedule: Sendable {
+    /// Where the shares stand by the placement's history, which no clock can upset.
+    package enum Standing: Hashable, Sendable { case superseded, newest, unfinished }
+
     /// The shares of one epoch key, as the placement lists them. Times are milliseconds since 1970.
     package struct Entry: Hashable, Sendable {
         package let epoch: UInt32
@@ -13,6 +16,8 @@ package struct ShareSchedule: Sendable {
         package let wipeAfter: Int64
         /// The custodians who have not confirmed a wipe.
         package let heldBy: [String]
+        /// Nil where the placement orders its backups by date only.
+        package var standing: Standing?
 
         package init(epoch: UInt32, checkValue: String, lastBackup: Int64, wipeAfter: Int64, heldBy: [String]) {
             self.epoch = epoch
@@ -63,6 +68,7 @@ package struct ShareSchedule: Sendable {
 
     /// Whether only a backup that has not finished has issued these shares. It may not have written them.
     package func isUnfinished(_ entry: Entry) -> Bool {
+        if let standing = entry.standing { return standing == .unfinished }
         guard lastBackup > 0 else { return true }
         return isExact && entry.lastBackup > lastBackup && references.allSatisfy { $0.epoch < entry.epoch }
     }
@@ -73,7 +79,8 @@ package struct ShareSchedule: Sendable {
     }
 
     private func isSuperseded(_ entry: Entry) -> Bool {
-        entry.lastBackup < lastBackup && !references.isEmpty && references.allSatisfy { precedes(entry, $0) }
+        if let standing = entry.standing { return standing == .superseded }
+        return entry.lastBackup < lastBackup && !references.isEmpty && references.allSatisfy { precedes(entry, $0) }
     }
 
     private func precedes(_ entry: Entry, _ reference: Entry) -> Bool {

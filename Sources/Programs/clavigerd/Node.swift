@@ -77,7 +77,7 @@ final class Node: Sendable {
                 drainFlag.set()
                 kill(getpid(), SIGTERM)
             }, isolation: isolation)
-        backups = NodeBackups(on: resources, federation: federation)
+        backups = NodeBackups(settings, on: resources, federation: federation)
         auditing = try NodeAudit(settings, on: resources, keys: keys, metrics: metrics, logger: logger)
         compliance = try NodeCompliance(settings, on: resources, keys: keys, metrics: metrics, logger: logger)
         loops = MultiThreadedEventLoopGroup(numberOfThreads: settings.threads.eventLoops)

@@ -5,14 +5,17 @@ import UnaryGRPC
 /// The parts of a node that make and restore backups, and recover groups.
 struct NodeBackups: Sendable {
     private let federation: FederationService
+    private let admission: CertificateAdmission
     private let backups: BackupService
     private let restores: RestoreService
     private let recovery: RecoveryService
 
-    init(on resources: NodeResources, federation: FederationService) {
+    init(_ settings: NodeSettings, on resources: NodeResources, federation: FederationService) {
         self.federation = federation
-        backups = BackupService(service: federation.service)
-        restores = RestoreService(service: federation.service, keys: resources.nodeKeys)
+        admission = resources.admission
+        backups = BackupService(
+            service: federation.service, federation: FederationBackup(federation: federation, file: settings.topology))
+        restores = RestoreService(federation: federation, keys: resources.nodeKeys)
         recovery = RecoveryService(federation: federation)
     }
 
@@ -24,7 +27,8 @@ struct NodeBackups: Sendable {
         let keys = federation.service
         return [
             AsyncUnaryAdapter(BackupHandler(service: keys, backups: backups, metrics: metrics), limit: 16),
-            AsyncUnaryAdapter(RestoreHandler(service: keys, restores: restores, metrics: metrics), limit: 16),
+            AsyncUnaryAdapter(
+                RestoreHandler(service: keys, restores: restores, admission: admission, metrics: metrics), limit: 16),
             AsyncUnaryAdapter(RecoveryHandler(recovery: recovery, metrics: metrics), limit: 16),
         ]
     }

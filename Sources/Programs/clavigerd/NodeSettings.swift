@@ -54,7 +54,10 @@ struct NodeSettings: Sendable {
     }
 
     /// What an operator does about a disk whose content can no longer be trusted.
-    var recovery: String { "stop the node, remove \(storePath), start it, and run `claviger node rejoin \(node.name)`" }
+    var recovery: String {
+        "if `claviger doctor` finds a majority in all its groups, stop the node, remove \(storePath), start it, and run "
+            + "`claviger node rejoin \(node.name)`"
+    }
 
     var storePath: String { "\(data)/store" }
     var auditPath: String { "\(data)/audit" }

@@ -76,6 +76,8 @@ package struct PlacementState: Sendable {
         }
         // Custodians are people: they have a day.
         for escrow in escrows where escrow.wipeAfter > 0 && escrow.wipeAfter < now - Milliseconds.day {
+            // The shares of the newest backup stay, however old it is.
+            if backup.newest?.epochKeys.contains(escrow.checkValue) == true { continue }
             for share in escrow.shares where share.confirmedAt == nil {
                 found.add(.sharesNotWiped, "epoch \(escrow.epoch) at \(share.custodian)")
             }

@@ -175,7 +175,7 @@ extension ApprovalGate {
 
     // MARK: - Parts
 
-    private static func describe(_ statement: PolicyStatement) -> String {
+    fileprivate static func describe(_ statement: PolicyStatement) -> String {
         let keys = statement.keys
         var text = "\(statement.id): \(statement.effect.rawValue) \(list(statement.actions.map(\.rawValue)))"
         text += " to \(list(statement.principals.map(\.text)))"
@@ -236,4 +236,9 @@ extension ApprovalGate {
         let time = [second / 3600, second / 60 % 60, second % 60].map(two).joined(separator: ":")
         return "\(year)-\(two(month))-\(two(day + 1))T\(time)Z"
     }
+}
+
+extension PolicyStatement {
+    /// The statement in one line, as approvers read it.
+    package var line: String { ApprovalGate.describe(self) }
 }

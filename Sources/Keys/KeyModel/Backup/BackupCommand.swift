@@ -5,7 +5,8 @@ package enum BackupCommand: Hashable, Sendable {
     case setDestination(String, jurisdictions: [String])
     /// Stands in the log before a share leaves a node, so that no receipt misses one.
     case issueShares([EpochNumber], custodians: [String], locations: [String])
-    /// A backup is whole at its destination. `interval` is that of a schedule, or zero.
+    /// A backup is whole at its destination. `interval` is that of a schedule, or zero. From feature level
+    /// `safeRestores` on, one that was issued at zero only sets the interval, and zero withdraws it.
     case completeBackup(issuedAt: Int64, interval: Int64)
     case confirmWipe(checkValue: [UInt8], custodian: String)
     /// Closes a placement without keys to all but the items of this backup.

@@ -81,7 +81,7 @@ package struct ShareWipe: Hashable, Sendable {
     package var confirmedAt: Int64?
     /// The operator who vouched for it; empty where the custodian spoke.
     package var attestedBy = ""
-    /// When the custodian last looked for the share since it was written, in milliseconds since 1970; zero for never.
+    /// When the custodian last looked for the share, in milliseconds since 1970; zero for never.
     package var checkedAt: Int64 = 0
     /// Whether it was missing or damaged then.
     package var isMissing = false

@@ -22,6 +22,8 @@ extension KeyStateMachine {
             for epoch in epochs.compactMap({ table.epoch($0) }) {
                 issueShares(of: epoch, to: settings.custodians, at: locations, now: now, in: &table)
             }
+        case .completeBackup(0, let interval) where table.featureLevel() >= FeatureLevel.safeRestores:
+            settings.interval = interval
         case .completeBackup(let issuedAt, let interval):
             settings.lastBackupAt = max(min(settings.lastBackupAt, now), min(issuedAt, now))
             if interval > 0 { settings.interval = interval }
@@ -39,6 +41,7 @@ extension KeyStateMachine {
         case .restoration(let step): return try apply(step, gate, now: now, in: &table)
         case .recordBackup(let backup, let issuedAt, let interval):
             if interval > 0 { settings.interval = interval }
+            forgetMissingShares(of: backup.epochKeys, in: &table)
             guard settings.newest.map({ $0.position <= backup.position }) ?? true else { break }
             settings.newest = backup
             settings.lastBackupAt = max(0, min(issuedAt, now))
@@ -96,6 +99,18 @@ extension KeyStateMachine {
             try FeatureLevel.validate(FeatureLevel.safeRestores, inForce: table.featureLevel())
             try check(.completeBackup(issuedAt: issuedAt, interval: interval), in: &table)
         case .reportShares: try FeatureLevel.validate(FeatureLevel.safeRestores, inForce: table.featureLevel())
+        }
+    }
+
+    /// Only a whole backup has written its shares again.
+    private static func forgetMissingShares<Table: KeyTable>(of checkValues: [[UInt8]], in table: inout Table) {
+        for var escrow in checkValues.compactMap({ table.escrow($0) }) where escrow.shares.contains(where: \.isMissing)
+        {
+            for place in escrow.shares.indices where escrow.shares[place].isMissing {
+                escrow.shares[place].isMissing = false
+                escrow.shares[place].checkedAt = 0
+            }
+            table.put(escrow)
         }
     }
 
@@ -160,8 +175,15 @@ extension KeyStateMachine {
         escrow.locations = (escrow.locations.filter { !locations.contains($0) } + locations)
             .suffix(EpochEscrow.mostLocations)
         // A wipe that was confirmed says nothing of a share that is written again.
+        let before = escrow.shares
         escrow.shares.removeAll { share in custodians.contains { $0.principal == share.custodian } }
-        escrow.shares += custodians.map { ShareWipe(custodian: $0.principal) }
+        for custodian in custodians {
+            var share =
+                before.first { $0.custodian == custodian.principal } ?? ShareWipe(custodian: custodian.principal)
+            share.confirmedAt = nil
+            share.attestedBy = ""
+            escrow.shares.append(share)
+        }
         table.put(escrow)
     }
 }

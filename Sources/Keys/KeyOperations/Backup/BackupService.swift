@@ -23,17 +23,29 @@ package final class BackupService: Sendable {
         let epoch: EpochNumber
         let runs: BackupRuns
         let record: NewestBackup
-        /// Where each chunk comes from. Chunks are made again when asked for, so that none is kept.
+        /// The plaintexts of the first chunks.
+        var federation: [[UInt8]] = []
+        /// Where each further chunk comes from. Chunks are made again when asked for, so that none is kept.
         var places: [(run: Int, part: Int)] = []
         var summary = ""
         var issuedAt: Int64 = 0
+
+        func plaintext(_ number: Int) -> [UInt8] {
+            guard number >= federation.count else { return federation[number] }
+            let place = places[number - federation.count]
+            return BackupChunks.encode(runs[place.run])[place.part]
+        }
     }
 
     private let service: KeyService
+    private let federation: FederationBackup
     private let sessions = Sessions<Source>()
     private let dates = BackupDates()
 
-    package init(service: KeyService) { self.service = service }
+    package init(service: KeyService, federation: FederationBackup) {
+        self.service = service
+        self.federation = federation
+    }
 
     /// Ends forgotten sessions until cancelled.
     package func run() async { await repeatUntilCancelled(every: .seconds(60)) { sessions.closeIdle() } }
@@ -70,16 +82,10 @@ package final class BackupService: Sendable {
                 runtime: runtime, epoch: epochs[epochs.count - 1].number,
                 runs: BackupChunks.runs(of: image, issued: issued), record: Self.record(of: image, epochs: epochs))
             let cipher = BackupCipher(epochKey: keys[keys.count - 1])
-            for (run, items) in source.runs.enumerated() {
-                for (part, chunk) in BackupChunks.encode(items).enumerated() {
-                    manifest.chunks.append(BackupCipher.name(of: try cipher.seal(chunk)))
-                    source.places.append((run, part))
-                }
-                await Task.yield()
-            }
+            let caveat = try await list(&source, in: &manifest, under: cipher)
             let escrows = issued.escrows.filter { epochs.map(\.keyCheckValue).contains($0.checkValue) }
             source.issuedAt = escrows.map(\.lastBackupAt).min() ?? 0
-            source.summary = "backup \(manifest.id) is whole: \(manifest.keys) keys, at \(location)"
+            source.summary = "backup \(manifest.id) is whole: \(manifest.keys) keys, at \(location)\(caveat)"
             let plan = Plan(
                 session: try service.randomBytes(16), manifest: try manifest.sealed(by: cipher),
                 shares: try self.shares(of: keys, for: manifest, image: image, issued: issued))
@@ -88,20 +94,42 @@ package final class BackupService: Sendable {
         }
     }
 
+    /// Names all chunks in the manifest. Returns what the audit record is to say of the federation's part.
+    private func list(
+        _ source: inout Source, in manifest: inout BackupManifest, under cipher: BackupCipher
+    ) async throws -> String {
+        var caveat = ""
+        if manifest.format == 2 {
+            let part = await federation.chunks()
+            source.federation = part.plaintexts
+            manifest.federationChunks = part.plaintexts.count
+            manifest.chunks = try part.plaintexts.map { BackupCipher.name(of: try cipher.seal($0)) }
+            if !part.isConfirmed { caveat = "; no quorum has confirmed its revocations" }
+        }
+        for (run, items) in source.runs.enumerated() {
+            for (part, chunk) in BackupChunks.encode(items).enumerated() {
+                manifest.chunks.append(BackupCipher.name(of: try cipher.seal(chunk)))
+                source.places.append((run, part))
+            }
+            await Task.yield()
+        }
+        return caveat
+    }
+
     /// A chunk as it is stored, by its place in the manifest.
     package func chunk(_ number: Int, of session: [UInt8], in context: RequestContext) async throws(KMSError) -> [UInt8]
     {
         try await service.audited(.createBackup, in: context) { record in
             let source = try authorized(session, in: context, record: &record)
-            guard source.places.indices.contains(number) else {
-                throw KMSError(.invalidRequest, "the backup has \(source.places.count) chunks")
+            let count = source.federation.count + source.places.count
+            guard (0..<count).contains(number) else {
+                throw KMSError(.invalidRequest, "the backup has \(count) chunks")
             }
             // The key is not kept with the session, since it must go with its wipe.
             guard let key = try? service.materials.epochKey(source.epoch, at: source.runtime) else {
                 throw KMSError(.generationConflict, "the epoch has turned over meanwhile: try again")
             }
-            let place = source.places[number]
-            let chunk = try BackupCipher(epochKey: key).seal(BackupChunks.encode(source.runs[place.run])[place.part])
+            let chunk = try BackupCipher(epochKey: key).seal(source.plaintext(number))
             (record.effect, record.bytesOut) = ("chunk \(number)", UInt64(chunk.count))
             return chunk
         }

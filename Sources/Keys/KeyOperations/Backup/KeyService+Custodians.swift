@@ -71,10 +71,12 @@ extension KeyService {
     package func declareBackupInterval(
         _ interval: Int64, of placement: String, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> BackupStatus {
-        try await audited(.createBackup, in: context) { record in
-            let runtime = try await self.administered(placement, .createBackup, in: context, record: &record)
-            guard interval > 0 else { throw KMSError(.invalidRequest, "the interval of backups is missing") }
-            record.effect = "backups are expected every \(interval) ms"
+        // Withdrawing a schedule silences its alert, which the right to make backups must not allow.
+        let action: Action = interval == 0 ? .manageBackups : .createBackup
+        return try await audited(action, in: context) { record in
+            let runtime = try await self.administered(placement, action, in: context, record: &record)
+            if interval == 0 { try FeatureLevel.require(FeatureLevel.safeRestores, inForce: runtime.view.featureLevel) }
+            record.effect = interval == 0 ? "no backups are expected" : "backups are expected every \(interval) ms"
             if runtime.view.backupSettings.interval != interval {
                 let command = BackupCommand.completeBackup(issuedAt: 0, interval: interval)
                 _ = try await self.change(.backup(command), at: runtime, idempotencyKey, context, &record)

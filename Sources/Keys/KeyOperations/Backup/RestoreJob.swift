@@ -18,6 +18,7 @@ actor RestoreJob {
     private let service: KeyService
     /// With the key of its one epoch.
     private var scratch: (group: ScratchGroup, key: SharedSecret)?
+    private var federationBytes: [UInt8] = []
     private var next = 0
     private var isBusy = false
     private(set) var versions = 0
@@ -62,7 +63,13 @@ actor RestoreJob {
         if let scratch {
             for case .key(let key) in items.map(\.item) { try open(key, by: scratch.key) }
         }
+        federationBytes += try source.federationBytes(of: chunk, as: number)
         next += 1
+    }
+
+    /// Nil for a backup of format 1. Call once all chunks have come.
+    func federationImage() throws -> FederationImage? {
+        source.manifest.federationChunks ?? 0 > 0 ? try FederationImage(bytes: federationBytes) : nil
     }
 
     /// Throws unless every chunk has come and every key is there; ends a rehearsal.

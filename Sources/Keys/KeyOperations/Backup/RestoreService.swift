@@ -21,8 +21,14 @@ package struct RestoreOptions: Sendable {
     package var replaces = false
     /// The least number of restores that the placement's history counts afterwards.
     package var generation: UInt64 = 0
+    /// Subjects that the backup revokes and that are not to be revoked again.
+    package var skippedRevocations: [String] = []
+    let reach: RevocationReachOf
 
-    package init(_ mode: Mode) { self.mode = mode }
+    package init(_ mode: Mode, reach: @escaping RevocationReachOf) {
+        self.mode = mode
+        self.reach = reach
+    }
 
     /// A drill shows its caller nothing, so whoever may make backups may try them.
     var action: Action { mode == .drill ? .createBackup : .restoreBackup }
@@ -36,16 +42,26 @@ package struct StartedRestore: Sendable {
     package var missingApprovals: UInt32 = 0
 }
 
+/// What a caller is told at the end of a restore.
+package struct FinishedRestore: Sendable {
+    /// How many versions a rehearsal has opened.
+    package var versions: Int
+    /// Nil for a drill, and for a backup that has nothing of the federation.
+    package var federation: FederationRestorePlan?
+}
+
 /// Restores backups, and rehearses that. Shares come together here, inside the jurisdiction, and nowhere else.
 package final class RestoreService: Sendable {
     let service: KeyService
     let keys: NodeKeys
     let partialSessions = Sessions<PartialRestoreJob>()
     private let founder: GroupFounder
+    private let federation: FederationRestore
     private let sessions = Sessions<RestoreJob>()
 
-    package init(service: KeyService, keys: NodeKeys) {
-        self.service = service
+    package init(federation: FederationService, keys: NodeKeys) {
+        service = federation.service
+        self.federation = FederationRestore(federation: federation)
         self.keys = keys
         founder = GroupFounder(service: service)
     }
@@ -103,7 +119,7 @@ package final class RestoreService: Sendable {
         _ source: RestoreSource, _ options: RestoreOptions, at runtime: PlacementRuntime, in context: RequestContext
     ) async throws(KMSError) -> RestoreStart {
         let level = { self.service.directory.state.cluster?.featureLevel ?? 0 }
-        let needsStages = options.replaces || options.opening.firstStage != nil
+        let needsStages = options.replaces || options.opening.firstStage != nil || source.manifest.format > 1
         if needsStages, level() < FeatureLevel.safeRestores {
             try await service.confirmDirectoryForRecovery()
             try FeatureLevel.require(FeatureLevel.safeRestores, inForce: level())
@@ -127,20 +143,26 @@ package final class RestoreService: Sendable {
         }
     }
 
-    /// Lets the placement serve, or enter its next stage. Returns how many versions a rehearsal has opened.
-    package func finish(_ session: [UInt8], in context: RequestContext) async throws(KMSError) -> Int {
+    /// Lets the placement serve, or enter its next stage.
+    package func finish(_ session: [UInt8], in context: RequestContext) async throws(KMSError) -> FinishedRestore {
         try await continued(session, in: context) { job, record in
             try await job.checkWhole()
             let manifest = job.source.manifest
             let isReal = job.options.mode == .real
             record.effect = "backup \(manifest.id) \(isReal ? "restored" : "rehearsed"): \(manifest.keys) keys"
+            var finished = FinishedRestore(versions: await job.versions)
+            if let image = try await job.federationImage(), job.options.mode != .drill {
+                let plan = try await federation.plan(image, of: manifest.id, job.options, in: context)
+                if isReal { try await federation.carryOut(plan, of: manifest.id, at: job.runtime, in: context) }
+                finished.federation = plan
+            }
             if isReal {
                 let command: BackupCommand =
                     job.attempt.map { .restoration(.finish(job.options.opening, attempt: $0)) } ?? .finishRestore
                 _ = try await service.change(.backup(command), at: job.runtime, session, context, &record)
             }
             sessions.close(session)
-            return await job.versions
+            return finished
         }
     }
 

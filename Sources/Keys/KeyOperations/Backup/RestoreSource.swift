@@ -65,6 +65,11 @@ struct RestoreSource: Sendable {
         return number < manifest.federationChunks ?? 0 ? [] : try BackupChunks.decode(plaintext)
     }
 
+    /// The plaintext of a chunk that `items` has accepted, if it is one of the federation's.
+    func federationBytes(of chunk: [UInt8], as number: Int) throws -> [UInt8] {
+        number < manifest.federationChunks ?? 0 ? try cipher.open(chunk) : []
+    }
+
     /// Opens a tenant's key as the backup has it.
     func open(_ key: TenantKey, of tenant: TenantName) throws -> SharedSecret {
         try open(key, of: tenant, by: key.epoch.flatMap { epochKeys[$0] })

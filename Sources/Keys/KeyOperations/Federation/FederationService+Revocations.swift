@@ -17,6 +17,9 @@ package struct RevocationReach: Sendable {
     }
 }
 
+/// Gives the reach of a subject for one call.
+package typealias RevocationReachOf = @Sendable (String) -> RevocationReach
+
 extension FederationService {
     /// The list as a quorum confirms it.
     package func revocations(in context: RequestContext) async throws(KMSError) -> [Revocation] {
@@ -84,7 +87,7 @@ extension FederationService {
     }
 
     /// A directory without a quorum could never take the entry off again.
-    private func requireQuorum(without refused: [String]) async throws(KMSError) {
+    func requireQuorum(without refused: [String]) async throws(KMSError) {
         let voters = await members().voters
         let left = voters.compactMap { directory.node($0) }.filter { isReachable($0) && !refused.contains($0.name) }
         guard left.count > voters.count / 2 else {

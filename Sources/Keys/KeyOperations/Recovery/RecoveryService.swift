@@ -1,5 +1,6 @@
 import Audit
 import Cluster
+import KeyCrypto
 package import KeyModel
 import KeyReplication
 import Peering

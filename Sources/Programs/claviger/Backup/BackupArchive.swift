@@ -198,7 +198,7 @@ struct BackupArchive: Sendable {
     static func usingShares<Result>(
         _ location: ObjectLocation, placement: String, _ body: (BackupArchive) async throws -> Result
     ) async throws -> Result {
-        let store = try LastingFailure.wrapping { try location.open() }
+        let store = try LastingFailure.wrapping { try location.open(for: .shares) }
         return try await BackupArchive(store: store, location: location, placement: placement).closing(after: body)
     }
 

@@ -12,9 +12,11 @@ struct BackupComparison: Encodable {
     let text: String
 
     /// Reads the backups at `location`. Without one it looks in the directories of this host that the survivor names.
-    init(of placement: String, with survivor: LogEnd, at location: ObjectLocation?, known: [String]) async throws {
+    init(of placement: String, in cluster: String, with survivor: LogEnd, at location: ObjectLocation?, known: [String])
+        async throws
+    {
         if let location {
-            guard let manifest = try await Self.newest(of: placement, at: location) else {
+            guard let manifest = try await Self.newest(of: placement, in: cluster, at: location) else {
                 throw CommandFailure("\(location): there is no backup of placement \(placement)")
             }
             self.init(manifest, at: location, survivor)
@@ -22,7 +24,7 @@ struct BackupComparison: Encodable {
         }
         // Only an operator decides which servers get their credentials.
         for place in known.reversed().compactMap(ObjectLocation.init(directoryOfThisHost:)) {
-            guard let manifest = try? await Self.newest(of: placement, at: place) else { continue }
+            guard let manifest = try? await Self.newest(of: placement, in: cluster, at: place) else { continue }
             self.init(manifest, at: place, survivor)
             return
         }
@@ -52,10 +54,11 @@ struct BackupComparison: Encodable {
                 + "backup, recover with --hold, then run `claviger restore \(manifest.placement) --replace`")
     }
 
-    private static func newest(of placement: String, at location: ObjectLocation) async throws -> BackupManifest? {
-        try await BackupArchive.using(location, placement: placement) { archive in
-            guard let id = try await archive.ids().last else { return nil }
-            return try await archive.manifest(id).manifest
+    private static func newest(of placement: String, in cluster: String, at location: ObjectLocation) async throws
+        -> BackupManifest?
+    {
+        try await BackupArchive.using(location, placement: placement) {
+            try await $0.newest(ofCluster: cluster)?.manifest
         }
     }
 }

@@ -182,7 +182,7 @@ struct BackupTransfer {
             return false
         }
         // A backup at the same time writes the same share in other bytes.
-        guard let stored, (try? EpochShare(file: stored))?.name == share.name else {
+        guard let read = stored.flatMap({ try? EpochShare(file: $0) }), read.name == share.name, read.isWhole else {
             throw notKept("a share of epoch \(share.label.epoch.number)", at: shares)
         }
         return true

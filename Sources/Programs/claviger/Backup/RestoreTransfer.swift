@@ -26,15 +26,15 @@ struct RestoreTransfer {
         request.rehearsal = isRehearsal
         request.shares = try Self.files(of: shares, for: manifest)
         let begun: Claviger_V1_BackupSession = try await call(.beginRestore, request, node: node)
-        return try await write(manifest, to: begun.session, at: begun.node)
+        return try await write(manifest, to: begun.session, at: begun.node).versionsOpened
     }
 
     /// Restores a whole placement, or rehearses that with every check. Returns how many approvals a rehearsal found
-    /// missing, or nil where the node is too old for these checks.
+    /// missing, or nil where the node is too old for these checks, and the federation's part if the backup has one.
     @discardableResult
     func restore(
         _ file: [UInt8], shares: [EpochShare], node: String?, as options: Claviger_V1_StartRestoreRequest
-    ) async throws -> UInt32? {
+    ) async throws -> (missingApprovals: UInt32?, federation: FederationPart?) {
         let manifest = try BackupManifest(file: file)
         var request = options
         request.manifest = Data(file)
@@ -45,10 +45,11 @@ struct RestoreTransfer {
         } catch let error as ClientError where error.code == .unsupported {
             guard !options.redo, !options.hold, !options.replace else { throw error }
             try await restore(file, shares: shares, node: node, isRehearsal: options.rehearsal)
-            return nil
+            return (nil, nil)
         }
-        if !begun.session.isEmpty { try await write(manifest, to: begun.session, at: begun.node) }
-        return begun.missingApprovals
+        guard !begun.session.isEmpty else { return (begun.missingApprovals, nil) }
+        let result = try await write(manifest, to: begun.session, at: begun.node)
+        return (begun.missingApprovals, result.hasFederation ? FederationPart(result.federation) : nil)
     }
 
     /// Restores a tenant or a key, or rehearses that.
@@ -73,21 +74,13 @@ struct RestoreTransfer {
 
     /// One above the highest restore generation at the location, so that the next backup is the newest one there.
     func nextGeneration(after chosen: BackupManifest) async throws -> UInt64 {
-        var highest = chosen.generation ?? 0
-        for id in try await archive.ids() where id != chosen.id {
-            // A damaged manifest is of no backup that could be chosen. Other failures must not hide a generation.
-            do {
-                let other = try await archive.manifest(id).manifest
-                if other.cluster == chosen.cluster { highest = max(highest, other.generation ?? 0) }
-            } catch is CommandFailure {
-                continue
-            }
-        }
+        let highest = max(chosen.generation ?? 0, try await archive.highestGeneration(ofCluster: chosen.cluster))
         return highest == .max ? highest : highest + 1
     }
 
-    @discardableResult
-    private func write(_ manifest: BackupManifest, to session: Data, at node: String) async throws -> UInt64 {
+    private func write(_ manifest: BackupManifest, to session: Data, at node: String) async throws
+        -> Claviger_V1_RestoreResult
+    {
         for number in manifest.chunks.indices {
             var part = Claviger_V1_ChunkRequest()
             part.session = session
@@ -96,7 +89,7 @@ struct RestoreTransfer {
             let _: Claviger_V1_ChunkResponse = try await call(.writeChunk, part, node: node)
         }
         let end = Claviger_V1_FinishBackupRequest.with { $0.session = session }
-        return (try await call(.finishRestore, end, node: node) as Claviger_V1_RestoreResult).versionsOpened
+        return try await call(.finishRestore, end, node: node)
     }
 
     private func chunk(_ number: Int, of manifest: BackupManifest) async throws -> Data {

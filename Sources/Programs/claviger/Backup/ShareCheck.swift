@@ -71,7 +71,7 @@ struct ShareCheck: ParsableArguments {
         for (name, size) in try await store.list(prefix: manifest.placement + "/") {
             guard size <= EpochShare.sizeLimit, marks.contains(where: { name.contains($0) }),
                 let file = try await store.get(name, limit: EpochShare.sizeLimit),
-                let share = try? EpochShare(file: file), share.name == name
+                let share = try? EpochShare(file: file), share.name == name, share.isWhole
             else { continue }
             shares.append(share)
         }

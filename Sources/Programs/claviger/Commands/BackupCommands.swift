@@ -1,4 +1,5 @@
 import ArgumentParser
+import ClientAPI
 import ObjectStorage
 
 /// `claviger backup`
@@ -7,8 +8,22 @@ struct BackupCommand: ParsableCommand {
         commandName: "backup", abstract: "Makes, checks and prunes the backups of a placement.",
         subcommands: [
             Init.self, Custodians.self, Destination.self, Status.self, Create.self, Scheduled.self, List.self,
-            Verify.self, Prune.self,
+            Verify.self, Prune.self, Unschedule.self,
         ])
+
+    struct Unschedule: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Tells the nodes to expect no further backups, so that they stop complaining.")
+
+        @OptionGroup var federation: FederationOptions
+        @OptionGroup var placement: BackupPlacement
+
+        func run() async throws {
+            _ = try await federation.use { try await $0.backupSettings(of: placement.name, .declareBackupInterval) }
+            try federation.output.item(
+                ["placement": placement.name], text: "no backups of \(placement.name) are expected")
+        }
+    }
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(

@@ -140,6 +140,7 @@ extension CustodianCommand {
             let principal = try custodian.principal()
             return try await custodian.federation.use { client in
                 let shares = try await CustodianShares(of: principal, keys: [key], at: location, client: client)
+                try await shares.finding.report(of: location.placement, to: client)
                 var problems = shares.finding.problems(schedule: shares.schedule, files: shares.files)
                 if let current = shares.currentFingerprint, current != key.fingerprint {
                     problems.append("new shares of \(principal) are sealed to another key, \(current)")

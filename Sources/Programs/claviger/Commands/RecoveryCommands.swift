@@ -91,6 +91,11 @@ struct RecoverCommand: AsyncParsableCommand {
         guard plan.knowsOptions || !redo && !hold && fromFenced == nil else {
             throw CommandFailure("node \(best.node) runs an older program, which knows neither --redo nor --hold")
         }
+        if redo, directory {
+            call.revocations = records.lostRevocations(revoked: plan.revoked).compactMap(\.revokes)
+            // The node checks them as it would in the real run.
+            _ = try await send(call, to: best.node, client)
+        }
         let loss = try await loss(by: records, after: plan, best, client)
         var result = Result(
             survivors: plan.survivors.map {
@@ -101,7 +106,8 @@ struct RecoverCommand: AsyncParsableCommand {
         if !directory {
             let end = LogEnd(generation: plan.generation, term: best.lastTerm, index: best.lastIndex)
             result.newestBackup = try await BackupComparison(
-                of: call.placement, with: end, at: backups, known: plan.backupLocations)
+                of: call.placement, in: client.describeFederation().clusterID, with: end, at: backups,
+                known: plan.backupLocations)
         }
         if let request, !plan.request.isEmpty {
             try PrivateFile.write(plan.request, to: request, mode: 0o644, replacing: true)
@@ -115,9 +121,7 @@ struct RecoverCommand: AsyncParsableCommand {
         guard try consent.isGiven(to: "Recover", after: consequences(result, loss)) else { return result }
         call.fromIndex = best.lastIndex
         result.recovered = try await send(call, to: best.node, client).done
-        guard redo, result.recovered else { return result }
-        let opening = PlacementOpening(client, call.placement, records)
-        if directory { _ = try await opening.revokeCertificates() } else { try await opening.run() }
+        if call.redo, result.recovered { try await PlacementOpening(client, call.placement, records).run() }
         return result
     }
 

@@ -42,7 +42,7 @@ extension RestoreCommand {
         let shares = try released.read()
         let choice = try choice()
         let result = try await choice.source.use { archive in
-            let (manifest, file, _) = try await choice.choose(in: archive)
+            let (manifest, file, _) = try await choice.choose(in: archive, ofCluster: await federation.clusterID())
             return try await federation.use { client in
                 let transfer = RestoreTransfer(client, archive, options: federation)
                 var options = Claviger_V1_StartRestoreRequest()

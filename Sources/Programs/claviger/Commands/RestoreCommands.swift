@@ -26,6 +26,7 @@ struct RestoreCommand: AsyncParsableCommand {
         var later: [LostChange] = []
         var auditReach: [String] = []
         @Nullable var missingApprovals: UInt32? = nil
+        @Nullable var federation: FederationPart? = nil
         var restored = false
         @Nullable var stage: RestoreStage? = nil
         @Nullable var redo: PlacementOpening.Outcome? = nil
@@ -59,6 +60,12 @@ struct RestoreCommand: AsyncParsableCommand {
     @Flag(help: "Gives up a restore that has not opened yet, and leaves the placement empty.")
     var abandon = false
 
+    @Option(help: ArgumentHelp("Where the backup's topology goes; topology-BACKUP.yaml if absent.", valueName: "file"))
+    var topologyOut: String?
+
+    @Option(help: ArgumentHelp("A revocation of the backup that was taken back later.", valueName: "subject"))
+    var skipRevocation: [String] = []
+
     @Option(help: ArgumentHelp("Adds only what a running placement lacks of this key.", valueName: "name"))
     var key: String?
 
@@ -68,7 +75,8 @@ struct RestoreCommand: AsyncParsableCommand {
     @OptionGroup var consent: Consent
 
     func validate() throws {
-        let hasWholeOptions = redo || hold || replace || !evidence.audit.isEmpty
+        let hasWholeOptions =
+            redo || hold || replace || !evidence.audit.isEmpty || topologyOut != nil || !skipRevocation.isEmpty
         if abandon {
             let namesBackup = [from, backup, at, key, tenant, released.node].contains { $0 != nil }
             guard !namesBackup, !hasWholeOptions else {
@@ -79,7 +87,9 @@ struct RestoreCommand: AsyncParsableCommand {
         _ = try choice()
         if try part() != nil {
             guard !hasWholeOptions else {
-                throw ValidationError("--audit, --redo, --hold and --replace do not go with --key or --tenant")
+                throw ValidationError(
+                    "--audit, --redo, --hold, --replace, --topology-out and --skip-revocation "
+                        + "do not go with --key or --tenant")
             }
             return
         }
@@ -114,7 +124,7 @@ struct RestoreCommand: AsyncParsableCommand {
         if redo { try PlacementOpening.check(records) }
         let choice = try choice()
         var result = try await choice.source.use { archive in
-            let (manifest, file, later) = try await choice.choose(in: archive)
+            let (manifest, file, later) = try await choice.choose(in: archive, ofCluster: await federation.clusterID())
             var result = Result(
                 backup: manifest.id, time: Timestamp.text(manifest.time), keys: manifest.keys, laterBackups: later)
             try await federation.use { client in
@@ -125,8 +135,11 @@ struct RestoreCommand: AsyncParsableCommand {
                 options.replace = replace
                 options.generation = try await transfer.nextGeneration(after: manifest)
                 options.rehearsal = true
-                result.missingApprovals = try await transfer.restore(
-                    file, shares: shares, node: released.node, as: options)
+                options.skipRevocations = skipRevocation
+                let rehearsed = try await transfer.restore(file, shares: shares, node: released.node, as: options)
+                result.missingApprovals = rehearsed.missingApprovals
+                result.federation = rehearsed.federation
+                if topologyOut != nil { try result.federation?.writeTopology(to: topologyOut, ofBackup: manifest.id) }
                 let loss = try await LossReport(records, after: manifest.origin, redoes: redo, client)
                 result.later = loss.changes
                 result.auditReach = loss.reach
@@ -134,6 +147,7 @@ struct RestoreCommand: AsyncParsableCommand {
                 options.rehearsal = false
                 try await transfer.restore(file, shares: shares, node: released.node, as: options)
                 result.restored = true
+                if topologyOut == nil { try result.federation?.writeTopology(to: nil, ofBackup: manifest.id) }
                 result.missingApprovals = 0
                 if redo { result.redo = try await PlacementOpening(client, placement.name, records).run() }
                 result.stage = result.redo?.stage ?? (hold ? .held : .open)
@@ -143,6 +157,7 @@ struct RestoreCommand: AsyncParsableCommand {
         result.seconds = ((ContinuousClock.now - began) / .milliseconds(1)).rounded() / 1000
         let lines = [
             "restored \(result.keys) keys in \(result.seconds) s; make a backup, and remove the released shares",
+            result.federation?.topologyFile.map { "the topology of that time is in \($0), and was not applied" },
             result.redo?.text, result.stage == .open ? nil : result.stage?.text(of: placement.name),
         ]
         try federation.output.item(
@@ -157,7 +172,7 @@ struct RestoreCommand: AsyncParsableCommand {
             replace ? "what an unopened restore or recovery has left in the placement is removed first" : nil,
             "\(result.laterBackups.count) later backups are passed over",
             "writes after \(result.time ?? "-") (entry \(manifest.index)) are lost, and what they ended is back",
-            loss.text,
+            result.federation?.text ?? FederationPart.absence, loss.text,
         ]
         return lines.compactMap(\.self).joined(separator: "\n")
     }

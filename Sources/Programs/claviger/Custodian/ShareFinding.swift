@@ -1,4 +1,6 @@
 import Backup
+import Bytes
+import ClientAPI
 
 /// Which of the shares that a custodian should have are at the location, by the check values of their epoch keys in
 /// hexadecimal.
@@ -17,6 +19,17 @@ struct ShareFinding {
             } else if !own.isEmpty || !schedule.isUnfinished(entry) {
                 missing.append(entry.checkValue)
             }
+        }
+    }
+
+    /// Tells the placement, so that the doctor and the alerts know. Older nodes take no reports.
+    func report(of placement: String, to client: FailoverClient) async throws {
+        let bytes = { (values: [String]) in values.suffix(500).compactMap { Hexadecimal.decode($0) } }
+        do throws(ClientError) {
+            _ = try await client.reportShares(of: placement, present: bytes(present), missing: bytes(missing))
+        } catch {
+            // A placement that is closed for a restore takes none either.
+            guard error.code == .unsupported || error.code == .stale else { throw error }
         }
     }
 

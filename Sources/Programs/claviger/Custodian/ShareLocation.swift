@@ -124,10 +124,14 @@ extension [ShareFile] {
 extension ShareSchedule {
     /// `files` tell in which order the location received the shares.
     init(_ settings: Claviger_V1_BackupSettings, files: [ShareFile] = []) {
-        let entries = settings.escrows.map {
-            Entry(
-                epoch: $0.epoch, checkValue: Hexadecimal.encode($0.checkValue), lastBackup: $0.lastBackup,
-                wipeAfter: $0.wipeAfter, heldBy: $0.heldBy)
+        let entries = settings.escrows.map { escrow in
+            var entry = Entry(
+                epoch: escrow.epoch, checkValue: Hexadecimal.encode(escrow.checkValue), lastBackup: escrow.lastBackup,
+                wipeAfter: escrow.wipeAfter, heldBy: escrow.heldBy)
+            if settings.isOrderedByHistory {
+                entry.standing = escrow.opensNewest ? .newest : escrow.isNeeded ? .unfinished : .superseded
+            }
+            return entry
         }
         var writtenAt: [String: Int64] = [:]
         for file in files {

@@ -49,6 +49,7 @@ struct ShareWiper {
         for file in shares.files where file.share == nil && !isListed(file) {
             Console.complain("warning: \(file.complaint); it is passed over")
         }
+        try await finding.report(of: location.placement, to: client)
         outcome.present = epochs(of: finding.present)
         outcome.missing = epochs(of: finding.missing)
         outcome.unlisted = unlisted.compactMap { $0.share?.label.epoch.number }

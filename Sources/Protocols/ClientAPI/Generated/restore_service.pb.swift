@@ -61,7 +61,55 @@ package nonisolated struct Claviger_V1_RestoreResult: Sendable {
 
   package var versionsOpened: UInt64 = 0
 
+  /// Absent for a drill, and for a backup of format 1.
+  package var federation: Claviger_V1_RestoredFederation {
+    get {_federation ?? Claviger_V1_RestoredFederation()}
+    set {_federation = newValue}
+  }
+  /// Returns true if `federation` has been explicitly set.
+  package var hasFederation: Bool {self._federation != nil}
+  /// Clears the value of `federation`. Subsequent reads from it will return its default value.
+  package mutating func clearFederation() {self._federation = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _federation: Claviger_V1_RestoredFederation? = nil
+}
+
+/// What a restore does with the federation's part of the backup, or a rehearsal would do.
+package nonisolated struct Claviger_V1_RestoredFederation: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The subjects that the federation lacks.
+  package var revocations: [String] = []
+
+  package var policies: [Claviger_V1_RestoredFederation.Policy] = []
+
+  package var installsPolicies: Bool = false
+
+  /// The text of a topology file. No restore applies it.
+  package var topology: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated struct Policy: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var name: String = String()
+
+    /// One line for each.
+    package var statements: [String] = []
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
 
   package init() {}
 }
@@ -93,6 +141,9 @@ package nonisolated struct Claviger_V1_StartRestoreRequest: Sendable {
   package var tenant: String = String()
 
   package var key: String = String()
+
+  /// StartRestore: subjects that the backup revokes and that are not to be revoked again.
+  package var skipRevocations: [String] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -309,7 +360,7 @@ nonisolated extension Claviger_V1_BeginRestoreRequest: SwiftProtobuf.Message, Sw
 
 nonisolated extension Claviger_V1_RestoreResult: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RestoreResult"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}versions_opened\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}versions_opened\0\u{1}federation\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -318,20 +369,109 @@ nonisolated extension Claviger_V1_RestoreResult: SwiftProtobuf.Message, SwiftPro
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.versionsOpened) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._federation) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.versionsOpened != 0 {
       try visitor.visitSingularUInt64Field(value: self.versionsOpened, fieldNumber: 1)
     }
+    try { if let v = self._federation {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_RestoreResult, rhs: Claviger_V1_RestoreResult) -> Bool {
     if lhs.versionsOpened != rhs.versionsOpened {return false}
+    if lhs._federation != rhs._federation {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_RestoredFederation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RestoredFederation"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}revocations\0\u{1}policies\0\u{3}installs_policies\0\u{1}topology\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.revocations) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.policies) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.installsPolicies) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.topology) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.revocations.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.revocations, fieldNumber: 1)
+    }
+    if !self.policies.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.policies, fieldNumber: 2)
+    }
+    if self.installsPolicies != false {
+      try visitor.visitSingularBoolField(value: self.installsPolicies, fieldNumber: 3)
+    }
+    if !self.topology.isEmpty {
+      try visitor.visitSingularStringField(value: self.topology, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_RestoredFederation, rhs: Claviger_V1_RestoredFederation) -> Bool {
+    if lhs.revocations != rhs.revocations {return false}
+    if lhs.policies != rhs.policies {return false}
+    if lhs.installsPolicies != rhs.installsPolicies {return false}
+    if lhs.topology != rhs.topology {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_RestoredFederation.Policy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Claviger_V1_RestoredFederation.protoMessageName + ".Policy"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}statements\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.statements) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.statements.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.statements, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_RestoredFederation.Policy, rhs: Claviger_V1_RestoredFederation.Policy) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.statements != rhs.statements {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -339,7 +479,7 @@ nonisolated extension Claviger_V1_RestoreResult: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Claviger_V1_StartRestoreRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StartRestoreRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}manifest\0\u{1}shares\0\u{1}rehearsal\0\u{1}redo\0\u{1}hold\0\u{1}replace\0\u{1}generation\0\u{1}tenant\0\u{1}key\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}manifest\0\u{1}shares\0\u{1}rehearsal\0\u{1}redo\0\u{1}hold\0\u{1}replace\0\u{1}generation\0\u{1}tenant\0\u{1}key\0\u{3}skip_revocations\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -356,6 +496,7 @@ nonisolated extension Claviger_V1_StartRestoreRequest: SwiftProtobuf.Message, Sw
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self.tenant) }()
       case 9: try { try decoder.decodeSingularStringField(value: &self.key) }()
+      case 10: try { try decoder.decodeRepeatedStringField(value: &self.skipRevocations) }()
       default: break
       }
     }
@@ -389,6 +530,9 @@ nonisolated extension Claviger_V1_StartRestoreRequest: SwiftProtobuf.Message, Sw
     if !self.key.isEmpty {
       try visitor.visitSingularStringField(value: self.key, fieldNumber: 9)
     }
+    if !self.skipRevocations.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.skipRevocations, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -402,6 +546,7 @@ nonisolated extension Claviger_V1_StartRestoreRequest: SwiftProtobuf.Message, Sw
     if lhs.generation != rhs.generation {return false}
     if lhs.tenant != rhs.tenant {return false}
     if lhs.key != rhs.key {return false}
+    if lhs.skipRevocations != rhs.skipRevocations {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

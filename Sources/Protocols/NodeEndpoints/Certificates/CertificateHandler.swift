@@ -31,10 +31,7 @@ package struct CertificateHandler: AsyncUnaryService {
         switch method {
         case .revoke:
             let request: Claviger_V1_RevocationRequest = try decode(call)
-            let reach = RevocationReach(
-                isCaller: [context.principal, KeyFingerprint.of(der: call.peer.publicKey)].contains(request.subject),
-                isAuthority: admission.inForce.bundle.contains(key: request.subject),
-                nodes: { [admission] in admission.nodes(matching: $0) })
+            let reach = admission.reach(of: call)(request.subject)
             let isNew = try await federation.revoke(request.subject, reason: request.reason, reach: reach, in: context)
             return try encode(Claviger_V1_RevocationResponse.with { $0.changed = isNew })
         case .unrevoke:
@@ -58,6 +55,18 @@ package struct CertificateHandler: AsyncUnaryService {
                 throw KMSError(.internalError, "the authorities cannot be encoded", cause: error)
             }
             return try encode(reply)
+        }
+    }
+}
+
+extension CertificateAdmission {
+    /// Whom a revocation would hit: the caller of this call, an authority, or nodes.
+    func reach(of call: UnaryCall) -> RevocationReachOf {
+        let caller = [call.peer.identity, KeyFingerprint.of(der: call.peer.publicKey)]
+        return { [self] subject in
+            RevocationReach(
+                isCaller: caller.contains(subject), isAuthority: inForce.bundle.contains(key: subject),
+                nodes: { self.nodes(matching: $0) })
         }
     }
 }

@@ -11,11 +11,15 @@ package struct RestoreHandler: AsyncUnaryService {
     package let methods = RestoreMethod.allCases.map(\.path)
     private let service: KeyService
     private let restores: RestoreService
+    private let admission: CertificateAdmission
     private let metrics: OperationMetrics
 
-    package init(service: KeyService, restores: RestoreService, metrics: OperationMetrics) {
+    package init(
+        service: KeyService, restores: RestoreService, admission: CertificateAdmission, metrics: OperationMetrics
+    ) {
         self.service = service
         self.restores = restores
+        self.admission = admission
         self.metrics = metrics
     }
 
@@ -39,7 +43,8 @@ package struct RestoreHandler: AsyncUnaryService {
             let request: Claviger_V1_BeginRestoreRequest = try decode(call)
             let started = try await restores.begin(
                 Array(request.manifest), shares: request.shares.map(Array.init),
-                options: RestoreOptions(request.rehearsal ? .drill : .real), in: context)
+                options: RestoreOptions(request.rehearsal ? .drill : .real, reach: admission.reach(of: call)),
+                in: context)
             return Claviger_V1_BackupSession.with {
                 $0.session = Data(started.session)
                 $0.node = service.node
@@ -51,9 +56,9 @@ package struct RestoreHandler: AsyncUnaryService {
             return Claviger_V1_ChunkResponse()
         case .finishRestore:
             let request: Claviger_V1_FinishBackupRequest = try decode(call)
-            let opened = try await restores.finish(Array(request.session), in: context)
-            return Claviger_V1_RestoreResult.with { $0.versionsOpened = UInt64(opened) }
-        case .startRestore: return message(of: try await start(decode(call), in: context))
+            return try await restores.finish(Array(request.session), in: context).message
+        case .startRestore:
+            return message(of: try await start(decode(call), reach: admission.reach(of: call), in: context))
         case .startPartialRestore: return message(of: try await startPartial(decode(call), in: context))
         case .writePartialChunk:
             let request: Claviger_V1_PartialChunkRequest = try decode(call)
@@ -69,12 +74,13 @@ package struct RestoreHandler: AsyncUnaryService {
     }
 
     private func start(
-        _ request: Claviger_V1_StartRestoreRequest, in context: RequestContext
+        _ request: Claviger_V1_StartRestoreRequest, reach: @escaping RevocationReachOf, in context: RequestContext
     ) async throws(KMSError) -> StartedRestore {
         guard request.tenant.isEmpty, request.key.isEmpty else {
             throw KMSError(.invalidRequest, "only StartPartialRestore takes a tenant or a key")
         }
-        var options = RestoreOptions(request.rehearsal ? .rehearsal : .real)
+        var options = RestoreOptions(request.rehearsal ? .rehearsal : .real, reach: reach)
+        options.skippedRevocations = request.skipRevocations
         options.opening = Restoration.Opening(redoes: request.redo, holds: request.hold)
         options.replaces = request.replace
         options.generation = request.generation
@@ -151,5 +157,23 @@ extension RestoredKey {
         row.grants = UInt32(grants)
         row.omittedGrants = UInt32(omittedGrants)
         return row
+    }
+}
+
+extension FinishedRestore {
+    fileprivate var message: Claviger_V1_RestoreResult {
+        var reply = Claviger_V1_RestoreResult()
+        reply.versionsOpened = UInt64(versions)
+        guard let federation else { return reply }
+        reply.federation.revocations = federation.revocations.map(\.subject)
+        reply.federation.installsPolicies = federation.installsPolicies
+        reply.federation.topology = federation.topology
+        reply.federation.policies = federation.policies.map { policy in
+            .with {
+                $0.name = policy.name
+                $0.statements = policy.statements.map(\.line)
+            }
+        }
+        return reply
     }
 }

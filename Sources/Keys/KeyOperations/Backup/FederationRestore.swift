@@ -1,0 +1,149 @@
+import Audit
+import Cluster
+package import KeyModel
+import KeyReplication
+import Raft
+
+/// What a restore does with the federation's part of a backup.
+package struct FederationRestorePlan: Sendable {
+    /// Those that the federation lacks.
+    package var revocations: [Revocation] = []
+    /// Those of the backup, whether they are installed or not.
+    package var policies: [Policy] = []
+    /// Only a directory that was set up anew and has no policy gets them.
+    package var installsPolicies = false
+    /// It is handed to the caller, and never applied.
+    package var topology = ""
+    /// The stores of the federation that this one has replaced.
+    var lostStores: [[UInt8]] = []
+}
+
+/// Brings the revocations and policies of a backup into the directory, before the placement serves.
+struct FederationRestore: Sendable {
+    let federation: FederationService
+    private var service: KeyService { federation.service }
+
+    /// Makes every check, and changes nothing. The right to restore a placement gives none over the federation.
+    func plan(
+        _ image: FederationImage, of backup: String, _ options: RestoreOptions, in context: RequestContext
+    ) async throws(KMSError) -> FederationRestorePlan {
+        try await service.confirmDirectoryForRecovery()
+        let state = federation.directory
+        guard let cluster = state.cluster else { throw KMSError(Refusal(.federationNotStarted)) }
+        try FeatureLevel.require(FeatureLevel.safeRestores, inForce: cluster.featureLevel)
+        let listed = cluster.revocations.map(\.subject)
+        if let unknown = options.skippedRevocations.first(where: { !image.revocations.map(\.subject).contains($0) }) {
+            throw KMSError(
+                .invalidRequest, "the backup does not revoke \(unknown.prefix(200)), so it cannot be skipped")
+        }
+        var plan = FederationRestorePlan()
+        plan.topology = image.topology
+        plan.policies = image.policies
+        plan.revocations = image.revocations.filter { !(listed + options.skippedRevocations).contains($0.subject) }
+        let isNew = image.lineage != cluster.lineage
+        let mayInstall = isNew && state.policies.isEmpty || cluster.restoringPolicies == backup
+        plan.installsPolicies = mayInstall && !image.policies.isEmpty
+        if isNew { plan.lostStores = image.stores }
+        if !plan.revocations.isEmpty || isNew || !options.skippedRevocations.isEmpty {
+            try require(.manageNodes, for: "its revocations", in: context)
+        }
+        if plan.installsPolicies { try require(.putPolicy, for: "its policies", in: context) }
+        try await check(plan.revocations, beside: cluster, reach: options.reach)
+        return plan
+    }
+
+    private func require(_ action: Action, for part: String, in context: RequestContext) throws(KMSError) {
+        let request = AccessRequest(principal: context.principal, action: action, target: .cluster)
+        guard service.decide(request, by: service.directory.policies).isAllowed else {
+            throw KMSError(
+                .permissionDenied, "restoring the backup with \(part) requires \(action.rawValue) in the federation")
+        }
+    }
+
+    /// The checks of `ca revoke`.
+    private func check(
+        _ added: [Revocation], beside cluster: ClusterRecord, reach: RevocationReachOf
+    ) async throws(KMSError) {
+        let all: [Revocation]
+        do {
+            all = try cluster.revocations(adding: added)
+        } catch {
+            throw KMSError(error)
+        }
+        let advice = "if that was taken back later, repeat the command with --skip-revocation"
+        if let own = added.first(where: { reach($0.subject).isCaller }) {
+            throw KMSError(.permissionDenied, "the backup revokes \(own.subject), which is this caller; \(advice)")
+        }
+        let nodes = { (entry: Revocation) in reach(entry.subject).nodes(entry.subject) }
+        guard let hit = added.first(where: { !nodes($0).isEmpty }) else { return }
+        do {
+            try await federation.requireQuorum(without: all.flatMap(nodes))
+        } catch {
+            throw KMSError(
+                .invalidKeyState,
+                "the backup revokes \(hit.subject), and the directory would lose its majority: give those nodes new "
+                    + "certificates, or \(advice)")
+        }
+    }
+
+    /// Every step may be repeated. Returns when the holders that answer have the revocations.
+    func carryOut(
+        _ plan: FederationRestorePlan, of backup: String, at runtime: PlacementRuntime, in context: RequestContext
+    ) async throws(KMSError) {
+        var steps: [(body: DirectoryCommand.Body, action: Action, effects: [String])] = []
+        // An entry has 64 KiB, and a revocation up to 720 bytes.
+        for part in plan.revocations.parts(of: 64) {
+            let effects = part.map { "revoke \($0.subject)" }
+            steps.append((.restoreFederation(revocations: part, lostStores: []), .manageNodes, effects))
+        }
+        for part in plan.lostStores.parts(of: 1024) {
+            let effect = "disks from before backup \(backup) are turned away"
+            steps.append((.restoreFederation(revocations: [], lostStores: part), .manageNodes, [effect]))
+        }
+        for (place, policy) in plan.policies.enumerated() where plan.installsPolicies {
+            let body = DirectoryCommand.Body.restorePolicy(
+                policy, backup: backup, isLast: place + 1 == plan.policies.count)
+            steps.append((body, .putPolicy, ["policy \(policy.name) restored from backup \(backup)"]))
+        }
+        var last: UInt64?
+        for step in steps {
+            last = try await service.proposeToDirectory(step.body, in: context).token.index
+            try await record(step.effects, as: step.action, in: context)
+        }
+        if let last { await awaitHolders(of: runtime, having: LogIndex(last), in: context) }
+    }
+
+    private func record(_ effects: [String], as action: Action, in context: RequestContext) async throws(KMSError) {
+        let records = effects.map { effect in
+            var record = service.record(action, in: context)
+            record.decision = .allow
+            record.rules = ["restore"]
+            record.effect = effect
+            return record
+        }
+        do {
+            _ = try await service.audit.append(records)
+        } catch {
+            throw KeyService.kmsError(error)
+        }
+    }
+
+    /// A holder that does not answer has to catch up before it serves, and is not waited for.
+    private func awaitHolders(of runtime: PlacementRuntime, having index: LogIndex, in context: RequestContext) async {
+        for holder in runtime.view.holders {
+            while context.remaining > .seconds(2), !Task.isCancelled,
+                let log = await LogReport.ask(
+                    ReplicaID(holder.replica), about: DirectoryController.group, from: service),
+                log.commit < index
+            {
+                try? await Task.sleep(for: .milliseconds(20))
+            }
+        }
+    }
+}
+
+extension Array {
+    fileprivate func parts(of size: Int) -> [[Element]] {
+        stride(from: 0, to: count, by: size).map { Array(self[$0...].prefix(size)) }
+    }
+}

@@ -1,0 +1,54 @@
+import ClientAPI
+import Files
+import ProgramSupport
+
+/// What a restore does with the revocations, policies and topology that a backup has of its federation.
+struct FederationPart: Encodable {
+    /// The subjects that the restore adds to the list.
+    let revocations: [String]
+    /// The names of the backup's policies.
+    let policies: [String]
+    let installsPolicies: Bool
+    @Nullable var topologyFile: String? = nil
+    private let message: Claviger_V1_RestoredFederation
+
+    private enum CodingKeys: CodingKey { case revocations, policies, installsPolicies, topologyFile }
+
+    /// What is said of a backup that has no such part.
+    static let absence =
+        "this backup has neither the revoked certificates nor the federation's policies: if the federation was set up "
+        + "anew, revoke and put them again, and keep clients away with --hold until then"
+
+    init(_ message: Claviger_V1_RestoredFederation) {
+        self.message = message
+        revocations = message.revocations
+        policies = message.policies.map(\.name)
+        installsPolicies = message.installsPolicies
+    }
+
+    var text: String {
+        var lines = ["\(revocations.count) revocations of certificates are added, and none is removed"]
+        lines += revocations.map { "  \($0)" }
+        guard installsPolicies else {
+            let kept = "the federation keeps its present policies; the backup has \(policies.joined(separator: ", "))"
+            return (lines + (policies.isEmpty ? [] : [kept])).joined(separator: "\n")
+        }
+        lines.append("these policies of the federation are installed:")
+        for policy in message.policies { lines += policy.statements.map { "  \(policy.name)/\($0)" } }
+        return lines.joined(separator: "\n")
+    }
+
+    /// Overwrites nothing. A file that the operator has not named is no reason to stop a restore.
+    mutating func writeTopology(to named: String?, ofBackup id: String) throws {
+        let path = named ?? "topology-\(id).yaml"
+        do {
+            let present = try? TextFile.read(path, limit: message.topology.utf8.count)
+            if present != message.topology { try PrivateFile.write(message.topology, to: path, mode: 0o644) }
+            topologyFile = path
+        } catch {
+            guard named == nil else { throw error }
+            Console.complain(
+                "warning: the backup's topology is not written (\(error)); name a file with --topology-out")
+        }
+    }
+}
