@@ -77,7 +77,10 @@ struct ProgramTests {
     func variables() async throws {
         let named = try await dump("claviger").matches(of: /CLAVIGER_[A-Z_]+/).map { String($0.output) }
         #expect(named.count >= 3)
-        let others = ["CLAVIGER_ANOMALY_LEARNING", "CLAVIGER_BENCH_PROGRESS"]
+        let others = [
+            "CLAVIGER_ANOMALY_LEARNING", "CLAVIGER_BACKUPS_CREDENTIALS", "CLAVIGER_BENCH_PROGRESS",
+            "CLAVIGER_SHARES_CREDENTIALS",
+        ]
         #expect(try CommandLinePage().variables == Set(named).union(others))
     }
 

@@ -62,7 +62,7 @@ struct FederationRestore: Sendable {
 
     /// The checks of `ca revoke`.
     private func check(
-        _ added: [Revocation], beside cluster: ClusterRecord, reach: RevocationReachOf
+        _ added: [Revocation], beside cluster: ClusterRecord, reach: @escaping RevocationReachOf
     ) async throws(KMSError) {
         let all: [Revocation]
         do {
