@@ -1,16 +1,15 @@
 import Bytes
 import KeyModel
-import KeyReplication
-import Raft
-import Storage
+package import Raft
+package import Storage
 import Synchronization
 
 /// How far the audit rows of one replica have come: noted ≤ written ≤ queued ≤ applied.
-final class ChangeCursor: ChangeObserver {
+package final class ChangeCursor: ChangeObserver {
     /// What the entries up to `end` ask for, since the batch before.
-    struct Batch {
-        var changes: [AppliedChange] = []
-        var gap: ClosedRange<UInt64>?
+    package struct Batch {
+        package var changes: [AppliedChange] = []
+        package var gap: ClosedRange<UInt64>?
         var end: UInt64
     }
 
@@ -46,25 +45,29 @@ final class ChangeCursor: ChangeObserver {
     /// Entries without records after which the note is renewed, so that the log can be compacted.
     private static let longestSilence: UInt64 = 1000
 
-    let group: GroupID
-    let placement: String
+    package let group: GroupID
+    package let placement: String
     private let wake: @Sendable () -> Void
     private let state = Mutex(State())
     private var key: [UInt8] { Array("audited/".utf8) + [UInt8](bigEndian: group.rawValue) }
 
-    init(group: GroupID, placement: String, wake: @escaping @Sendable () -> Void) {
+    /// `wake` is called whenever there is work for the writer of the rows.
+    package init(group: GroupID, placement: String, wake: @escaping @Sendable () -> Void) {
         self.group = group
         self.placement = placement
         self.wake = wake
     }
 
-    var compactionLimit: LogIndex { LogIndex(state.withLock { $0.noted }) }
+    package var compactionLimit: LogIndex { LogIndex(state.withLock { $0.noted }) }
     /// Whether applied entries are in the log only.
-    var isBehind: Bool { state.withLock { $0.isBehind } }
-    var hasWork: Bool { state.withLock { $0.hasWork } }
-    var wantsNote: Bool { state.withLock { $0.isStarted && ($0.hasNewRows || $0.isSilent && $0.written > $0.noted) } }
+    package var isBehind: Bool { state.withLock { $0.isBehind } }
+    package var hasWork: Bool { state.withLock { $0.hasWork } }
+    /// Whether `note(in:)` would let the log be compacted further.
+    package var wantsNote: Bool {
+        state.withLock { $0.isStarted && ($0.hasNewRows || $0.isSilent && $0.written > $0.noted) }
+    }
 
-    func didApply(_ changes: [AppliedChange], through index: LogIndex, featureLevel: UInt32) {
+    package func didApply(_ changes: [AppliedChange], through index: LogIndex, featureLevel: UInt32) {
         let hasWork = state.withLock { state in
             if !state.isBehind, state.count < Self.mostQueued {
                 state.enqueue(Batch(changes: changes, end: index.rawValue))
@@ -75,7 +78,7 @@ final class ChangeCursor: ChangeObserver {
         if hasWork { wake() }
     }
 
-    func didLoad(at index: LogIndex, featureLevel: UInt32) {
+    package func didLoad(at index: LogIndex, featureLevel: UInt32) {
         state.withLock {
             ($0.applied, $0.loaded, $0.featureLevel) = (index.rawValue, $0.loaded ?? index.rawValue, featureLevel)
         }
@@ -84,7 +87,7 @@ final class ChangeCursor: ChangeObserver {
 
     /// Queues entries from the log until `limit` changes wait. On the shard's thread, so none is applied meanwhile.
     @inline(never)
-    func catchUp(in store: any NodeStore, limit: Int) {
+    package func catchUp(in store: any NodeStore, limit: Int) {
         state.withLock { state in
             guard let log = try? store.log(of: group) else {
                 state.isRemoved = true
@@ -113,7 +116,7 @@ final class ChangeCursor: ChangeObserver {
     }
 
     /// The first batches that have `limit` changes, the entry with which they end, and whether no more wait.
-    func take(limit: Int) -> (batches: [Batch], end: UInt64, isAll: Bool)? {
+    package func take(limit: Int) -> (batches: [Batch], end: UInt64, isAll: Bool)? {
         state.withLock { state in
             guard state.queued > state.written else { return nil }
             var (length, count) = (0, 0)
@@ -130,12 +133,14 @@ final class ChangeCursor: ChangeObserver {
         }
     }
 
-    func didWrite(through index: UInt64) { state.withLock { $0.written = index } }
+    /// The rows of the entries up to `index` are on disk.
+    package func didWrite(through index: UInt64) { state.withLock { $0.written = index } }
     /// Forgets what is queued after a failed write: the log still has it.
-    func rewind() { state.withLock { ($0.batches, $0.count, $0.queued) = ([], 0, $0.written) } }
+    package func rewind() { state.withLock { ($0.batches, $0.count, $0.queued) = ([], 0, $0.written) } }
 
+    /// Stores how far the rows have come. On the shard's thread.
     @inline(never)
-    func note(in store: any NodeStore) {
+    package func note(in store: any NodeStore) {
         state.withLock { state in
             do {
                 try store.setFact([UInt8](bigEndian: state.written), for: key)
