@@ -1,3 +1,4 @@
+import Bytes
 package import Raft
 import Storage
 
@@ -47,31 +48,66 @@ extension ShardCore {
             // No proposal has session zero, so nobody takes the outcome for their own.
             let envelope = ProposalEnvelope(kind: .command, replica: configuration.replica, session: 0, sequence: 0)
             if !start.command.isEmpty { entry.payload = envelope.encoded(body: start.command) }
+            try store.setFact(Self.encoded(entry.position), for: Self.startKey(id))
             try store.append([
                 GroupAppend(group: id, hardState: HardState(term: entry.term, commit: entry.index), entries: [entry])
             ])
-            let wasFenced = group.isFenced
-            group.stopped = nil
-            group.core = makeCore(of: id, applied: group.applied.index, log: log)
-            wake(group)
-            pump()
-            guard group.applied == entry.position else { throw group.stopped ?? .refused("the log was not applied") }
-            try store.compact(id, through: entry.index)
-            let members = Membership(voters: [configuration.replica])
-            try store.apply([
-                GroupApply(group: id, changes: TableChanges(), applied: group.applied, membership: members)
-            ])
-            if wasFenced {
-                try store.setFact(nil, for: FenceFacts.key(id))
-                group.published.publish(isStopped: false, isFenced: false)
-            }
-            (group.truncated, group.former) = (entry.index, nil)
-            group.core = makeCore(of: id, applied: entry.index, log: log)
-            group.core.campaign()
+            try completeStart(of: group, at: entry.position)
             return entry.position
         } catch {
             throw error as? ClusterError ?? .storage("\(error)")
         }
+    }
+
+    /// Completes the new histories whose first entry was written just before a crash. Without that the replica would
+    /// keep its former members, or have a log and no members at all, which no command could mend.
+    func resumeInterruptedStarts() {
+        for id in exchange(&interruptedStarts, with: []) {
+            guard let group = group(id), group.stopped == nil else { continue }
+            _ = mustSucceed {
+                let log = try store.log(of: id)
+                let last = LogPosition(term: try log.term(at: log.lastIndex), index: log.lastIndex)
+                guard try store.fact(for: Self.startKey(id)) == Self.encoded(last) else {
+                    return try store.setFact(nil, for: Self.startKey(id))
+                }
+                do {
+                    try completeStart(of: group, at: last)
+                } catch is ClusterError {
+                    // The group has halted on an entry and says why. The next start tries again.
+                }
+            }
+        }
+    }
+
+    /// The fact that names the first entry of a new history, until the replica is the only member.
+    static func startKey(_ group: GroupID) -> [UInt8] { Array("starting/".utf8) + [UInt8](bigEndian: group.rawValue) }
+
+    private static func encoded(_ position: LogPosition) -> [UInt8] {
+        [UInt8](bigEndian: position.term.rawValue) + [UInt8](bigEndian: position.index.rawValue)
+    }
+
+    /// Applies the log, which ends at `first`, and goes on alone. Every step may be repeated.
+    private func completeStart(of group: ShardGroup, at first: LogPosition) throws {
+        let id = group.id
+        let log = try store.log(of: id)
+        let wasFenced = group.isFenced
+        group.stopped = nil
+        group.core = makeCore(of: id, applied: group.applied.index, log: log)
+        wake(group)
+        pump()
+        guard group.applied == first else { throw group.stopped ?? .refused("the log was not applied") }
+        if log.firstIndex <= first.index { try store.compact(id, through: first.index) }
+        let members = Membership(voters: [configuration.replica])
+        try store.apply([GroupApply(group: id, changes: TableChanges(), applied: group.applied, membership: members)])
+        if wasFenced {
+            try store.setFact(nil, for: FenceFacts.key(id))
+            group.published.publish(isStopped: false, isFenced: false)
+        }
+        try store.setFact(nil, for: Self.startKey(id))
+        group.truncated = first.index
+        group.former = nil
+        group.core = makeCore(of: id, applied: first.index, log: log)
+        group.core.campaign()
     }
 
     private func checkContinuable(_ group: ShardGroup, _ start: HistoryStart) throws(ClusterError) {

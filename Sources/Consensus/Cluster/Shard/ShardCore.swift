@@ -36,6 +36,8 @@ package final class ShardCore<Outbox: ShardOutbox> {
     var writtenGroups: [GroupID] = []
     /// Until then this node counts as having a slow disk.
     var slowUntil: UInt64 = 0
+    /// Loaded groups whose new history the first turn has to complete.
+    var interruptedStarts: [GroupID] = []
 
     package init(
         configuration: ShardConfiguration, store: any NodeStore, outbox: Outbox, fatal: @escaping (StorageError) -> Void
@@ -56,6 +58,7 @@ package final class ShardCore<Outbox: ShardOutbox> {
             for stored in try store.groups() where isOwn(stored.group) {
                 let (machine, preference) = try machineFor(stored)
                 try open(stored, machine: machine, preference: preference)
+                if try store.fact(for: Self.startKey(stored.group)) != nil { interruptedStarts.append(stored.group) }
             }
         } catch let error as ClusterError {
             throw error
@@ -70,6 +73,7 @@ package final class ShardCore<Outbox: ShardOutbox> {
     package func turn(_ events: [ShardEvent], now: UInt64, lastSync: UInt64? = nil) -> ShardEffects {
         self.now = max(now, self.now)
         let ticks = catchUp()
+        if !interruptedStarts.isEmpty { resumeInterruptedStarts() }
         for event in events { handle(event) }
         for (replica, frames) in beatAnswers.drain() { outbox.send(frames, to: replica) }
         for group in touched.groups { proposeQueued(of: group) }
