@@ -128,6 +128,7 @@ extension ShardCore {
             stop(group, because: .quarantined(text))
             return
         }
+        guard !showsAnotherHistory(message, than: group) else { return halt(group, contradictedIn: message.term) }
         group.hear(message.from, at: now)
         if group.isLeader {
             if message.kind == .propose { group.commitNotices.noteProposal(of: message.from, at: now) }
@@ -138,14 +139,32 @@ extension ShardCore {
         } catch .contradictsCommitted {
             // Disks that lied about a sync can help such a leader into office. What is here may be the last copy of
             // what is gone there, and an answer would count for entries that this replica does not have.
-            stop(
-                group,
-                because: .halted(
-                    "the leader of term \(message.term.rawValue) lacks entries that are committed here, "
-                        + "up to index \(group.core.commitIndex.rawValue): acknowledged writes are gone there"))
+            halt(group, contradictedIn: message.term)
         } catch {
             // A stale or unknown sender, or nonsense: it is dropped, and the sender repeats what matters.
         }
+    }
+
+    /// Whether the leader has an entry of a later term at an index that is applied here. So it is for a replica that
+    /// went on with the lost majority of a recovered group. Its log may be too short to show the contradiction, and it
+    /// would take the leader's read index as proof that its own rows are fresh.
+    private func showsAnotherHistory(_ message: Message, than group: ShardGroup) -> Bool {
+        let named: LogPosition? =
+            switch message.kind {
+            case .append: LogPosition(term: message.logTerm, index: message.index)
+            case .snapshot: message.snapshot?.metadata.position
+            case .readIndexResponse: LogPosition(term: message.term, index: message.index)
+            default: nil
+            }
+        guard let named, named.index > .zero, message.term >= group.core.term else { return false }
+        return named.index <= group.applied.index && named.term > group.applied.term
+    }
+
+    private func halt(_ group: ShardGroup, contradictedIn term: Term) {
+        let reason =
+            "the leader of term \(term.rawValue) lacks entries that are committed here, "
+            + "up to index \(group.core.commitIndex.rawValue): acknowledged writes are gone there"
+        stop(group, because: .halted(reason))
     }
 
     /// Whether a replica says that it follows this leader, and has what it was told of.
