@@ -1,4 +1,5 @@
 import KeyModel
+import KeyReplication
 import Raft
 
 /// What an entry came to, as far as replicas must agree on it.
@@ -16,7 +17,10 @@ enum KnownOutcome: Hashable, Sendable {
     }
 }
 
-/// Everything that ever was true of one group, on all nodes. Dictionaries are looked up in, never walked through.
+/// Everything that ever was true of one group, on all nodes. Nothing depends on the order of a dictionary.
+///
+/// A recovery or a restore takes this object back to where the group goes on, and leaves a copy for the abandoned
+/// history. What is known by term stays here alone, since no two histories may share a term's leader or entries.
 final class GroupHistory {
     struct Known: Hashable {
         var term: Term
@@ -35,6 +39,34 @@ final class GroupHistory {
         var term: Term
         var candidate: ReplicaID
     }
+
+    /// The first entry of a history that one replica began.
+    struct Start {
+        var founder: ReplicaID
+        var position: LogPosition
+    }
+
+    /// A part of a history in which only callers change their keys.
+    struct Service {
+        /// The keys as of the entry `after`.
+        var keys: [KeyName: KeyFacts] = [:]
+        var after = LogIndex.zero
+        /// The entry that gave the rows up.
+        var end: LogIndex?
+    }
+
+    /// Counts the histories of the group.
+    private(set) var number = 0
+    /// Nil for the first history.
+    private(set) var start: Start?
+    private(set) var abandoned: [GroupHistory] = []
+    /// By replica: the abandoned history that its log is of.
+    var strays: [ReplicaID: GroupHistory] = [:]
+    var services = [Service()]
+    /// Whether the placement is empty, or has only a part of a backup.
+    var awaitsBackup = false
+    /// Outcomes up to this index are of keys that were discarded since.
+    var discardedThrough = LogIndex.zero
 
     var leaders: [Term: ReplicaID] = [:]
     var appended: [LogPosition: Appended] = [:]
@@ -65,6 +97,62 @@ final class GroupHistory {
 
     init(membership: Membership) {
         steps = [(.zero, membership)]
+    }
+
+    /// Whether a restore has yet to come, or may still be abandoned.
+    var mayLoseItsRows: Bool { !wraps.isFollowed || wraps.view.placement?.restoration != nil }
+
+    /// Abandons all that follows `shared`, which the founder has applied. `others` keep the history that they have.
+    func begin(_ start: Start, sharing shared: LogPosition, without others: [ReplicaID]) {
+        let old = copy()
+        abandoned.append(old)
+        for replica in others where strays[replica] == nil { strays[replica] = old }
+        number += 1
+        self.start = start
+        let last = shared.index
+        applied = applied.filter { $0.key <= last }
+        outcomes = outcomes.filter { $0.key <= last }
+        digests = digests.filter { $0.key <= last }
+        memberships = memberships.filter { $0.key <= last }
+        steps = last == .zero ? [(.zero, Membership())] : steps.filter { $0.index <= last }
+        acknowledged = acknowledged.filter { $0.index <= last }
+        lastApplied = shared
+        let kept = firstIndexes
+        for payload in requests.keys where kept[payload] == nil { requests[payload] = .some(nil) }
+        keys = [:]
+        services = []
+        awaitsBackup = awaitsBackup || last == .zero
+        discardedThrough = min(discardedThrough, last)
+        wraps.isFollowed = false
+        wraps.view = KeyView()
+        wraps.checked.index = last
+    }
+
+    private func copy() -> GroupHistory {
+        let copy = GroupHistory(membership: membership.value)
+        copy.number = number
+        copy.start = start
+        copy.services = services
+        copy.applied = applied
+        copy.outcomes = outcomes
+        copy.digests = digests
+        copy.memberships = memberships
+        copy.steps = steps
+        copy.lastApplied = lastApplied
+        copy.acknowledged = acknowledged
+        copy.requests = requests
+        copy.keys = keys
+        return copy
+    }
+
+    /// By payload: the entry that carried a command out. A refusal as `stale` has no effect.
+    var firstIndexes: [[UInt8]: LogIndex] {
+        var found: [[UInt8]: LogIndex] = [:]
+        for (index, entry) in applied {
+            guard case .key(let outcome) = outcomes[index], outcome.refusal?.code != .stale else { continue }
+            found[entry.payload] = min(index, found[entry.payload] ?? index)
+        }
+        return found
     }
 
     /// A change of members was applied, later than all before it.
@@ -108,6 +196,14 @@ struct GroupHistories {
         let place = Int(group.rawValue)
         return place < places.count ? places[place] : nil
     }
+
+    /// The history that a replica's log is of.
+    subscript(group: GroupID, on replica: ReplicaID) -> GroupHistory? {
+        guard let kept = self[group] else { return nil }
+        return kept.strays.isEmpty ? kept : kept.strays[replica] ?? kept
+    }
+
+    func isAbandoned(_ group: GroupID, on replica: ReplicaID) -> Bool { self[group] !== self[group, on: replica] }
 
     mutating func add(_ group: GroupID, _ knowledge: GroupHistory) {
         let place = Int(group.rawValue)

@@ -18,10 +18,10 @@ extension InvariantChecker {
     func electedByQuorums(
         _ group: GroupID, _ term: Term, leader: ReplicaID, appliedFrom first: LogIndex, to last: LogIndex
     ) {
-        guard let known = groups[group] else { return }
+        guard let known = groups[group], let history = groups[group, on: leader] else { return }
         let voters = known.votes[GroupHistory.Candidacy(term: term, candidate: leader)] ?? []
         require(
-            known.memberships(from: first, to: last).contains {
+            history.memberships(from: first, to: last).contains {
                 $0.value.allVoters.contains(leader) && Self.isQuorum(of: $0.value, voters.contains)
             }, "I1",
             "group \(group.rawValue): \(leader.label) leads in term \(term.rawValue) by votes of "
@@ -78,7 +78,9 @@ extension InvariantChecker {
     func leaderCompleteness(
         _ group: GroupID, leader: ReplicaID, in leading: Term, log: any LogReader, lastIndex: LogIndex
     ) {
-        guard let last = groups[group]?.lastApplied, last.index > .zero, last.term <= leading else { return }
+        guard let last = groups[group, on: leader]?.lastApplied, last.index > .zero, last.term <= leading else {
+            return
+        }
         let term = try? log.term(at: last.index)
         require(
             lastIndex >= last.index && (term == nil || term == last.term), "I4",
@@ -91,16 +93,16 @@ extension InvariantChecker {
         _ group: GroupID, _ position: LogPosition, payload: [UInt8], outcome: KnownOutcome, on replica: ReplicaID
     ) {
         let now = GroupHistory.Known(term: position.term, payload: payload)
-        guard let known = groups[group]?.applied[position.index] else {
-            groups[group]?.applied[position.index] = now
-            groups[group]?.outcomes[position.index] = outcome
+        guard let known = groups[group, on: replica]?.applied[position.index] else {
+            groups[group, on: replica]?.applied[position.index] = now
+            groups[group, on: replica]?.outcomes[position.index] = outcome
             return
         }
         require(
             known == now, "I5",
             "group \(group.rawValue) on \(replica.label) applied another entry at index \(position.index.rawValue)")
         require(
-            groups[group]?.outcomes[position.index] == outcome, "I5",
+            groups[group, on: replica]?.outcomes[position.index] == outcome, "I5",
             "group \(group.rawValue) on \(replica.label) came to another outcome at index \(position.index.rawValue)")
     }
 
@@ -141,13 +143,13 @@ extension InvariantChecker {
         _ group: GroupID, _ commit: LogIndex, in term: Term, leader: ReplicaID, appliedFrom first: LogIndex,
         to last: LogIndex
     ) {
-        guard let known = groups[group] else { return }
+        guard let known = groups[group], let history = groups[group, on: leader] else { return }
         let heard = known.heard[GroupHistory.Candidacy(term: term, candidate: leader)] ?? [:]
         let own = known.durableEnd[leader] ?? .zero
         let isCounted = { (index: LogIndex, members: Membership) in
             Self.isQuorum(of: members) { ($0 == leader ? own : heard[$0] ?? .zero) >= index }
         }
-        let members = known.memberships(from: first, to: last)
+        let members = history.memberships(from: first, to: last)
         let mistake =
             zip(members.dropFirst(), members).first { !isCounted($0.index, $1.value) }?.0.index
             ?? (members.contains { isCounted(commit, $0.value) } ? nil : commit)
@@ -175,14 +177,14 @@ extension InvariantChecker {
     func membership(
         _ group: GroupID, _ membership: Membership, at index: LogIndex, in log: (any LogReader)?, on replica: ReplicaID
     ) {
-        guard let known = groups[group] else { return }
+        guard let known = groups[group, on: replica] else { return }
         if let same = known.memberships[index] {
             require(
                 same == membership, "I22",
                 "group \(group.rawValue) on \(replica.label) has other members at index \(index.rawValue)")
             return
         }
-        groups[group]?.memberships[index] = membership
+        groups[group, on: replica]?.memberships[index] = membership
         guard index > known.membership.index, membership != known.membership.value else { return }
         require(
             Self.overlap(known.membership.value, membership), "I8",
@@ -247,8 +249,8 @@ extension InvariantChecker {
 
     /// I18: rows and applied index move together; equal index, equal rows.
     func equalDigests(_ group: GroupID, at index: LogIndex, _ digest: [UInt8], on replica: ReplicaID) -> Bool {
-        guard let known = groups[group]?.digests[index] else {
-            groups[group]?.digests[index] = digest
+        guard let known = groups[group, on: replica]?.digests[index] else {
+            groups[group, on: replica]?.digests[index] = digest
             return false
         }
         require(

@@ -32,7 +32,7 @@ extension ReplicaID {
 extension InvariantChecker {
     /// I13: a confirmed read shows everything that was acknowledged before it began.
     func readSeesAcknowledged(_ group: GroupID, asked: UInt64, answered index: LogIndex, on replica: ReplicaID) {
-        guard let floor = groups[group]?.acknowledged(by: asked) else { return }
+        guard let floor = groups[group, on: replica]?.acknowledged(by: asked) else { return }
         require(
             index >= floor, "I13",
             "group \(group.rawValue): a confirmed read on \(replica.label) answered as of index \(index.rawValue), but "
@@ -41,18 +41,18 @@ extension InvariantChecker {
 
     /// I14: what a replica calls fresh as of a time has everything that was acknowledged until then.
     func freshnessIsTrue(_ group: GroupID, freshAt: UInt64, applied: LogIndex, on replica: ReplicaID) {
-        showsAcknowledged(group, by: freshAt, applied, "\(replica.label) calls itself fresh")
+        showsAcknowledged(group, on: replica, by: freshAt, applied, "\(replica.label) calls itself fresh")
     }
 
     /// I14 at the caller: what is encrypted or decrypted with is not older than the bound.
     func servesWithinBound(_ group: GroupID, applied: LogIndex, acknowledgedBy time: UInt64, on replica: ReplicaID) {
-        showsAcknowledged(group, by: time, applied, "\(replica.label) served within the bound")
+        showsAcknowledged(group, on: replica, by: time, applied, "\(replica.label) served within the bound")
     }
 
     private func showsAcknowledged(
-        _ group: GroupID, by time: UInt64, _ applied: LogIndex, _ what: @autoclosure () -> String
+        _ group: GroupID, on replica: ReplicaID, by time: UInt64, _ applied: LogIndex, _ what: @autoclosure () -> String
     ) {
-        guard let floor = groups[group]?.acknowledged(by: time) else { return }
+        guard let floor = groups[group, on: replica]?.acknowledged(by: time) else { return }
         require(
             applied >= floor, "I14",
             "group \(group.rawValue): \(what()) from index \(applied.rawValue), but \(floor.rawValue) had been "
@@ -60,34 +60,38 @@ extension InvariantChecker {
     }
 
     /// I16: ids and version numbers are given once; the primary version and the generation only grow.
-    func keysOnlyGrow(_ group: GroupID, _ outcome: KnownOutcome, at index: LogIndex) {
+    func keysOnlyGrow(_ group: GroupID, _ outcome: KnownOutcome, at index: LogIndex, on replica: ReplicaID) {
+        guard let history = groups[group, on: replica], index > history.discardedThrough else { return }
         guard case .key(let outcome) = outcome, let key = outcome.key else { return }
         defer {
-            if groups[group]?.keys[key.name].map({ $0.generation < key.generation }) ?? true {
-                groups[group]?.keys[key.name] = key
+            if history.keys[key.name].map({ $0.generation < key.generation }) ?? true {
+                history.keys[key.name] = key
             }
         }
-        guard let known = groups[group]?.keys[key.name] else { return }
+        guard let known = history.keys[key.name] else { return }
         // A repeated request gets its first answer, which may be older than the key is by now.
         guard key.generation >= known.generation else { return }
         require(
             key.id == known.id && key.primary >= known.primary && key.versions.count >= known.versions.count, "I16",
             "group \(group.rawValue): the key \(key.name) went back at index \(index.rawValue)")
         for (old, new) in zip(known.versions, key.versions) {
+            let hasReturned = old.state == .destroyed && new.returned != nil
+            let isSame = new.state == .destroyed || hasReturned || old.wrapped?.inner == new.wrapped?.inner
             require(
-                old.number == new.number && (new.state == .destroyed || old.wrapped?.inner == new.wrapped?.inner),
-                "I16",
+                old.number == new.number && isSame, "I16",
                 "group \(group.rawValue): version \(old.number) of \(key.name) became another one")
         }
     }
 
     /// I17: a request has one outcome, however often it is sent. `payload` has its idempotency key.
-    func oneOutcome(_ group: GroupID, payload: [UInt8], _ outcome: KnownOutcome) {
-        guard case .key(let outcome) = outcome, let known = groups[group]?.requests[payload] else { return }
+    func oneOutcome(_ group: GroupID, payload: [UInt8], _ outcome: KnownOutcome, on replica: ReplicaID) {
+        guard case .key(let outcome) = outcome, let known = groups[group, on: replica]?.requests[payload] else {
+            return
+        }
         guard let known else {
             // This refusal is not recorded: a node wraps anew under the same idempotency key.
             if outcome.refusal?.code == .stale { return }
-            groups[group]?.requests[payload] = .some(outcome)
+            groups[group, on: replica]?.requests[payload] = .some(outcome)
             return
         }
         repeats += 1
@@ -116,8 +120,8 @@ extension InvariantChecker {
         known.votes[candidacy, default: []].append(replica)
     }
 
-    func applied(_ group: GroupID, _ position: LogPosition) {
-        guard let known = groups[group], position.index > known.lastApplied.index else { return }
+    func applied(_ group: GroupID, _ position: LogPosition, on replica: ReplicaID) {
+        guard let known = groups[group, on: replica], position.index > known.lastApplied.index else { return }
         known.lastApplied = position
     }
 
@@ -166,17 +170,19 @@ final class CheckedStateMachine: ReplicatedStateMachine {
         switch result {
         case .outcome(let value):
             let outcome = KnownOutcome(value)
-            if checker.groups[group]?.applied[position.index] == nil {
-                checker.oneOutcome(group, payload: payload, outcome)
+            if checker.groups[group, on: replica]?.applied[position.index] == nil {
+                checker.oneOutcome(group, payload: payload, outcome, on: replica)
             }
             checker.stateMachineSafety(group, position, payload: payload, outcome: outcome, on: replica)
-            checker.keysOnlyGrow(group, outcome, at: position.index)
+            checker.keysOnlyGrow(group, outcome, at: position.index, on: replica)
         case .halt(let reason):
             if mayHalt { break }
             checker.fail("I5", "group \(group.rawValue) halted on \(replica.label): \(reason)")
         }
         return result
     }
+
+    var compactionLimit: LogIndex? { inner.compactionLimit }
 
     func admits(_ change: MembershipProposal, in tables: inout TableTransaction) -> Bool? {
         inner.admits(change, in: &tables)

@@ -8,7 +8,7 @@ extension SimulatedFederation {
     /// Checks a node's rows if no other node has shown as new ones.
     func observeKeys(of group: GroupID, at node: SimulatedNode) {
         guard let history = checker.groups[group]?.wraps, let view = node.view(of: group),
-            view.position.index > history.checked.index
+            view.position.index > history.checked.index, !checker.groups.isAbandoned(group, on: node.replica)
         else { return }
         history.view = view
         checkKeys(of: group)
@@ -22,12 +22,16 @@ extension SimulatedFederation {
             history.checked.index = LogIndex(history.checked.index.rawValue + 1)
             follow(entryAt: history.checked.index, of: known)
         }
+        if plan.hasDisaster { followRestores(of: known) }
+        guard history.isFollowed else { return }
         checkActivation(in: group, history)
         let holders = view.holders.map { ReplicaID($0.replica) }
         if view.featureLevel >= FeatureLevel.keyLifecycle { history.holders.formUnion(holders) }
-        let surviving = nodes.filter { holders.contains($0.replica) }.compactMap { $0.epochKeys[group] }
+        // An abandoned history gives the same epoch numbers to other keys.
+        let surviving = nodes.filter { holders.contains($0.replica) && !($0.isGivenUp && known.start != nil) }
+            .compactMap { $0.epochKeys[group] }
             .reduce(into: SimulatedEpochStore()) { $0.merge($1) { first, _ in first } }
-        let wrapper = SymbolicWrapper(history: history, view: view, store: surviving)
+        let wrapper = SymbolicWrapper(history: history, view: view, store: surviving, maker: .none)
         let keys = view.keys(limit: max(1, view.keyCount))
         checker.require(keys.count == history.versions.count, "I32", "group \(group.rawValue) has lost a key")
         for entry in keys {
@@ -40,10 +44,14 @@ extension SimulatedFederation {
         guard case .key(let outcome) = known.outcomes[index], outcome.refusal == nil else { return }
         let request = known.applied[index].flatMap { known.wraps.requests[$0.payload] }
         if case .attestWipe = request?.command { events.note(.wipeAttested) }
-        guard let key = outcome.key else { return }
+        if plan.hasDisaster, let step = known.applied[index].flatMap({ known.wraps.restoreSteps[$0.payload] }) {
+            follow(step, at: index, of: known)
+        }
+        guard let key = outcome.key, known.wraps.isFollowed else { return }
         var versions = known.wraps.versions[key.id] ?? []
         defer { known.wraps.versions[key.id] = versions }
-        versions += key.versions.dropFirst(versions.count).compactMap(\.wrapped).map { .init(key: $0.inner) }
+        if key.versions.count > versions.count { known.wraps.hasNewVersions = true }
+        versions += key.versions.dropFirst(versions.count).map(WrapHistory.Version.init)
         guard let request, case .changeState(_, let number, let change) = request.command else { return }
         for (place, version) in zip(versions.indices, key.versions) where version.number == number ?? version.number {
             switch change {

@@ -13,6 +13,8 @@ extension SimulatedFederation {
             if members.voters.map(\.node) != known.value.voters.map(\.node) { events.note(.votersChanged) }
             return
         }
+        // A group that was founded for a restore has no epoch at first.
+        guard checker.groups[group]?.wraps.view.epochStatus.current != nil else { return }
         for voter in members.voters where !known.value.allVoters.contains(voter) {
             let node = node(SimulatedNode.number(of: voter))
             checker.require(
@@ -43,7 +45,8 @@ extension SimulatedFederation {
     /// Takes the newest directory that a node has, and compares the disks with it.
     func observeDirectory() {
         let before = target.directory
-        for node in nodes where node.condition != .down {
+        for node in nodes where node.condition != .down && !node.isGivenUp {
+            guard !checker.groups.isAbandoned(SimulationPlan.directory, on: node.replica) else { continue }
             let index = node.directory.position.index.rawValue
             if index > target.directoryIndex {
                 (target.directory, target.directoryIndex) = (node.directory.state, index)

@@ -11,6 +11,8 @@ extension SimulatedFederation {
     func operateKeys() {
         guard phase == .trouble, let placement = plan.placements.first else { return }
         schedule(at: now + UInt64(20 + random.draw(below: 200)) * 1_000_000) { self.operateKeys() }
+        // A tenant key in the empty placement would keep every backup out.
+        guard checker.groups[placement.group]?.mayLoseItsRows == false else { return }
         guard !target.isUpgrading, let node = anyNode(in: placement.group),
             let wrapper = wrapper(at: node, placement.group), let body = nextRequest(in: placement.name, by: wrapper)
         else { return }

@@ -10,6 +10,8 @@ final class SimulatedHolder {
     unowned let node: SimulatedNode
     let group: GroupID
     let view: KeyView
+    /// Nil in runs without audit records.
+    let auditor: SimulatedAuditor?
     var timer = DeadlineTimer()
     /// Small batches, so that faults come between the keys of a tenant.
     var planner = RewrapPlanner(batchBytes: 300)
@@ -17,10 +19,11 @@ final class SimulatedHolder {
     var tried: [EpochStep] = []
     var isMaintainingKeys = false
 
-    init(_ node: SimulatedNode, group: GroupID, view: KeyView) {
+    init(_ node: SimulatedNode, group: GroupID, view: KeyView, auditor: SimulatedAuditor?) {
         self.node = node
         self.group = group
         self.view = view
+        self.auditor = auditor
     }
 
     /// False once the process has ended or the replica is removed.
@@ -33,7 +36,7 @@ final class SimulatedHolder {
 /// the choice of a step and its effect, so steps are taken from rows that are out of date.
 extension SimulatedFederation {
     func runMaintenance() {
-        for node in nodes where node.condition == .running {
+        for node in nodes where node.condition == .running && !node.isFenced {
             for holder in node.holders where holder.exists {
                 if holder.tried.isEmpty { takeEpochStep(at: holder) }
                 if !holder.isMaintainingKeys { maintainKeys(at: holder) }
@@ -43,7 +46,7 @@ extension SimulatedFederation {
 
     func wrapper(at node: SimulatedNode, _ group: GroupID) -> SymbolicWrapper? {
         guard let history = checker.groups[group]?.wraps, let holder = node.holder(of: group) else { return nil }
-        return SymbolicWrapper(history: history, view: holder.view, store: holder.store)
+        return SymbolicWrapper(history: history, view: holder.view, store: holder.store, maker: node.replica)
     }
 
     // MARK: Deadlines and rewraps
@@ -125,7 +128,7 @@ extension SimulatedFederation {
     /// Nil unless a call gets through, and the peer takes both for holders.
     private func reach(_ row: Holder, from holder: SimulatedHolder) -> SimulatedHolder? {
         let (own, other) = (holder.node, node(SimulatedNode.number(of: ReplicaID(row.replica))))
-        guard other.condition == .running, other.replica.rawValue == row.replica,
+        guard other.condition == .running, !own.isFenced, !other.isFenced, other.replica.rawValue == row.replica,
             !network.isCut(own.number, other.number), !network.isCut(other.number, own.number),
             !strikes(.loss, oneIn: 8), let peer = other.holder(of: holder.group), peer.exists,
             peer.view.holder(row.replica) != nil, peer.view.holder(own.replica.rawValue) != nil
@@ -167,7 +170,7 @@ extension SimulatedFederation {
         }
     }
 
-    private func strikes(_ faults: Faults, oneIn count: Int) -> Bool {
+    func strikes(_ faults: Faults, oneIn count: Int) -> Bool {
         phase == .trouble && now >= quietUntil && plan.faults.contains(faults) && random.draw(below: count) == 0
     }
 }

@@ -27,14 +27,30 @@ final class WrapHistory {
         var destructibleFrom: UInt64?
         var isDestroyed = false
         var isReceiptComplete = false
+
+        /// A version as rows show it. Nothing is known of the material or the deadline that it had before.
+        init(_ version: KeyVersion) {
+            key = version.wrapped?.inner ?? 0
+            isDestroyed = version.state == .destroyed
+            if version.state.isEnding { destructibleFrom = 1 }
+        }
+    }
+
+    /// One wrap of a key.
+    struct Wrap: Hashable {
+        let outer: SymbolicKey
+        let maker: ReplicaID
     }
 
     static let firstEpochKey: SymbolicKey = 1
     static let firstTenantKey: SymbolicKey = 2
 
     private var lastKey = firstTenantKey
-    /// By key: those that it was wrapped under.
-    private var outerKeys: [SymbolicKey: Set<SymbolicKey>] = [firstTenantKey: [firstEpochKey]]
+    /// By the key inside.
+    private var wraps: [SymbolicKey: Set<Wrap>] = [firstTenantKey: [Wrap(outer: firstEpochKey, maker: .none)]]
+    /// What lost nodes wrapped under an epoch that their survivor knew as pending only. Receipts do not wait for that
+    /// epoch: they rest on the operator's word that the lost disks, which alone have these wraps, are destroyed.
+    var onLostDisks: Set<Wrap> = []
     var versions: [KeyID: [Version]] = [:]
     /// By payload: what operators asked, and the true time of that.
     var requests: [[UInt8]: (command: LifecycleCommand, at: UInt64)] = [:]
@@ -46,6 +62,14 @@ final class WrapHistory {
     var holders: Set<ReplicaID> = []
     /// The newest rows that any node has shown.
     var view = KeyView()
+    /// False while the rows are lost or being replaced, so that `versions` says nothing of them.
+    var isFollowed = true
+    /// Whether a version was made since the rows were last replaced.
+    var hasNewVersions = false
+    /// By payload: the steps of restores that operators proposed.
+    var restoreSteps: [[UInt8]: RestoreStep] = [:]
+    /// Keys that a partial restore may have changed since the last check, as the entries have them.
+    var restoredParts: [Key] = []
     /// What the last check saw of them.
     var checked = (index: LogIndex.zero, epoch: EpochNumber.first, replicas: 1)
 
@@ -54,16 +78,19 @@ final class WrapHistory {
         return lastKey
     }
 
-    func wrap(_ inner: SymbolicKey, under outer: SymbolicKey, _ wrapping: WrappedKeyMaterial.Wrapping)
-        -> WrappedKeyMaterial
-    {
-        outerKeys[inner, default: []].insert(outer)
+    @discardableResult
+    func wrap(
+        _ inner: SymbolicKey, under outer: SymbolicKey, _ wrapping: WrappedKeyMaterial.Wrapping,
+        by maker: ReplicaID = .none
+    ) -> WrappedKeyMaterial {
+        wraps[inner, default: []].insert(Wrap(outer: outer, maker: maker))
         return WrappedKeyMaterial(inner, under: outer, wrapping)
     }
 
     /// Whether some chain of wraps leads from one key down to the other.
     func leads(from outer: SymbolicKey, to inner: SymbolicKey) -> Bool {
-        outer == inner || outerKeys[inner]?.contains { leads(from: outer, to: $0) } == true
+        outer == inner
+            || wraps[inner]?.contains { !onLostDisks.contains($0) && leads(from: outer, to: $0.outer) } == true
     }
 }
 
@@ -72,6 +99,7 @@ struct SymbolicWrapper: KeyWrapping {
     let history: WrapHistory
     let view: KeyView
     let store: SimulatedEpochStore
+    let maker: ReplicaID
 
     var opensAllTenantKeys: Bool { view.tenants.flatMap(\.keys).allSatisfy { (try? open($0)) != nil } }
 
@@ -81,16 +109,22 @@ struct SymbolicWrapper: KeyWrapping {
         return history.wrap(history.newKey(), under: outer, .tenantKey(current.number))
     }
 
+    /// The material of a backup's version under the tenant's newest key. The wrap counts once it is in the rows.
+    func restoredWrap(of inner: SymbolicKey, for tenant: TenantName) -> WrappedKeyMaterial? {
+        guard let current = view.tenant(tenant)?.current, let outer = try? open(current) else { return nil }
+        return WrappedKeyMaterial(inner, under: outer, .tenantKey(current.number))
+    }
+
     func makeTenantKey(_ number: TenantKeyNumber, of tenant: TenantName, under epoch: EpochNumber) throws(KMSError)
         -> WrappedKeyMaterial
     {
-        history.wrap(history.newKey(), under: try key(of: epoch), .epoch(epoch))
+        history.wrap(history.newKey(), under: try key(of: epoch), .epoch(epoch), by: maker)
     }
 
     func rewrap(_ key: TenantKey, of tenant: TenantName, under epoch: EpochNumber) throws(KMSError)
         -> WrappedKeyMaterial
     {
-        history.wrap(try open(key), under: try self.key(of: epoch), .epoch(epoch))
+        history.wrap(try open(key), under: try self.key(of: epoch), .epoch(epoch), by: maker)
     }
 
     func rewrap(_ version: KeyVersion, of key: Key, under tenantKey: TenantKeyNumber) throws(KMSError)

@@ -72,6 +72,7 @@ extension SimulatedFederation {
 
     /// What is not yet as the operators want it, or nil.
     var pendingChange: String? {
+        if let pending = pendingDisaster { return pending }
         if target.isUpgrading { return "the upgrade is not complete" }
         if let node = nodes.first(where: { target.leaving.contains($0.number) || !isRegistered($0.number) }) {
             return "\(node.name) has not left, joined or moved"

@@ -30,7 +30,7 @@ extension SimulatedFederation {
         guard target.directory.canReconfigure, manager.wiped == nil, !nodes.contains(where: \.mustBeWiped) else {
             return
         }
-        trace.absorb(UInt64(kind.rawValue))
+        trace.absorb(kind.rawValue)
         switch kind {
         case .replicaChanges: changeReplicas()
         case .nodeChanges: changeNodes()

@@ -9,7 +9,7 @@ import Storage
 extension SimulatedFederation {
     func runControllers() {
         observeDirectory()
-        for node in nodes where node.condition == .running {
+        for node in nodes where node.condition == .running && !node.isFenced {
             let state = node.directory.state
             listen(at: node, state)
             // A machine with an empty disk does nothing under its old id.

@@ -65,6 +65,22 @@ extension ShardCommand {
         }
     }
 
+    /// `fence NODE`, and `force NODE [after=TERM] [last=INDEX]`, by which the node goes on with the group alone.
+    func changeHistory() throws(ScenarioError) {
+        let node = try firstNode()
+        guard directive.command == "force" else { return try post([.fence("fenced: it was given up")], to: node) }
+        var start = HistoryStart(after: Term(try number(of: "after", or: 0)))
+        if value(of: "last") != nil { start.lastIndex = LogIndex(try number(of: "last", or: 0)) }
+        let box = cluster.expectAnswer(name("force", at: node))
+        let event = ShardEvent.forceSoleMember(try group(), start) { result in
+            switch result {
+            case .success(let first): box.value = "a history begins at \(ScenarioText.position(first))"
+            case .failure(let error): box.value = "failed: \(error)"
+            }
+        }
+        try post([event], to: node)
+    }
+
     // MARK: Processes
 
     func changeProcess() throws(ScenarioError) {

@@ -134,9 +134,25 @@ extension ShardCommand {
             if verb == "replicas" { return .setGroupReplicas(id: id, replicas: replicas) }
             let name = try PlacementName(value(of: "placement") ?? "eu")
             return .putGroup(DirectoryGroup(id: id, placement: name, replicas: replicas))
+        case "level": return .raiseFeatureLevel(UInt32(clamping: try number(of: "to", or: 1)))
+        case "claim": return .claimGroup(try claim())
         case "retire": return .removeNode(number: UInt16(clamping: try number(of: "number", or: 0)))
         default: throw ScenarioError("unknown verb \(verb)")
         }
+    }
+
+    /// `claim [id=GROUP] [last-term=TERM] [lost=(…)]`, for the replica of the node that proposes it.
+    private func claim() throws(ScenarioError) -> GroupClaim {
+        let term = try number(of: "last-term", or: 0)
+        var claim = GroupClaim(
+            group: try number(of: "id", or: 2), replica: try firstNode().replica.rawValue, lastTerm: term,
+            highestTerm: term)
+        for text in directive.values(of: "lost") {
+            let lost = try replica(text)
+            let store = Array(repeating: UInt8(truncatingIfNeeded: lost.node << 4 | (lost.incarnation + 1)), count: 16)
+            claim.lost.append(GroupClaim.LostReplica(replica: lost.rawValue, nextStore: store))
+        }
+        return claim
     }
 
     /// `members=(1:eu-north, 4.2:us-east)`: nodes by number and incarnation, with their regions.

@@ -40,6 +40,7 @@ struct ShardScenario: ScenarioInterpreter {
         case "directory": try call.proposeDirectoryCommand()
         case "create", "remove", "prefer", "transfer", "drain", "space", "slow", "alarm", "ban", "damage", "tamper":
             try call.control()
+        case "force", "fence": try call.changeHistory()
         case "crash", "restart", "wipe", "pause", "resume", "close": try call.changeProcess()
         case "cut", "isolate", "heal", "delay", "inject": try call.changeNetwork()
         case "snapshots", "carry": try call.moveSnapshots()

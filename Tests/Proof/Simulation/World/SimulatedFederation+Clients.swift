@@ -35,51 +35,6 @@ struct SimulatedClient {
     init(number: Int) { self.number = number }
 }
 
-/// What callers asked and were told, in true time. All attempts of a call are one operation, with one idempotency key.
-struct CallLog {
-    /// States that the checker may look at in one run, before it says that it does not know.
-    private static let budget = 200_000
-
-    private(set) var history = ClientHistory<KeyRequest, KeyAnswer>()
-
-    mutating func write(
-        _ pending: SimulatedClient.Pending, _ client: Int, _ applied: AppliedProposal, answeredAt: UInt64
-    ) {
-        // A wrap under a replaced tenant key has no effect, and nodes do not show callers that refusal.
-        guard let outcome = applied.outcome as? CommandOutcome, outcome.refusal?.code != .stale,
-            let answer = KeyAnswer(outcome),
-            let number = begin(pending, client, at: pending.asked)
-        else { return }
-        // A repeated request gets the answer of the first entry, whose index is not known here.
-        let revision = pending.attempts == 1 ? applied.position.index.rawValue : nil
-        history.answer(number, answer, at: answeredAt, revision: revision)
-    }
-
-    mutating func read(_ pending: SimulatedClient.Pending, _ client: Int, key: Key?, answeredAt: UInt64) {
-        guard let number = begin(pending, client, at: pending.attemptAsked) else { return }
-        history.answer(number, key.map { .key(KeyFacts($0)) } ?? .refused(.keyNotFound), at: answeredAt)
-    }
-
-    /// Nobody said what became of it: a write may have happened, a read says nothing.
-    mutating func gaveUp(_ pending: SimulatedClient.Pending, _ client: Int) {
-        guard case .write = pending.call else { return }
-        _ = begin(pending, client, at: pending.asked)
-    }
-
-    private mutating func begin(_ pending: SimulatedClient.Pending, _ client: Int, at time: UInt64) -> Int? {
-        var action: KeyRequest.Action? = .describe
-        if case .write(let command, _) = pending.call { action = KeyRequest(command)?.action }
-        guard let action else { return nil }
-        return history.invoke(KeyRequest(action, of: pending.name, principal: "c\(client)"), by: client, at: time)
-    }
-
-    /// What of the history no order explains, or nil. Nothing is decided where the search was too long.
-    func verdict() -> LinearizabilityVerdict {
-        LinearizabilityChecker(KeyCallSpecification(for: history.operations.map(\.request)), budget: Self.budget).check(
-            history)
-    }
-}
-
 extension SimulatedFederation {
     private static let attempts = 5
     /// One call's time at one node, by that node's clock, and by the caller's a little more.
@@ -94,7 +49,7 @@ extension SimulatedFederation {
         guard clients[place].pending == nil else { return }
         let pause = UInt64(20 + random.draw(below: 200)) * 1_000_000
         let group = plan.placements[random.draw(below: plan.placements.count)].group
-        guard phase == .trouble, let node = anyNode(in: group), let name = keyName(in: group) else {
+        guard areClientsCalling, let node = anyNode(in: group), let name = keyName(in: group) else {
             return schedule(at: now + pause) { self.act(place) }
         }
         if random.draw(below: 6) == 0 {
@@ -112,6 +67,9 @@ extension SimulatedFederation {
             call: call, group: group, name: name, asked: now, operation: 0, attemptAsked: now, node: node.number)
         attempt(place)
     }
+
+    /// Clients go on until a disaster is over, even where that outlasts the other trouble.
+    private var areClientsCalling: Bool { phase == .trouble || phase == .healing && pendingDisaster != nil }
 
     private func keyName(in group: GroupID) -> KeyName? {
         guard let placement = plan.placements.first(where: { $0.group == group }),
@@ -141,19 +99,18 @@ extension SimulatedFederation {
         case (_, _, 5): body = .enableKey(name)
         default: body = .setTags(name, [KeyTag(key: "t", value: "\(random.draw(below: 1000))")])
         }
-        return KeyCommand(
-            body,
-            header: CommandHeader(
-                proposedAt: Int64(node.clock.local(now) / 1_000_000),
-                principal: "spiffe://simulation/workload/c\(place)",
-                idempotency: Idempotency(key: bytes(16), requestDigest: bytes(8))))
+        var header = CommandHeader(
+            proposedAt: Int64(node.clock.local(now) / 1_000_000), principal: "spiffe://simulation/workload/c\(place)",
+            idempotency: Idempotency(key: bytes(16), requestDigest: bytes(8)))
+        header.auditRecord = auditRecord(at: node, group)
+        return KeyCommand(body, header: header)
     }
 
     private func bytes(_ count: Int) -> [UInt8] { (0..<count).map { _ in UInt8(truncatingIfNeeded: random.next()) } }
 
     private func attempt(_ place: Int) {
         guard var pending = clients[place].pending else { return }
-        guard let node = anyNode(in: pending.group) else {
+        guard let node = anyNode(in: pending.group), couldHaveWrapped(pending, at: node) else {
             return schedule(at: now + 200_000_000) { [operation = pending.operation] in self.timeOut(place, operation) }
         }
         let operation = newOperation()
@@ -175,6 +132,22 @@ extension SimulatedFederation {
         }
     }
 
+    /// Real nodes wrap anew for each attempt. Here the wrap travels with the call, and another history may have given
+    /// its tenant key's number to other material.
+    private func couldHaveWrapped(_ pending: SimulatedClient.Pending, at node: SimulatedNode) -> Bool {
+        guard checker.groups[pending.group]?.start != nil, case .write(let command, _) = pending.call else {
+            return true
+        }
+        let wrapped: WrappedKeyMaterial
+        switch command.body {
+        case .createKey(let creation): wrapped = creation.wrapped
+        case .rotateKey(_, _, let version): wrapped = version
+        default: return true
+        }
+        let keys = node.view(of: pending.group)?.tenant(pending.name.tenant)?.keys ?? []
+        return keys.contains { $0.wrapped.inner == wrapped.outer }
+    }
+
     /// By the node's clock.
     func deadline(at node: SimulatedNode) -> UInt64 { node.clock.local(now) + Self.patienceOfCall }
 
@@ -188,6 +161,7 @@ extension SimulatedFederation {
             if plan.faults.contains(.clockRates) { events.note(.stalenessRefusedUnderClockFault) }
             return
         }
+        checkHistoryIsKept(group, at: node, "encrypted")
         // By true time the bound is as long as the node's clock is slow.
         let bound = Self.maxStaleness / node.clock.rate * 1000 + 1_000_000
         checker.servesWithinBound(
@@ -214,6 +188,7 @@ extension SimulatedFederation {
                 case .controller(let group): node.busyUntil[group] = nil
                 case .maintenance(let next):
                     next((try? result.get().outcome as? CommandOutcome).map { $0.refusal == nil } ?? false)
+                case .recovery(let next): next(try? result.get())
                 case .removalWithKeys: checkRefusal(ofRemoval: result)
                 default: break
                 }
@@ -246,8 +221,11 @@ extension SimulatedFederation {
             "c\(place) is told #\(operation): \(Self.words(result.map(\.position.index)))")
         switch result {
         case .success(let applied):
-            checker.groups[pending.group]?.acknowledge(applied.position.index, at: now)
-            log.write(pending, place, applied, answeredAt: now)
+            guard let history = checker.groups[pending.group, on: node.replica] else { return }
+            checkHistoryIsKept(pending.group, at: node, "acknowledged a write")
+            if history !== checker.groups[pending.group] { events.note(.abandonedWriteAcknowledged) }
+            history.acknowledge(applied.position.index, at: now)
+            log.write(pending, place, applied, in: history, answeredAt: now)
             countRefusal(applied.outcome as? CommandOutcome)
             done(place)
         case .failure(.outcomeUnknown):
@@ -278,7 +256,9 @@ extension SimulatedFederation {
         case .success(let index):
             events.note(.readConfirmed)
             checker.readSeesAcknowledged(pending.group, asked: pending.attemptAsked, answered: index, on: node.replica)
-            log.read(pending, place, key: node.view(of: pending.group)?.key(named: pending.name)?.key, answeredAt: now)
+            checkHistoryIsKept(pending.group, at: node, "answered a read")
+            let history = checker.groups[pending.group, on: node.replica]
+            log.read(pending, place, from: node.view(of: pending.group), in: history, answeredAt: now)
             done(place)
         case .failure:
             events.note(.readTimedOut)
@@ -302,7 +282,7 @@ extension SimulatedFederation {
     private func again(_ place: Int) {
         guard var pending = clients[place].pending else { return }
         pending.attempts += 1
-        guard pending.attempts <= Self.attempts, phase == .trouble else {
+        guard pending.attempts <= Self.attempts, areClientsCalling else {
             log.gaveUp(pending, place)
             return done(place)
         }

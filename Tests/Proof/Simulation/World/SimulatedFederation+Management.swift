@@ -11,6 +11,8 @@ extension SimulatedFederation {
         if phase == .healing { recoverNodes() }
         if plan.isReconfigured, phase != .setup { runControllers() }
         if phase != .setup { runMaintenance() }
+        if phase != .setup, plan.hasDisaster { manageDisaster() }
+        if plan.faults.contains(.auditRecords) { runAuditors() }
         attestWipes()
         rejoin()
         for node in nodes where node.mustBeWiped && isFoundOut(node) && mayLoseDisk(node) { wipe(node) }
@@ -56,12 +58,16 @@ extension SimulatedFederation {
         schedule(at: now + 100_000_000) { self.injectFaults() }
         if plan.isReconfigured { beginReconfigurations() }
         if plan.faults.contains(.turnover) { operateKeys() }
+        if plan.hasDisaster { prepareDisaster() }
     }
 
     // MARK: Requests
 
+    /// The running nodes that operators talk to.
+    var trusted: [SimulatedNode] { nodes.filter { $0.condition == .running && !$0.isGivenUp } }
+
     func leader(of group: GroupID) -> SimulatedNode? {
-        let leading = nodes.filter { $0.condition == .running && $0.published(of: group)?.isLeader == true }
+        let leading = trusted.filter { $0.published(of: group)?.isLeader == true }
         return leading.max { a, b in (a.published(of: group)?.term ?? .zero) < (b.published(of: group)?.term ?? .zero) }
     }
 
@@ -75,8 +81,7 @@ extension SimulatedFederation {
 
     func propose(_ payload: [UInt8], to place: Int, isProbe: Bool = false) {
         let group = manager.work[place].group
-        let host = { (node: SimulatedNode) in node.condition == .running && node.place(of: group) != nil }
-        guard let node = leader(of: group) ?? nodes.first(where: host) else { return }
+        guard let node = leader(of: group) ?? trusted.first(where: { $0.place(of: group) != nil }) else { return }
         manager.work[place].isProbe = isProbe
         let operation = begin(place, .manager(group))
         record(.management, node, about: group, isProbe ? "the last write" : "a command")

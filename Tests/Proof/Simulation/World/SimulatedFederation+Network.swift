@@ -14,17 +14,28 @@ struct SimulatedNetwork {
     private var lastArrival: [UInt64]
     /// By sender and receiver: whether the sender does not know where the other listens.
     private var unknown: [Bool]
+    /// By sender and receiver: whether a disaster has parted them. The end of the trouble does not mend that.
+    private var severed: [Bool]
     private let size: Int
 
     init(nodes: Int) {
         size = nodes + 1
         cuts = Array(repeating: 0, count: size * size)
         unknown = Array(repeating: false, count: size * size)
+        severed = unknown
         lastArrival = Array(repeating: 0, count: size * size)
         cloggedUntil = Array(repeating: 0, count: size)
     }
 
-    func isCut(_ from: Int, _ to: Int) -> Bool { cuts[from * size + to] > 0 || unknown[from * size + to] }
+    func isCut(_ from: Int, _ to: Int) -> Bool {
+        let way = from * size + to
+        return cuts[way] > 0 || unknown[way] || severed[way]
+    }
+
+    mutating func setSevered(_ one: Int, _ other: Int, _ isSevered: Bool) {
+        severed[one * size + other] = isSevered
+        severed[other * size + one] = isSevered
+    }
 
     mutating func setUnknown(_ from: Int, _ to: Int, _ isUnknown: Bool) { unknown[from * size + to] = isUnknown }
 
@@ -270,6 +281,7 @@ extension SimulatedFederation {
 
     /// Whether the node lets the other process take part: each process is judged once.
     func accepts(_ node: SimulatedNode, _ peer: SimulatedProcess) -> Bool {
+        guard !node.isFenced else { return false }
         let replica = peer.hello.replica
         if let known = node.judged.first(where: { $0.replica == replica && $0.process == peer.process }) {
             return known.isAccepted
@@ -278,6 +290,7 @@ extension SimulatedFederation {
         if node.judged.contains(where: { $0.replica == replica && $0.process > peer.process }) { return false }
         let (refusal, isNew) = node.peerDisks.judge(peer.hello)
         if let refusal {
+            if refusal.isFence, plan.hasDisaster { tell(peer, of: refusal, by: node) }
             if self.node(peer.number).process == peer.process, refusal.isForOtherDisk {
                 if !self.node(peer.number).isTurnedAway { events.note(.wipedTurnedAway) }
                 self.node(peer.number).isTurnedAway = true

@@ -16,6 +16,7 @@ extension SimulatedFederation {
             return checker.fail("I2", "the store of node \(node.name) does not open: \(error)")
         }
         node.process += 1
+        node.startedAt = now
         node.condition = .running
         node.lastSync = nil
         node.isDraining = false
@@ -56,6 +57,7 @@ extension SimulatedFederation {
         }
         node.core = core
         load(core, on: node)
+        if plan.hasDisaster { recallFence(at: node) }
         turn(node, [.space(disk.level)])
     }
 
@@ -109,9 +111,10 @@ extension SimulatedFederation {
         if group == SimulationPlan.directory {
             inner = DirectoryReplica(view: node.directory, highestFeatureLevel: level)
         } else {
-            let replica = KeyReplica(highestFeatureLevel: level)
+            let auditor = plan.faults.contains(.auditRecords) ? SimulatedAuditor(of: group, at: node) : nil
+            let replica = KeyReplica(highestFeatureLevel: level, observer: auditor?.cursor)
             node.holders.removeAll { $0.group == group }
-            node.holders.append(SimulatedHolder(node, group: group, view: replica.view))
+            node.holders.append(SimulatedHolder(node, group: group, view: replica.view, auditor: auditor))
             inner = replica
         }
         return CheckedStateMachine(
@@ -130,7 +133,7 @@ extension SimulatedFederation {
         let region = node.region
         let name = node.name
         let inner = node.disk.store
-        node.disk.didAppend = { [checker, plan, unowned node] appends in
+        node.disk.didAppend = { [checker, plan, unowned self, unowned node] appends in
             for append in appends {
                 if !append.entries.isEmpty || append.snapshot != nil {
                     checker.nothingOutside(
@@ -140,6 +143,7 @@ extension SimulatedFederation {
                 var previous = append.entries.first.flatMap { first in
                     try? log.term(at: LogIndex(first.index.rawValue - 1))
                 }
+                if plan.hasDisaster { followHistory(append, after: previous, in: log, at: node) }
                 for entry in append.entries {
                     if entry.kind != .normal { node.writtenChanges.append((append.group, entry.position)) }
                     if let previous { checker.logMatching(append.group, entry, after: previous, on: replica) }
@@ -150,10 +154,12 @@ extension SimulatedFederation {
         }
         node.disk.didApply = { [checker, unowned self] applies in
             for apply in applies {
-                checker.applied(apply.group, apply.applied)
-                if let membership = apply.membership {
+                checker.applied(apply.group, apply.applied, on: replica)
+                if let membership = apply.membership, !checker.goesOnAlone(apply, on: replica) {
                     let log = try? inner.log(of: apply.group)
-                    if plan.isReconfigured { observe(membership, of: apply.group, at: apply.applied.index) }
+                    if plan.isReconfigured, !checker.groups.isAbandoned(apply.group, on: replica) {
+                        observe(membership, of: apply.group, at: apply.applied.index)
+                    }
                     checker.membership(apply.group, membership, at: apply.applied.index, in: log, on: replica)
                 }
             }
@@ -225,7 +231,7 @@ extension SimulatedFederation {
     }
 
     func restart(_ node: SimulatedNode) {
-        guard node.condition == .down, nodes.contains(where: { $0 === node }) else { return }
+        guard node.condition == .down, !node.isSwitchedOff, nodes.contains(where: { $0 === node }) else { return }
         record(.restart, node, "as \(node.replica.label)")
         boot(node, after: node.crashMode)
     }
@@ -284,6 +290,7 @@ extension SimulatedFederation {
         observe(node, core)
         if !node.writtenChanges.isEmpty { observeChanges(node) }
         takeAnswers(of: node)
+        if node.isFenced, !node.hasStoredFence { observeFence(at: node) }
         guard node.condition == .running, node.core === core else { return }
         let due = max(now + 1, node.clock.global(core.nextTurn))
         // Most turns come between two ticks, and the next one stands in the queue already.
@@ -303,87 +310,5 @@ extension SimulatedFederation {
         crash(
             node, drawCrashMode(), isSeen: random.draw(below: 4) > 0,
             restartAfter: UInt64(100 + random.draw(below: 3000)) * 1_000_000)
-    }
-
-    private func note(_ notice: ShardNotice, at node: SimulatedNode) {
-        switch notice {
-        case .leaderChanged(let group, let term, let leader):
-            record(.local, node, about: group, "\(leader.label) leads term \(term.rawValue)")
-        case .halted(let group, let reason):
-            // Its removal from this node ends a replica in order.
-            guard node.place(of: group) != nil else { return }
-            if node.featureLevel < plan.newestFeatureLevel { return replaceProgram(of: node) }
-            checker.fail("I5", "group \(group.rawValue) halted on \(node.name): \(reason)")
-        case .quarantined(let group, let reason):
-            if node.shortened.contains(group) {
-                record(.local, node, about: group, "quarantined")
-                return self.events.note(.quarantined)
-            }
-            checker.fail("I6", "group \(group.rawValue) on \(node.name) was quarantined, but lost nothing: \(reason)")
-        case .snapshotInstalled(let group, let position):
-            record(.local, node, about: group, "snapshot at \(position.index.rawValue) installed")
-            self.events.note(.snapshotInstalled)
-            checker.installed(group, position, digest: (try? node.disk.digest(of: group)) ?? [], by: node.replica)
-        case .steppedAside(let group, let replica, _):
-            record(.local, node, about: group, "steps aside for \(replica.label)")
-            self.events.note(.steppedAside)
-        case .leaderDied(let group, let leader):
-            record(.local, node, about: group, "the leader \(leader.label) died")
-            self.events.note(.leaderDiedFastPath)
-        }
-    }
-
-    /// Compares what the node shows now with what it showed after its last turn.
-    private func observe(_ node: SimulatedNode, _ core: ShardCore<SimulatedOutbox>) {
-        for place in node.replicas.indices {
-            let published = node.replicas[place].published
-            let old = node.replicas[place].seen
-            let new = SimulatedReplica.Seen(
-                term: published.term, commit: published.commit, applied: published.applied, freshAt: published.freshAt,
-                isLeader: published.isLeader, isStopped: published.isStopped)
-            guard new != old else { continue }
-            node.replicas[place].seen = new
-            trace.absorb(UInt64(node.number) << 56 ^ published.group.rawValue << 48 ^ new.applied.rawValue)
-            trace.absorb(new.term.rawValue << 32 ^ new.commit.rawValue)
-            if new.isStopped { continue }
-            checker.monotony(published.group, on: node.replica, from: old, to: new)
-            if new.isLeader { observeLeader(node, published.group, from: old, to: new) }
-            if new.applied > old.applied, let digest = try? node.disk.digest(of: published.group) {
-                if checker.equalDigests(published.group, at: new.applied, digest, on: node.replica) {
-                    events.note(.digestsCompared)
-                }
-            }
-            if new.applied > old.applied { observeKeys(of: published.group, at: node) }
-            if new.freshAt != old.freshAt {
-                checker.freshnessIsTrue(
-                    published.group, freshAt: node.clock.global(new.freshAt), applied: new.applied, on: node.replica)
-            }
-        }
-    }
-
-    private func observeChanges(_ node: SimulatedNode) {
-        for (group, position) in node.writtenChanges {
-            guard let seen = node.place(of: group).map({ node.replicas[$0].seen }), seen.isLeader,
-                seen.term == position.term, let log = try? node.disk.store.log(of: group)
-            else { continue }
-            checker.oneChangeAtATime(group, position, leader: node.replica, applied: seen.applied, log: log)
-        }
-        node.writtenChanges = []
-    }
-
-    private func observeLeader(
-        _ node: SimulatedNode, _ group: GroupID, from old: SimulatedReplica.Seen, to new: SimulatedReplica.Seen
-    ) {
-        guard let log = try? node.disk.store.log(of: group) else { return }
-        checker.electionSafety(group, new.term, leader: node.replica)
-        if !old.isLeader || old.term != new.term {
-            record(.local, node, about: group, "leads in term \(new.term.rawValue)")
-            checker.electedByQuorums(group, new.term, leader: node.replica, appliedFrom: old.applied, to: new.applied)
-            checker.leaderCompleteness(group, leader: node.replica, in: new.term, log: log, lastIndex: log.lastIndex)
-        } else if new.commit > old.commit {
-            checker.commitsOwnTerm(group, leader: node.replica, commit: new.commit, term: new.term, log: log)
-            checker.committedByQuorums(
-                group, new.commit, in: new.term, leader: node.replica, appliedFrom: old.applied, to: new.applied)
-        }
     }
 }

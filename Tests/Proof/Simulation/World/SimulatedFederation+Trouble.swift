@@ -24,7 +24,7 @@ extension SimulatedFederation {
     private func inject(_ fault: Faults) {
         let node = pickTarget()
         let time = UInt64(50 + random.draw(below: 4000)) * 1_000_000
-        trace.absorb(UInt64(fault.rawValue))
+        trace.absorb(fault.rawValue)
         switch fault {
         case .oneWayCuts: cutOneWay(node, for: time)
         case .partitions: partition(for: time)
@@ -225,6 +225,7 @@ extension SimulatedFederation {
 
     /// What is still not as it should be, by the number of the promise that is not kept.
     private var unhealedProblem: (invariant: String, text: String)? {
+        if let pending = pendingDisaster { return ("I39", pending) }
         if let down = nodes.first(where: { $0.condition != .running || $0.isTurnedAway || $0.isDraining }) {
             return ("I25", "node \(down.name) is not back")
         }

@@ -42,6 +42,7 @@ package final class SimulatedFederation {
     package internal(set) var steps: UInt64 = 0
     package internal(set) var trace: Trace
     var log = CallLog()
+    var disaster = Disaster()
 
     /// Who waits for an answer.
     enum Purpose {
@@ -54,6 +55,8 @@ package final class SimulatedFederation {
         case removalWithKeys
         /// Is told whether the command was accepted.
         case maintenance((Bool) -> Void)
+        /// Is told the outcome, or nil where that is not known.
+        case recovery((AppliedProposal?) -> Void)
     }
 
     package init(plan: SimulationPlan, keeping: Trace.Keeping = .nothing) {
@@ -157,11 +160,14 @@ package final class SimulatedFederation {
         for placement in plan.placements { checkRest(placement.group) }
         checkRest(SimulationPlan.directory)
         events.note(.repeatedWithSameOutcome, checker.repeats)
+        checkAuditRows()
         for client in clients { if let pending = client.pending { log.gaveUp(pending, client.number) } }
-        switch log.verdict() {
-        case .linearizable: events.note(.historyOrdered)
-        case .unknown: events.note(.historyUnknown)
-        case .violated(let violation): checker.fail("linearizability", "\n\(violation.diagram)")
+        for verdict in log.verdicts(in: checker.groups) {
+            switch verdict {
+            case .linearizable: events.note(.historyOrdered)
+            case .unknown: events.note(.historyUnknown)
+            case .violated(let violation): checker.fail("linearizability", "\n\(violation.diagram)")
+            }
         }
         return checker.violation
     }

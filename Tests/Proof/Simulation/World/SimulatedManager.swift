@@ -77,7 +77,8 @@ struct SimulatedManager {
     /// Where nodes follow the directory, it has to know the placements and their groups.
     static func directorySetup(_ plan: SimulationPlan) -> [[UInt8]] {
         guard plan.isReconfigured else { return [] }
-        let level = FeatureLevel.reconfiguration - (plan.faults.contains(.upgrades) ? 1 : 0)
+        let usual = FeatureLevel.reconfiguration - (plan.faults.contains(.upgrades) ? 1 : 0)
+        let level = plan.hasDisaster ? FeatureLevel.highest : usual
         var bodies: [DirectoryCommand.Body] = [.raiseFeatureLevel(level)]
         for placement in plan.placements {
             guard let rule = rule(of: placement) else { continue }

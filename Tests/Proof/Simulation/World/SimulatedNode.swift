@@ -103,6 +103,8 @@ final class SimulatedNode {
     var disk: SimulatedDisk
     var condition = Condition.down
     var process: UInt64 = 0
+    /// The true time at which its process started.
+    var startedAt: UInt64 = 0
     /// The running process as its peers know it.
     var present: SimulatedProcess?
     var wakeAt: UInt64 = 0
@@ -128,6 +130,18 @@ final class SimulatedNode {
     var mustBeWiped = false
     /// Peers turn it away until it comes under its next incarnation.
     var isTurnedAway = false
+    /// Whether its disk was lost in a disaster. Operators neither ask it nor count on it until it has a new one.
+    var isGivenUp = false
+    /// Whether the machine stays off.
+    var isSwitchedOff = false
+    /// Whether its process knows that it is fenced, and refuses all peers.
+    var isFenced = false
+    /// Whether its shard has stored the fence.
+    var hasStoredFence = false
+    /// The incarnations that its directory named when it last judged its connections.
+    var knownIncarnations: [UInt64] = []
+    /// By group: its audit log, which is synced when written.
+    var auditRows: [GroupID: AuditRows] = [:]
     /// Its program knows no feature level of changes.
     var isOutdated = false
     var epochKeys: [GroupID: SimulatedEpochStore] = [:]

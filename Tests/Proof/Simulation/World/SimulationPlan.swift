@@ -1,91 +1,6 @@
 import KeyModel
 package import Raft
 
-/// Kinds of trouble. Each seed switches some of them on: a run with all of them hides what a run with few would show
-/// (swarm testing: Groce et al., ISSTA 2012).
-package struct Faults: OptionSet, Hashable, Sendable {
-    package let rawValue: UInt32
-    package init(rawValue: UInt32) { self.rawValue = rawValue }
-
-    package static let loss = Faults(rawValue: 1 << 0)
-    package static let duplication = Faults(rawValue: 1 << 1)
-    package static let reordering = Faults(rawValue: 1 << 2)
-    /// Some messages take up to ten election timeouts.
-    package static let longDelays = Faults(rawValue: 1 << 3)
-    /// Nothing goes from one node to another; the other way stays open.
-    package static let oneWayCuts = Faults(rawValue: 1 << 4)
-    package static let partitions = Faults(rawValue: 1 << 5)
-    /// The messages of a node are held back and let go later, one node after the other.
-    package static let clogging = Faults(rawValue: 1 << 6)
-    package static let pauses = Faults(rawValue: 1 << 7)
-    package static let crashes = Faults(rawValue: 1 << 8)
-    /// The machine dies within a turn, before or after one of its writes.
-    package static let writeCrashes = Faults(rawValue: 1 << 9)
-    /// What was not synced is gone after a crash. Without it only the process dies and the machine keeps its writes.
-    package static let powerLoss = Faults(rawValue: 1 << 10)
-    package static let diskFull = Faults(rawValue: 1 << 11)
-    /// Clocks run up to a fifth too fast or too slow.
-    package static let clockRates = Faults(rawValue: 1 << 12)
-    /// A node comes back with an empty disk, is turned away and rejoins under its next incarnation.
-    package static let wipes = Faults(rawValue: 1 << 13)
-    package static let moves = Faults(rawValue: 1 << 14)
-    package static let transfers = Faults(rawValue: 1 << 15)
-    package static let drains = Faults(rawValue: 1 << 16)
-    /// Somebody tries to bring a placement's group to a node outside of it.
-    package static let intrusions = Faults(rawValue: 1 << 17)
-    /// Logs are cut short at once, so that who lags needs a snapshot.
-    package static let shortLogs = Faults(rawValue: 1 << 18)
-
-    /// A write takes seconds, and the node with it.
-    package static let diskStalls = Faults(rawValue: 1 << 19)
-    /// What a disk gives back is not what was written, and is refused; the disk is replaced.
-    package static let bitRot = Faults(rawValue: 1 << 20)
-    /// A power cut takes writes back that the disk had said were safe, and the mark beside them.
-    package static let forgetfulDisks = Faults(rawValue: 1 << 21)
-    /// Some nodes run an older program, and somebody raises the feature level all the same.
-    package static let mixedPrograms = Faults(rawValue: 1 << 22)
-
-    /// Placements grow, shrink and move by the directory, also to nodes that have wiped them before.
-    package static let replicaChanges = Faults(rawValue: 1 << 23)
-    /// Nodes are added, removed and replaced; some are dead for good by then.
-    package static let nodeChanges = Faults(rawValue: 1 << 24)
-    package static let voterChanges = Faults(rawValue: 1 << 25)
-    package static let addressChanges = Faults(rawValue: 1 << 26)
-    /// A placement without keys is removed, and somebody tries that with others.
-    package static let placementRemovals = Faults(rawValue: 1 << 27)
-    /// The federation begins below the feature level of changes. Nodes are upgraded and taken back until it is raised.
-    package static let upgrades = Faults(rawValue: 1 << 28)
-    /// A new certificate ends the connections of a node that runs on.
-    package static let certificateChanges = Faults(rawValue: 1 << 29)
-
-    /// Versions are destroyed, and epochs and tenant keys turn over.
-    package static let turnover = Faults(rawValue: 1 << 30)
-    /// Dates jump by hours, forwards and backwards.
-    package static let clockJumps = Faults(rawValue: 1 << 31)
-    package static let lifecycle: Faults = [.turnover, .clockJumps]
-
-    /// What operators change. With any of these, nodes change members themselves, as their directories say.
-    package static let reconfigurations: Faults = [
-        .replicaChanges, .nodeChanges, .voterChanges, .addressChanges, .placementRemovals, .upgrades,
-        .certificateChanges,
-    ]
-
-    package static let names: [(fault: Faults, name: String)] = [
-        (.loss, "loss"), (.duplication, "duplication"), (.reordering, "reordering"), (.longDelays, "long-delays"),
-        (.oneWayCuts, "one-way-cuts"), (.partitions, "partitions"), (.clogging, "clogging"), (.pauses, "pauses"),
-        (.crashes, "crashes"), (.writeCrashes, "write-crashes"), (.powerLoss, "power-loss"), (.diskFull, "disk-full"),
-        (.clockRates, "clock-rates"), (.wipes, "wipes"), (.moves, "moves"), (.transfers, "transfers"),
-        (.drains, "drains"), (.intrusions, "intrusions"), (.shortLogs, "short-logs"), (.diskStalls, "disk-stalls"),
-        (.bitRot, "bit-rot"), (.forgetfulDisks, "forgetful-disks"), (.mixedPrograms, "mixed-programs"),
-        (.replicaChanges, "replica-changes"), (.nodeChanges, "node-changes"), (.voterChanges, "voter-changes"),
-        (.addressChanges, "address-changes"), (.placementRemovals, "placement-removals"), (.upgrades, "upgrades"),
-        (.certificateChanges, "certificate-changes"), (.turnover, "turnover"), (.clockJumps, "clock-jumps"),
-    ]
-
-    var elements: [Faults] { Self.names.map(\.fault).filter(contains) }
-    package var list: [String] { Self.names.filter { contains($0.fault) }.map(\.name) }
-}
-
 /// Everything about a run that its seed decides before it begins.
 package struct SimulationPlan: Hashable, Sendable {
     /// One placement and its group.
@@ -173,8 +88,8 @@ package struct SimulationPlan: Hashable, Sendable {
         distance = UInt64(1 + random.draw(below: 40)) * 1_000_000
         var drawn: Faults = []
         let share = 1 + random.draw(below: 8)
-        for (fault, _) in Faults.names
-        where fault.isDisjoint(with: [.reconfigurations, .lifecycle]) && random.draw(below: 8) < share {
+        let drawnLater: Faults = [.reconfigurations, .lifecycle, .disasters, .auditRecords]
+        for (fault, _) in Faults.names where fault.isDisjoint(with: drawnLater) && random.draw(below: 8) < share {
             drawn.insert(fault)
         }
         faults = chosen ?? drawn
@@ -187,9 +102,19 @@ package struct SimulationPlan: Hashable, Sendable {
             for fault in Faults.reconfigurations.elements where random.draw(below: 3) > 0 { faults.insert(fault) }
         }
         if random.draw(below: 2) == 0 { faults.formUnion(random.draw(below: 2) == 0 ? .turnover : .lifecycle) }
+        if !isReconfigured, random.draw(below: 5) < 2 { drawDisaster(&random) }
+        if faults.contains(.turnover), random.draw(below: 2) == 0 { faults.insert(.auditRecords) }
     }
 
-    var isReconfigured: Bool { !faults.isDisjoint(with: .reconfigurations) }
+    private mutating func drawDisaster(_ random: inout Randomness) {
+        faults.formUnion([.auditRecords, random.draw(below: 2) == 0 ? .recoveries : .restores])
+        for fault in [Faults.returningDisks, .rivalOperators] where random.draw(below: 4) > 0 { faults.insert(fault) }
+    }
+
+    /// Whether nodes change members themselves, as their directories say.
+    var isReconfigured: Bool { hasDisaster || !faults.isDisjoint(with: .reconfigurations) }
+
+    var hasDisaster: Bool { !faults.isDisjoint(with: [.recoveries, .restores]) }
 
     /// The nodes, and those that may be added.
     var machines: Int { nodes + (faults.contains(.nodeChanges) ? 3 : 0) }
@@ -202,15 +127,20 @@ package struct SimulationPlan: Hashable, Sendable {
     var completed: SimulationPlan {
         guard isReconfigured, var unused = placements.first else { return self }
         var plan = self
+        if hasDisaster {
+            plan.faults.subtract(.notInDisasters)
+            // Operators need some seconds in which all survivors answer.
+            plan.pace = max(pace, 500_000_000)
+        }
         unused.name = Self.unused
-        if faults.contains(.placementRemovals) { plan.placements.append(unused) }
+        if plan.faults.contains(.placementRemovals) { plan.placements.append(unused) }
         for (place, placement) in plan.placements.enumerated() {
             let others = (1...nodes).filter { permits(placement, node: $0) && !placement.holders.contains($0) }
             let holders = (placement.holders + others).prefix(max(3, placement.holders.count)).sorted()
             guard holders.count >= 3 else {
                 // A plan that was made as small as this has no room for changes.
                 plan = self
-                plan.faults.subtract(.reconfigurations)
+                plan.faults.subtract([.reconfigurations, .disasters])
                 return plan
             }
             (plan.placements[place].group, plan.placements[place].holders) = (GroupID(UInt64(place + 2)), holders)
@@ -339,25 +269,5 @@ extension SimulationPlan.PlacementPlan {
     fileprivate mutating func restrict(toNodes nodes: Int) {
         holders.removeAll { $0 > nodes }
         if !holders.isEmpty, holders.count.isMultiple(of: 2) { holders.removeLast() }
-    }
-}
-
-extension Faults {
-    private static let nothing = "none"
-
-    /// Names with commas between them, or `none`.
-    package var text: String { isEmpty ? Self.nothing : list.joined(separator: ",") }
-
-    /// Reads what `text` writes, in any order.
-    package init(parsing text: String) throws(PlanChanges.Refusal) {
-        self = []
-        guard text != Self.nothing else { return }
-        for name in text.split(separator: ",", omittingEmptySubsequences: false) {
-            guard let known = Self.names.first(where: { $0.name == name }) else {
-                let all = Self.names.map(\.name).joined(separator: ",")
-                throw PlanChanges.Refusal("\(name) is no fault; there are \(all), or none")
-            }
-            insert(known.fault)
-        }
     }
 }

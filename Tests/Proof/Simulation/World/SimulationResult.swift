@@ -89,6 +89,9 @@ package struct SimulationTotals: Sendable {
                 + "\(events[.destroyedAtDeadline] + events[.destroyedOnRequest]) versions destroyed, "
                 + "\(violations["I32"] ?? 0) lost, \(violations["I33"] ?? 0) resurrected, "
                 + "\(violations["I34"] ?? 0) destroyed early, \(violations["I35"] ?? 0) false receipts",
+            "disasters: \(events[.placementRecovered]) placements and \(events[.directoryRecovered]) directories "
+                + "recovered, \(events[.backupRestored]) backups restored, \(events[.nodeFenced]) old disks fenced, "
+                + "\(violations["I37"] ?? 0) second histories",
             "events: " + rare.joined(separator: ", "),
         ]
     }
@@ -120,6 +123,11 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case destroyedAtDeadline, destroyedOnRequest, destructionCancelled, receiptCompleted
     case droppedByLoss, duplicated, delivered, digestsCompared
     case refusalStoredAsSentence, refusalStoredAsCode
+    case placementRecovered, directoryRecovered, groupFounded, crashInHistoryStart, claimRefused
+    case diskReturned, nodeFenced, fenceRemembered, abandonedWriteAcknowledged, lostNodeReplaced
+    case backupRestored, restoreTakenOver, restoreAbandoned, abandonRefused, changesRedone, heldPlacementOpened
+    case keysRestoredInPart, versionReturned
+    case auditRowWritten, auditRowNotRepeated, auditGapNoted
     case historyOrdered, historyUnknown
 
     package var name: String {

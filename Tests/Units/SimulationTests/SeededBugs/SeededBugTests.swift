@@ -9,7 +9,7 @@ struct SeededBugTests {
 
     @Test("Every mistake of the list fits the sources as they are, and none is in them") func theListFits() throws {
         let list = try SeededBugList(repository: SourceTree.root)
-        #expect(list.bugs.count >= 53)
+        #expect(list.bugs.count >= 55)
         let changed = try list.applied { try? String(contentsOfFile: "\(SourceTree.root)/\($0)", encoding: .utf8) }
         for (file, text) in changed {
             let original = try String(contentsOfFile: "\(SourceTree.root)/\(file)", encoding: .utf8)

@@ -38,8 +38,8 @@ struct SimulatedFederationTests {
     ]
 
     @Test("What was mended stays mended", arguments: regressions.map(\.seed)) func staysMended(seed: UInt64) {
-        let result = SeedRun.result(
-            of: seed, faults: SimulationPlan(seed: seed).faults.subtracting([.reconfigurations, .lifecycle]))
+        let later: Faults = [.reconfigurations, .lifecycle, .disasters, .auditRecords]
+        let result = SeedRun.result(of: seed, faults: SimulationPlan(seed: seed).faults.subtracting(later))
         #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation))")
     }
 
@@ -60,7 +60,7 @@ struct SimulatedFederationTests {
     }
 
     @Test("A second machine moves only when the other nodes know where the first one went") func secondMove() {
-        let result = SeedRun.result(of: 52955)
+        let result = SeedRun.result(of: 52955, faults: SimulationPlan(seed: 52955).faults.subtracting(.auditRecords))
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
 
@@ -138,7 +138,8 @@ struct SimulatedFederationTests {
     }
 
     @Test("With all faults together every rare event happens within few seeds") func rareEvents() {
-        let everything = Faults.names.reduce(into: Faults()) { $0.insert($1.fault) }.subtracting(.reconfigurations)
+        let everything = Faults.names.reduce(into: Faults()) { $0.insert($1.fault) }
+            .subtracting([.reconfigurations, .disasters])
         var totals = SimulationTotals()
         for seed: UInt64 in 1...30 { totals.add(SeedRun.result(of: seed, faults: everything)) }
         // Among all faults a leader seldom lives long enough to find its disk slow.
@@ -148,8 +149,8 @@ struct SimulatedFederationTests {
         let rarest: Set<RareEvent> = [
             .leaderCrashInJoint, .outsiderWithheld, .stalenessRefusedUnderClockFault, .quarantined,
         ]
-        #expect(
-            totals.events.missing.filter { !rarest.contains($0) && !Self.changes.flatMap(\.events).contains($0) } == [])
+        let elsewhere = Self.changes.flatMap(\.events) + DisasterTests.kinds.flatMap(\.events)
+        #expect(totals.events.missing.filter { !rarest.contains($0) && !elsewhere.contains($0) } == [])
     }
 
     @Test("The report tells how long all federations lived together, and how fast that went") func report() {

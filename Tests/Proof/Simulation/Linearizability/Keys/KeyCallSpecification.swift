@@ -30,14 +30,17 @@ package struct KeyCallSpecification: SequentialSpecification {
         var answer: KeyAnswer
     }
 
-    package let initialState = State()
+    package let initialState: State
     /// Whether creating and rotating may also be refused because the tenant's key or its epoch changed meanwhile.
     private let materialMayBeRefused: Bool
     /// The rest need not be remembered, and would make every state large. Only ever looked into.
     private let repeated: Set<Repetition>
 
-    /// For the given requests, all of one history.
-    package init(for requests: some Sequence<KeyRequest>, materialMayBeRefused: Bool = false) {
+    /// For the given requests, all of one history, which begins with `keys`.
+    package init(
+        for requests: some Sequence<KeyRequest>, keys: [KeyName: KeyFacts] = [:], materialMayBeRefused: Bool = false
+    ) {
+        initialState = State(keys: keys)
         var once: Set<Repetition> = []
         var repeated: Set<Repetition> = []
         for request in requests {

@@ -1,0 +1,64 @@
+import KeyModel
+import KeyReplication
+import Raft
+
+/// The one disaster of a run, and how far operators have come with it.
+struct Disaster {
+    enum Stage { case ahead, struck, over }
+
+    /// One operator's work on one group.
+    final class Job {
+        let group: GroupID
+        let principal: String
+        /// Until then a command of this operator may still run.
+        var busyUntil: UInt64 = 0
+
+        init(group: GroupID, principal: String) {
+            self.group = group
+            self.principal = principal
+        }
+    }
+
+    /// What becomes of a lost node.
+    struct Loss {
+        let node: SimulatedNode
+        /// When it comes back with its old disk; nil if it never does, or has.
+        var returnsAt: UInt64?
+        /// From when on it can reach the nodes that have heard of its fence; nil if it never returns.
+        let meetsAt: UInt64?
+    }
+
+    var stage = Stage.ahead
+    /// The earliest time at which it strikes.
+    var dueAt: UInt64 = 0
+    /// The nodes that have no new disk yet.
+    var losses: [Loss] = []
+    /// The groups that lost their majority and keep a survivor; the directory comes first.
+    var toRecover: [GroupID] = []
+    var toRestore: [GroupID] = []
+    var jobs: [Job] = []
+    /// By group: how often operators may still abandon an attempt, or take over one that runs.
+    var interferences: [GroupID: Int] = [:]
+    /// By group, the oldest first.
+    var backups: [GroupID: [SimulatedBackup]] = [:]
+}
+
+/// A backup, whose shares are always at hand.
+struct SimulatedBackup {
+    let origin: Restoration.Origin
+    let runs: BackupRuns
+    let image: KeyImage
+
+    init(of view: KeyView, group: GroupID) {
+        image = view.image()
+        runs = BackupChunks.runs(of: image, issued: image)
+        let position = HistoryPosition(
+            generation: image.placement?.generation ?? 0, term: image.position.term.rawValue,
+            index: image.position.index.rawValue)
+        origin = Restoration.Origin(
+            backup: "b\(position.generation)-\(position.term)-\(position.index)", group: group.rawValue,
+            position: position, time: 0)
+    }
+
+    var name: String { origin.backup }
+}

@@ -1,0 +1,170 @@
+import Cluster
+import KeyModel
+import KeyReplication
+import Raft
+
+/// Takes a majority or all holders of a placement away, lets their old disks return, and gives them new ones.
+///
+/// A returning node reaches the other lost nodes at once, and a survivor only when that has heard of its fence. Before
+/// that it would be a member that had merely been down.
+extension SimulatedFederation {
+    /// What of the disaster is not overcome yet, or nil.
+    var pendingDisaster: String? {
+        guard plan.hasDisaster, disaster.stage != .over else { return nil }
+        if disaster.stage == .ahead { return "the federation never was ready for its disaster" }
+        if let group = disaster.toRecover.first(where: { !worksAgain($0) }) {
+            return "group \(group.rawValue) is not recovered"
+        }
+        if let loss = disaster.losses.first { return "\(loss.node.name) has no new disk" }
+        let closed = (disaster.toRecover + disaster.toRestore).first {
+            checker.groups[$0]?.mayLoseItsRows == true && $0 != SimulationPlan.directory
+        }
+        return closed.map { "group \($0.rawValue) is not restored or opened" } ?? "the operators have not finished"
+    }
+
+    func prepareDisaster() {
+        disaster.dueAt = now + milliseconds(1000..<4000)
+        makeBackups()
+        if plan.faults.isSuperset(of: [.restores, .turnover]) { restoreKeysNowAndThen() }
+    }
+
+    func manageDisaster() {
+        switch disaster.stage {
+        case .ahead: if now >= disaster.dueAt { strike() }
+        case .struck:
+            for node in nodes where node.condition == .running { judgeConnections(of: node) }
+            for place in disaster.losses.indices.reversed() { manageLoss(place) }
+            for job in disaster.jobs where job.busyUntil <= now { work(on: job) }
+            let placements = (disaster.toRecover + disaster.toRestore).filter { $0 != SimulationPlan.directory }
+            let areOpen = placements.allSatisfy { checker.groups[$0]?.mayLoseItsRows == false }
+            if disaster.losses.isEmpty, areOpen { disaster.stage = .over }
+        case .over: break
+        }
+    }
+
+    /// Nanoseconds.
+    func milliseconds(_ range: Range<Int>) -> UInt64 {
+        UInt64(range.lowerBound + random.draw(below: range.count)) * 1_000_000
+    }
+
+    /// Whether the group has a new history whose founder is its only member, or has brought others in.
+    func worksAgain(_ group: GroupID) -> Bool {
+        guard let known = checker.groups[group], let start = known.start else { return false }
+        return known.lastApplied.index > start.position.index
+    }
+
+    // MARK: Striking
+
+    private func strike() {
+        let lost = chooseLostNodes()
+        guard isSurvivable(lost) else { return }
+        record(.fault, nil, "DISASTER: \(lost.map { "n\($0)" }.joined(separator: " ")) are lost")
+        disaster.stage = .struck
+        for work in manager.work {
+            let voters = work.group == SimulationPlan.directory ? target.voters : work.desired
+            guard 2 * voters.count(where: lost.contains) > voters.count else { continue }
+            if work.desired.allSatisfy(lost.contains) {
+                disaster.toRestore.append(work.group)
+                checker.groups[work.group]?.wraps.isFollowed = false
+            } else {
+                disaster.toRecover.append(work.group)
+            }
+            disaster.interferences[work.group] = random.draw(below: 3)
+            for name in plan.faults.contains(.rivalOperators) ? ["ann", "bob"] : ["ann"] {
+                disaster.jobs.append(Disaster.Job(group: work.group, principal: "spiffe://simulation/operator/\(name)"))
+            }
+        }
+        let returnsAt = now + milliseconds(100..<6000)
+        for number in lost { lose(node(number), among: lost, returningAt: returnsAt) }
+    }
+
+    /// The first placement is the one whose keys are destroyed and turned over.
+    private func chooseLostNodes() -> [Int] {
+        var holders = plan.placements[random.draw(below: 2) * random.draw(below: plan.placements.count)].holders
+        let losesAll =
+            plan.faults.contains(.restores) && (!plan.faults.contains(.recoveries) || random.draw(below: 2) == 0)
+        // One node at least has to keep the directory.
+        if losesAll, holders.count < nodes.count { return holders }
+        let count = holders.count / 2 + 1 + random.draw(below: holders.count / 2)
+        return (0..<count).map { _ in holders.remove(at: random.draw(below: holders.count)) }.sorted()
+    }
+
+    /// Whether every survivor has the feature level of claims and the epoch keys in use, and every placement a backup.
+    private func isSurvivable(_ lost: [Int]) -> Bool {
+        let survivors = nodes.filter { !lost.contains($0.number) }
+        guard survivors.allSatisfy({ $0.directory.state.groups.count == plan.placements.count }) else { return false }
+        return plan.placements.allSatisfy { placement in
+            let group = placement.group
+            guard disaster.backups[group] != nil, let newest = checker.groups[group]?.wraps.view else { return false }
+            return survivors.filter { placement.holders.contains($0.number) }.allSatisfy { node in
+                guard let holder = node.holder(of: group) else { return false }
+                let needed = (holder.view.openEpochs + newest.openEpochs).filter(\.isNeeded)
+                return holder.view.featureLevel >= FeatureLevel.safeRestores
+                    && needed.allSatisfy { holder.store[$0.number] != nil }
+            }
+        }
+    }
+
+    private func lose(_ node: SimulatedNode, among lost: [Int], returningAt time: UInt64) {
+        node.isGivenUp = true
+        node.isSwitchedOff = true
+        crash(node, drawCrashMode(), isSeen: random.draw(below: 2) == 0, restartAfter: 0)
+        for other in nodes where !lost.contains(other.number) { network.setSevered(node.number, other.number, true) }
+        guard plan.faults.contains(.returningDisks), random.draw(below: 8) > 0 else {
+            return disaster.losses.append(Disaster.Loss(node: node, returnsAt: nil, meetsAt: nil))
+        }
+        let returnsAt = time + milliseconds(0..<500)
+        disaster.losses.append(
+            Disaster.Loss(node: node, returnsAt: returnsAt, meetsAt: returnsAt + milliseconds(0..<6000)))
+    }
+
+    // MARK: Lost nodes
+
+    private func manageLoss(_ place: Int) {
+        let loss = disaster.losses[place]
+        let node = loss.node
+        if let time = loss.returnsAt, now >= time {
+            record(.fault, node, "RETURNS with its old disk")
+            events.note(.diskReturned)
+            disaster.losses[place].returnsAt = nil
+            node.isSwitchedOff = false
+            restart(node)
+        }
+        if let time = loss.meetsAt, now >= time { greetSurvivors(from: node) }
+        guard disaster.toRecover.allSatisfy(worksAgain), let entry = target.directory.node(UInt16(node.number)) else {
+            return
+        }
+        guard entry.incarnation > node.incarnation else { return giveNextIncarnation(to: node) }
+        let isOutOfTheWay = loss.meetsAt == nil || node.hasStoredFence
+        guard isOutOfTheWay, random.draw(below: 4) == 0 else { return }
+        disaster.losses.remove(at: place)
+        replaceDisk(of: node, as: entry)
+    }
+
+    /// `node rejoin`, for a lost node that no recovery has fenced.
+    private func giveNextIncarnation(to node: SimulatedNode) {
+        guard random.draw(below: 3) == 0, let leader = leader(of: SimulationPlan.directory) else { return }
+        var entry = SimulatedManager.directoryNode(node)
+        entry.incarnation += 1
+        entry.storeID = newStoreID()
+        entry.sealingKey = []
+        submit(
+            SimulatedManager.payload(.renewNode(entry)), to: SimulationPlan.directory, at: leader,
+            for: .recovery { _ in })
+    }
+
+    private func replaceDisk(of node: SimulatedNode, as entry: DirectoryNode) {
+        node.isSwitchedOff = true
+        crash(node, isSeen: true, restartAfter: 0)
+        putDisk(into: node)
+        node.incarnation = entry.incarnation
+        node.storeID = entry.storeID
+        node.isGivenUp = false
+        node.isSwitchedOff = false
+        // From now on it is a survivor like the others.
+        for other in nodes { network.setSevered(node.number, other.number, other.isGivenUp) }
+        record(.management, node, "gets a new disk as \(node.replica.label)")
+        events.note(.lostNodeReplaced)
+        restart(node)
+    }
+}

@@ -1,0 +1,71 @@
+import Cluster
+import KeyModel
+import KeyReplication
+import Peering
+import Raft
+import Wire
+
+/// What `ClusterNode` and `NodeFence` do around the production judgement of disks and the shard's fence. A node that
+/// starts serves at once here, which is the worst that its wait for its peers can come to.
+extension SimulatedFederation {
+    /// A process finds the fence that an earlier one has stored.
+    func recallFence(at node: SimulatedNode) {
+        node.knownIncarnations = []
+        node.hasStoredFence = false
+        observeFence(at: node)
+        node.isFenced = node.hasStoredFence
+        if node.isFenced { events.note(.fenceRemembered) }
+    }
+
+    /// A returned node connects to each survivor that has heard of its fence.
+    func greetSurvivors(from node: SimulatedNode) {
+        guard node.condition == .running, !node.isFenced else { return }
+        for survivor in trusted {
+            guard let entry = survivor.directory.state.node(UInt16(node.number)), entry.incarnation > node.incarnation
+            else { continue }
+            judgeConnections(of: survivor)
+            network.setSevered(node.number, survivor.number, false)
+            _ = accepts(survivor, present(node))
+            // A survivor that starts again does not know the directory at first.
+            network.setSevered(node.number, survivor.number, true)
+        }
+    }
+
+    /// The reason of a refusal travels back to the process that was turned away.
+    func tell(_ peer: SimulatedProcess, of refusal: DiskRefusal, by judge: SimulatedNode) {
+        guard !network.isCut(peer.number, judge.number), !network.isCut(judge.number, peer.number) else { return }
+        schedule(at: now + plan.distance) { [self] in
+            let node = node(peer.number)
+            if node.process == peer.process, node.condition != .down { enterFence(node, because: refusal.text) }
+        }
+    }
+
+    /// Once its directory names other incarnations, a node ends the connections of the former ones, or fences itself.
+    func judgeConnections(of node: SimulatedNode) {
+        let state = node.directory.state
+        let incarnations = state.nodes.map(\.replica)
+        guard incarnations != node.knownIncarnations else { return }
+        node.knownIncarnations = incarnations
+        if let entry = state.node(UInt16(node.number)), entry.incarnation > node.incarnation {
+            let cause = DiskRefusal.Cause.fenced(incarnation: node.incarnation, newest: entry.incarnation)
+            return enterFence(node, because: DiskRefusal(cause, of: node.name).text)
+        }
+        for peer in node.judged.map(\.replica) where state.node(peer.node)?.incarnation ?? 0 > peer.incarnation {
+            node.judged.removeAll { $0.replica == peer }
+            let machine = self.node(SimulatedNode.number(of: peer))
+            node.gate.disconnected(PeerIdentity(name: machine.name, region: machine.region, replica: peer))
+            node.inbox.append(.peerDown(peer, died: false))
+        }
+    }
+
+    private func enterFence(_ node: SimulatedNode, because reason: String) {
+        guard !node.isFenced, !node.replicas.isEmpty else { return }
+        record(.local, node, reason)
+        checker.require(node.isGivenUp, "I37", "\(node.name) is in service, and was told: \(reason)")
+        events.note(.nodeFenced)
+        node.isFenced = true
+        turn(node, [.fence(reason)])
+        // Operators restart what does not serve.
+        if random.draw(below: 3) == 0 { crash(node, drawCrashMode(), isSeen: true, restartAfter: 50_000_000) }
+    }
+}

@@ -1,0 +1,191 @@
+import Bytes
+import Cluster
+import KeyModel
+import KeyReplication
+import Raft
+
+/// Backups, and operators who take a placement through the production `RestoreStep`s by the rows of any holder.
+extension SimulatedFederation {
+    private static let keptBackups = 4
+    /// Few items in an entry, so that faults and rivals come between them.
+    private static let itemsInEntry = 6
+
+    // MARK: Backups
+
+    func makeBackups() {
+        guard pendingDisaster != nil || phase == .trouble else { return }
+        schedule(at: now + milliseconds(300..<1500)) { self.makeBackups() }
+        for placement in plan.placements {
+            let group = placement.group
+            guard let leader = leader(of: group), let wrapper = wrapper(at: leader, group), wrapper.opensAllTenantKeys,
+                wrapper.view.featureLevel >= FeatureLevel.safeRestores, !wrapper.view.tenants.isEmpty,
+                checker.groups[group]?.mayLoseItsRows == false
+            else { continue }
+            let older = (disaster.backups[group] ?? []).suffix(Self.keptBackups - 1)
+            disaster.backups[group] = older + [SimulatedBackup(of: wrapper.view, group: group)]
+        }
+    }
+
+    private func anyBackup(of group: GroupID) -> SimulatedBackup? {
+        disaster.backups[group].map { $0[random.draw(below: $0.count)] }
+    }
+
+    // MARK: Stages
+
+    func advanceRestore(_ job: Disaster.Job, at node: SimulatedNode) {
+        guard let known = checker.groups[job.group], known.mayLoseItsRows,
+            !checker.groups.isAbandoned(job.group, on: node.replica), let record = node.view(of: job.group)?.placement
+        else { return }
+        guard let restoration = record.restoration else {
+            if known.awaitsBackup { begin(job, record, at: node) }
+            return
+        }
+        let attempt = restoration.attempt
+        let mayInterfere = disaster.interferences[job.group] ?? 0 > 0 && random.draw(below: 3) == 0
+        if mayInterfere, restoration.stage != .discarding {
+            disaster.interferences[job.group]? -= 1
+            let takesOver = restoration.stage == .loading && random.draw(below: 2) == 0
+            return takesOver ? begin(job, record, at: node) : abandon(job, restoration, at: node)
+        }
+        switch restoration.stage {
+        case .loading:
+            let isRunning = disaster.jobs.contains { $0.group == job.group && $0.busyUntil > now }
+            if !isRunning { begin(job, record, at: node) }
+        case .redoing: redo(job, attempt: attempt, at: node)
+        case .held: if random.draw(below: 3) == 0 { take(.open(attempt: attempt), for: job, at: node) }
+        case .discarding: take(.discard, for: job, at: node)
+        }
+    }
+
+    func drawOpening() -> Restoration.Opening {
+        Restoration.Opening(redoes: random.draw(below: 3) == 0, holds: random.draw(below: 2) == 0)
+    }
+
+    func payload(_ step: RestoreStep, for job: Disaster.Job, at node: SimulatedNode) -> [UInt8] {
+        var header = CommandHeader(proposedAt: node.clock.date(now), principal: job.principal)
+        header.auditRecord = auditRecord(at: node, job.group)
+        let payload = KeyCommandCodec.encode(KeyCommand(.backup(.restoration(step)), header: header))
+        checker.groups[job.group]?.wraps.restoreSteps[payload] = step
+        return payload
+    }
+
+    /// Proposes a step. `next` is called a while after it was accepted, with the index of its entry.
+    private func take(
+        _ step: RestoreStep, for job: Disaster.Job, at node: SimulatedNode, then next: ((LogIndex) -> Void)? = nil
+    ) {
+        record(.management, node, about: job.group, "restore: \(caseName(of: step))")
+        propose(payload(step, for: job, at: node), to: job.group, for: job, at: node) { [unowned self] applied in
+            guard (applied.outcome as? CommandOutcome)?.refusal == nil else {
+                if case .abandon = step { events.note(.abandonRefused) }
+                return
+            }
+            if let next { proceed(job, at: node) { next(applied.position.index) } }
+        }
+    }
+
+    // MARK: Loading
+
+    private func begin(_ job: Disaster.Job, _ record: PlacementRecord, at node: SimulatedNode) {
+        let named = disaster.backups[job.group]?.first { $0.name == record.restoring }
+        guard let view = node.view(of: job.group), view.featureLevel >= FeatureLevel.safeRestores,
+            view.epochStatus.current != nil, node.directory.state.group(job.group.rawValue)?.isSettled == true,
+            let backup = named ?? anyBackup(of: job.group)
+        else { return }
+        let step = RestoreStep.begin(backup.origin, generation: 0, after: record.restoration?.attempt ?? 0)
+        take(step, for: job, at: node) { [unowned self] index in
+            load(backup.runs.flatMap { $0 }[...], of: backup, attempt: index.rawValue, for: job, at: node)
+        }
+    }
+
+    private func load(
+        _ items: ArraySlice<BackupItem>, of backup: SimulatedBackup, attempt: UInt64, for job: Disaster.Job,
+        at node: SimulatedNode
+    ) {
+        guard let wrapper = wrapper(at: node, job.group) else { return }
+        guard !items.isEmpty else {
+            checkLoaded(backup, attempt: attempt, in: wrapper.view)
+            return take(.finish(drawOpening(), attempt: attempt), for: job, at: node)
+        }
+        guard let epoch = wrapper.view.epochStatus.current, let epochKey = wrapper.store[epoch] else { return }
+        let entry = items.prefix(Self.itemsInEntry).map { item in
+            guard case .tenant(var tenant) = item else { return item }
+            for place in tenant.keys.indices {
+                let inner = tenant.keys[place].wrapped.inner
+                tenant.keys[place].wrapped = wrapper.history.wrap(inner, under: epochKey, .epoch(epoch))
+            }
+            return .tenant(tenant)
+        }
+        take(.load(entry, attempt: attempt), for: job, at: node) { [unowned self] _ in
+            load(items.dropFirst(Self.itemsInEntry), of: backup, attempt: attempt, for: job, at: node)
+        }
+    }
+
+    /// I38: an attempt that nobody took over has loaded exactly the keys of its backup.
+    private func checkLoaded(_ backup: SimulatedBackup, attempt: UInt64, in view: KeyView) {
+        guard let restoration = view.placement?.restoration, restoration.attempt == attempt,
+            restoration.stage == .loading
+        else { return }
+        let isEqual = view.image().keys.elementsEqual(backup.image.keys) { loaded, saved in
+            KeyFacts(loaded) == KeyFacts(saved) && loaded.versions.map(\.wrapped) == saved.versions.map(\.wrapped)
+        }
+        checker.require(isEqual, "I38", "the restore of \(backup.name) has loaded other keys than the backup has")
+    }
+
+    // MARK: Redoing and abandoning
+
+    /// Disables some keys, and takes versions of the operators' keys for destroyed.
+    private func redo(_ job: Disaster.Job, attempt: UInt64, at node: SimulatedNode) {
+        guard let view = node.view(of: job.group) else { return }
+        let keys = view.image().keys.filter { _ in random.draw(below: 2) == 0 }
+        let changes = keys.map { key in
+            key.name.key.hasPrefix("d")
+                ? RepeatedChange.changeVersion(key.id, .first, .destroyed, at: 1) : .disableKey(key.id)
+        }
+        take(.redo(changes, attempt: attempt), for: job, at: node) { [unowned self] _ in
+            let restoration = view.placement?.restoration
+            if restoration?.attempt == attempt, restoration?.stage == .redoing {
+                for case .disableKey(let id) in changes {
+                    checker.require(view.key(id)?.key.isEnabled == false, "I38", "a redo has left a key enabled")
+                }
+            }
+            take(.finishRedo(attempt: attempt), for: job, at: node)
+        }
+    }
+
+    /// I38: the rows of a recovery go only for a backup that is not behind them.
+    private func abandon(_ job: Disaster.Job, _ restoration: Restoration, at node: SimulatedNode) {
+        let backup = random.draw(below: 3) == 0 ? nil : disaster.backups[job.group]?.last
+        let replacement = backup.map { Restoration.Replacement(backup: $0.name, position: $0.origin.position) }
+        let isBehind = replacement.map { $0.position < restoration.origin.position } ?? true
+        take(.abandon(attempt: restoration.attempt, replacement: replacement), for: job, at: node) { [checker] _ in
+            checker.require(
+                !(restoration.origin.isRecovery && isBehind), "I38", "a recovery was given up for an older state")
+        }
+    }
+
+    // MARK: Single keys
+
+    /// Restores one of the keys whose versions operators destroy, into the running placement.
+    func restoreKeysNowAndThen() {
+        guard phase == .trouble, let group = plan.placements.first?.group else { return }
+        schedule(at: now + milliseconds(100..<900)) { self.restoreKeysNowAndThen() }
+        guard checker.groups[group]?.mayLoseItsRows == false, let node = leader(of: group),
+            let backup = anyBackup(of: group),
+            let key = backup.image.keys.last(where: { $0.tenant.rawValue == "beta" })
+        else { return }
+        let job = Disaster.Job(group: group, principal: "spiffe://simulation/operator/cleo")
+        let partial = PartialRestore(backup: backup.name, tenant: key.tenant, key: key.name)
+        take(.beginPartial(partial), for: job, at: node) { [unowned self] _ in
+            guard let wrapper = wrapper(at: node, group) else { return }
+            var part = key
+            for place in part.versions.indices {
+                guard let inner = part.versions[place].wrapped?.inner else { continue }
+                guard let wrapped = wrapper.restoredWrap(of: inner, for: key.tenant) else { return }
+                part.versions[place].wrapped = wrapped
+            }
+            take(.add(part, grants: [], backup: backup.name), for: job, at: node) { _ in
+                self.take(.finishPartial(backup: backup.name), for: job, at: node)
+            }
+        }
+    }
+}

@@ -1,0 +1,122 @@
+/// Kinds of trouble. Each seed switches some of them on: a run with all of them hides what a run with few would show
+/// (swarm testing: Groce et al., ISSTA 2012).
+package struct Faults: OptionSet, Hashable, Sendable {
+    package let rawValue: UInt64
+    package init(rawValue: UInt64) { self.rawValue = rawValue }
+
+    package static let loss = Faults(rawValue: 1 << 0)
+    package static let duplication = Faults(rawValue: 1 << 1)
+    package static let reordering = Faults(rawValue: 1 << 2)
+    /// Some messages take up to ten election timeouts.
+    package static let longDelays = Faults(rawValue: 1 << 3)
+    /// Nothing goes from one node to another; the other way stays open.
+    package static let oneWayCuts = Faults(rawValue: 1 << 4)
+    package static let partitions = Faults(rawValue: 1 << 5)
+    /// The messages of a node are held back and let go later, one node after the other.
+    package static let clogging = Faults(rawValue: 1 << 6)
+    package static let pauses = Faults(rawValue: 1 << 7)
+    package static let crashes = Faults(rawValue: 1 << 8)
+    /// The machine dies within a turn, before or after one of its writes.
+    package static let writeCrashes = Faults(rawValue: 1 << 9)
+    /// What was not synced is gone after a crash. Without it only the process dies and the machine keeps its writes.
+    package static let powerLoss = Faults(rawValue: 1 << 10)
+    package static let diskFull = Faults(rawValue: 1 << 11)
+    /// Clocks run up to a fifth too fast or too slow.
+    package static let clockRates = Faults(rawValue: 1 << 12)
+    /// A node comes back with an empty disk, is turned away and rejoins under its next incarnation.
+    package static let wipes = Faults(rawValue: 1 << 13)
+    package static let moves = Faults(rawValue: 1 << 14)
+    package static let transfers = Faults(rawValue: 1 << 15)
+    package static let drains = Faults(rawValue: 1 << 16)
+    /// Somebody tries to bring a placement's group to a node outside of it.
+    package static let intrusions = Faults(rawValue: 1 << 17)
+    /// Logs are cut short at once, so that who lags needs a snapshot.
+    package static let shortLogs = Faults(rawValue: 1 << 18)
+
+    /// A write takes seconds, and the node with it.
+    package static let diskStalls = Faults(rawValue: 1 << 19)
+    /// What a disk gives back is not what was written, and is refused; the disk is replaced.
+    package static let bitRot = Faults(rawValue: 1 << 20)
+    /// A power cut takes writes back that the disk had said were safe, and the mark beside them.
+    package static let forgetfulDisks = Faults(rawValue: 1 << 21)
+    /// Some nodes run an older program, and somebody raises the feature level all the same.
+    package static let mixedPrograms = Faults(rawValue: 1 << 22)
+
+    /// Placements grow, shrink and move by the directory, also to nodes that have wiped them before.
+    package static let replicaChanges = Faults(rawValue: 1 << 23)
+    /// Nodes are added, removed and replaced; some are dead for good by then.
+    package static let nodeChanges = Faults(rawValue: 1 << 24)
+    package static let voterChanges = Faults(rawValue: 1 << 25)
+    package static let addressChanges = Faults(rawValue: 1 << 26)
+    /// A placement without keys is removed, and somebody tries that with others.
+    package static let placementRemovals = Faults(rawValue: 1 << 27)
+    /// The federation begins below the feature level of changes. Nodes are upgraded and taken back until it is raised.
+    package static let upgrades = Faults(rawValue: 1 << 28)
+    /// A new certificate ends the connections of a node that runs on.
+    package static let certificateChanges = Faults(rawValue: 1 << 29)
+
+    /// Versions are destroyed, and epochs and tenant keys turn over.
+    package static let turnover = Faults(rawValue: 1 << 30)
+    /// Dates jump by hours, forwards and backwards.
+    package static let clockJumps = Faults(rawValue: 1 << 31)
+    package static let lifecycle: Faults = [.turnover, .clockJumps]
+
+    /// A majority of a placement's holders is lost, perhaps with that of the directory, and operators recover it.
+    package static let recoveries = Faults(rawValue: 1 << 32)
+    /// All holders of a placement are lost, and operators restore a backup. With `turnover` they also restore keys.
+    package static let restores = Faults(rawValue: 1 << 33)
+    /// Lost nodes come back with their old disks, and go on among themselves until they hear of the recovery.
+    package static let returningDisks = Faults(rawValue: 1 << 34)
+    /// A second operator recovers and restores the same placements at the same time.
+    package static let rivalOperators = Faults(rawValue: 1 << 35)
+    /// Writes carry their audit records, and every replica writes the rows of those.
+    package static let auditRecords = Faults(rawValue: 1 << 36)
+    package static let disasters: Faults = [.recoveries, .restores, .returningDisks, .rivalOperators]
+    /// What a disaster switches off: all else that takes disks away, moves replicas or changes feature levels.
+    static let notInDisasters: Faults = [
+        .reconfigurations, .wipes, .moves, .intrusions, .bitRot, .forgetfulDisks, .mixedPrograms,
+    ]
+
+    /// What operators change. With any of these, nodes change members themselves, as their directories say.
+    package static let reconfigurations: Faults = [
+        .replicaChanges, .nodeChanges, .voterChanges, .addressChanges, .placementRemovals, .upgrades,
+        .certificateChanges,
+    ]
+
+    package static let names: [(fault: Faults, name: String)] = [
+        (.loss, "loss"), (.duplication, "duplication"), (.reordering, "reordering"), (.longDelays, "long-delays"),
+        (.oneWayCuts, "one-way-cuts"), (.partitions, "partitions"), (.clogging, "clogging"), (.pauses, "pauses"),
+        (.crashes, "crashes"), (.writeCrashes, "write-crashes"), (.powerLoss, "power-loss"), (.diskFull, "disk-full"),
+        (.clockRates, "clock-rates"), (.wipes, "wipes"), (.moves, "moves"), (.transfers, "transfers"),
+        (.drains, "drains"), (.intrusions, "intrusions"), (.shortLogs, "short-logs"), (.diskStalls, "disk-stalls"),
+        (.bitRot, "bit-rot"), (.forgetfulDisks, "forgetful-disks"), (.mixedPrograms, "mixed-programs"),
+        (.replicaChanges, "replica-changes"), (.nodeChanges, "node-changes"), (.voterChanges, "voter-changes"),
+        (.addressChanges, "address-changes"), (.placementRemovals, "placement-removals"), (.upgrades, "upgrades"),
+        (.certificateChanges, "certificate-changes"), (.turnover, "turnover"), (.clockJumps, "clock-jumps"),
+        (.recoveries, "recoveries"), (.restores, "restores"), (.returningDisks, "returning-disks"),
+        (.rivalOperators, "rival-operators"), (.auditRecords, "audit-records"),
+    ]
+
+    var elements: [Faults] { Self.names.map(\.fault).filter(contains) }
+    package var list: [String] { Self.names.filter { contains($0.fault) }.map(\.name) }
+}
+
+extension Faults {
+    private static let nothing = "none"
+
+    /// Names with commas between them, or `none`.
+    package var text: String { isEmpty ? Self.nothing : list.joined(separator: ",") }
+
+    /// Reads what `text` writes, in any order.
+    package init(parsing text: String) throws(PlanChanges.Refusal) {
+        self = []
+        guard text != Self.nothing else { return }
+        for name in text.split(separator: ",", omittingEmptySubsequences: false) {
+            guard let known = Self.names.first(where: { $0.name == name }) else {
+                let all = Self.names.map(\.name).joined(separator: ",")
+                throw PlanChanges.Refusal("\(name) is no fault; there are \(all), or none")
+            }
+            insert(known.fault)
+        }
+    }
+}
