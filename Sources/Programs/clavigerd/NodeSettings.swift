@@ -55,8 +55,8 @@ struct NodeSettings: Sendable {
 
     /// What an operator does about a disk whose content can no longer be trusted.
     var recovery: String {
-        "if `claviger doctor` finds a majority in all its groups, stop the node, remove \(storePath), start it, and run "
-            + "`claviger node rejoin \(node.name)`"
+        "if `claviger doctor` finds a majority in all its groups, stop the node, remove \(storePath), start it, "
+            + "and run `claviger node rejoin \(node.name)`"
     }
 
     var storePath: String { "\(data)/store" }

@@ -66,7 +66,7 @@ struct RejoinIdentity {
     }
 
     /// Gives the store and the epoch keys to this incarnation. Replicas of placements stay fenced, and that of the
-    /// directory goes, since a working directory has made the offer. Each step may be repeated, and the last one counts.
+    /// directory goes, since a working directory has made the offer. Each step may be repeated.
     func takeOver(_ store: RocksDBStore, of identity: StoreIdentity, _ settings: NodeSettings, seal: Keyring) throws {
         for group in try store.groups().map(\.group) {
             if group == DirectoryController.group {

@@ -7,7 +7,7 @@ package enum RestoreStep: Hashable, Sendable {
     /// Items that are there already are left out, so that a restore can be repeated.
     case load([BackupItem], attempt: UInt64)
     case finish(Restoration.Opening, attempt: UInt64)
-    /// The first entry of a recovered group, where the placement is not to open at once.
+    /// The first entry of a recovered group. It closes the placement unless that is to open at once.
     case close(Restoration.Origin, Restoration.Opening)
     /// Changes of keys, versions and grants that are not there are left out.
     case redo([RepeatedChange], attempt: UInt64)

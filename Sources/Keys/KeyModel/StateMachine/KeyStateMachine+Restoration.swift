@@ -97,6 +97,9 @@ extension KeyStateMachine {
         at origin: Restoration.Origin, _ opening: Restoration.Opening, attempt: UInt64, in table: inout Table
     ) throws(Refusal) {
         let present = try placement(of: &table)
+        // The abandoned history may have wrapped keys under an epoch that is only pending here. No receipt would wait
+        // for that epoch's key, so it must never be used.
+        for epoch in table.epochsInUse() where epoch.state == .pending { _ = try retireEpoch(epoch.number, in: &table) }
         guard let stage = opening.firstStage, present.restoreRefusal == nil else { return }
         var restoration = present.restoration ?? Restoration(stage, origin: origin, attempt: attempt)
         if present.restoration == nil { restoration.formerApprovers = table.approvers() }

@@ -16,7 +16,8 @@ extension FederationService {
             guard !self.isReachable(present) else {
                 throw KMSError(
                     .invalidKeyState,
-                    "node \(name) is connected with the disk that the federation knows; only one that lost it can rejoin"
+                    "node \(name) is connected with the disk that the federation knows; "
+                        + "only one that lost it can rejoin"
                 )
             }
             let store = keepingStores ? try self.fencedStore(of: present) : nil
@@ -51,7 +52,8 @@ extension FederationService {
         guard let store = service.cluster.peerDisks.formerStores(of: node).last else {
             throw KMSError(
                 .invalidKeyState,
-                "node \(service.node) has never met the disk of \(node.name): ask an older node with --endpoint and --only"
+                "node \(service.node) has never met the disk of \(node.name): ask an older node "
+                    + "with --endpoint and --only"
             )
         }
         return store

@@ -119,11 +119,12 @@ struct GroupFounder: Sendable {
         _ node: String, _ survivor: HistoryPosition, backup: HistoryPosition, of placement: PlacementName
     ) -> KMSError {
         let facts = "node \(node) still has placement \(placement) up to \(survivor), and the backup has \(backup)"
+        let standing = backup == survivor ? "not ahead" : "behind"
         let advice =
             backup > survivor
             ? "the backup is ahead; to prefer it, run `claviger placement recover \(placement) --hold`, then repeat "
                 + "this command with --replace"
-            : "the backup is \(backup == survivor ? "not ahead" : "behind"), so run `claviger placement recover \(placement)`"
+            : "the backup is \(standing), so run `claviger placement recover \(placement)`"
         return KMSError(.invalidKeyState, "\(facts): \(advice)")
     }
 

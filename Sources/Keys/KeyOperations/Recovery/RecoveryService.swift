@@ -149,7 +149,8 @@ package final class RecoveryService: Sendable {
             let holders = epoch.receipts.compactMap { state.node(ReplicaID($0.replica).node)?.name }
             if survey.survivors.contains(where: { $0.node != service.node && holders.contains($0.node) }) { continue }
             return "no survivor has the key of epoch \(epoch.number), which wraps \(epoch.tenantKeys) tenant keys: "
-                + "bring one of \(holders.joined(separator: ", ")) back, or empty the survivors' disks and restore a backup"
+                + "bring one of \(holders.joined(separator: ", ")) back, "
+                + "or empty the survivors' disks and restore a backup"
         }
         return nil
     }
@@ -192,7 +193,7 @@ package final class RecoveryService: Sendable {
         } else {
             try await fenceOneByOne(survey, in: context)
         }
-        if opening.firstStage != nil {
+        if runtime.view.featureLevel >= FeatureLevel.safeRestores {
             let origin = Restoration.Origin(
                 backup: "", group: runtime.group.rawValue, position: log.position, time: time)
             let close = KeyCommand(.backup(.restoration(.close(origin, opening))), header: header(context))

@@ -85,7 +85,7 @@ extension SimulatedFederation {
     /// The command that keeps a recovered placement closed; empty where it opens at once.
     private func closing(_ job: Disaster.Job, at node: SimulatedNode, from last: LogPosition) -> [UInt8] {
         let opening = drawOpening()
-        guard opening.firstStage != nil else { return [] }
+        guard node.view(of: job.group)?.featureLevel ?? 0 >= FeatureLevel.safeRestores else { return [] }
         let generation = node.view(of: job.group)?.placement?.generation ?? 0
         let position = HistoryPosition(generation: generation, term: last.term.rawValue, index: last.index.rawValue)
         let origin = Restoration.Origin(backup: "", group: job.group.rawValue, position: position, time: 0)

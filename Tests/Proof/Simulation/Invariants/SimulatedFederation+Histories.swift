@@ -42,10 +42,6 @@ extension SimulatedFederation {
         events.note(
             group == SimulationPlan.directory ? .directoryRecovered : isRestore ? .groupFounded : .placementRecovered)
         let others = nodes.filter { $0 !== node && ($0.isGivenUp || $0.lastPosition(of: group) != .zero) }
-        let current = node.view(of: group)?.epochStatus.current ?? .first
-        for (epoch, key) in node.epochKeys[group] ?? [:] where epoch > current {
-            kept.wraps.onLostDisks.formUnion(nodes.filter(\.isGivenUp).map { .init(outer: key, maker: $0.replica) })
-        }
         kept.begin(
             GroupHistory.Start(founder: node.replica, position: first),
             sharing: LogPosition(term: (try? log.term(at: applied)) ?? .zero, index: applied),

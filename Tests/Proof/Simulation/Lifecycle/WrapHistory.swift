@@ -48,9 +48,6 @@ final class WrapHistory {
     private var lastKey = firstTenantKey
     /// By the key inside.
     private var wraps: [SymbolicKey: Set<Wrap>] = [firstTenantKey: [Wrap(outer: firstEpochKey, maker: .none)]]
-    /// What lost nodes wrapped under an epoch that their survivor knew as pending only. Receipts do not wait for that
-    /// epoch: they rest on the operator's word that the lost disks, which alone have these wraps, are destroyed.
-    var onLostDisks: Set<Wrap> = []
     var versions: [KeyID: [Version]] = [:]
     /// By payload: what operators asked, and the true time of that.
     var requests: [[UInt8]: (command: LifecycleCommand, at: UInt64)] = [:]
@@ -90,7 +87,7 @@ final class WrapHistory {
     /// Whether some chain of wraps leads from one key down to the other.
     func leads(from outer: SymbolicKey, to inner: SymbolicKey) -> Bool {
         outer == inner
-            || wraps[inner]?.contains { !onLostDisks.contains($0) && leads(from: outer, to: $0.outer) } == true
+            || wraps[inner]?.contains { leads(from: outer, to: $0.outer) } == true
     }
 }
 
