@@ -108,7 +108,10 @@ extension SimulatedFederation {
         let wraps = known.wraps
         let view = wraps.view
         let parts = exchange(&wraps.restoredParts, with: [])
-        guard !wraps.isFollowed else { return parts.forEach { follow(restored: $0, in: wraps) } }
+        if wraps.isFollowed {
+            for part in parts { follow(restored: part, in: wraps) }
+            return
+        }
         guard let start = known.start, view.position >= start.position, !known.awaitsBackup,
             view.placement?.restoreRefusal == nil
         else { return }
