@@ -114,6 +114,7 @@ def serving_bucket() -> Iterator[Bucket]:
             name = unquote(url.path[1:]).partition("/")[2]
             status, answer = bucket.answer(self.command, name, parse_qs(url.query, keep_blank_values=True), body)
             self.send_response(status)
+            self.send_header("ETag", '"1"')
             self.send_header("Content-Length", str(len(answer)))
             self.end_headers()
             self.wfile.write(answer)

@@ -7,6 +7,7 @@ import pty
 import shutil
 import subprocess
 from collections.abc import Iterator
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -165,7 +166,8 @@ def test_prune_keeps_the_retention_and_exactly_the_chunks_that_are_named(site: S
 
 def test_prune_keeps_the_newest_whole_backup_and_stops_at_an_unreadable_manifest(site: Site) -> None:
     first, whole, broken = (site.back_up() for _ in range(3))
-    (site.files / "chunks" / site.manifest(broken)["chunks"][0]).write_bytes(b"damaged")
+    own = set(site.manifest(broken)["chunks"]) - set(site.manifest(whole)["chunks"])
+    (site.files / "chunks" / min(own)).write_bytes(b"damaged")
     file = site.files / "manifests" / first
     file.write_bytes(bytes(file.stat().st_size))
     chunks = site.names("chunks")
@@ -177,6 +179,13 @@ def test_prune_keeps_the_newest_whole_backup_and_stops_at_an_unreadable_manifest
     (site.files / "pruning/1-1").write_text(f"{first}\n")
     assert site.json("backup prune")["newest"] == whole
     assert site.names("manifests") == {whole, broken} and site.names("pruning") == set()
+
+
+def test_prune_removes_nothing_while_the_newest_backup_lacks_its_shares(site: Site) -> None:
+    backups = {site.back_up(), site.back_up()}
+    shutil.rmtree(Path(site.shares) / "eu")
+    assert "cannot be opened" in site.read("backup prune", check=False).stderr
+    assert site.names("manifests") == backups
 
 
 def test_prune_leaves_what_is_locked_whole_and_fails_without_the_right(nodes: Federation, bucket: Bucket) -> None:

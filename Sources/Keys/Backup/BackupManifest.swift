@@ -43,6 +43,8 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     package var federationChunks: Int?
     /// Where the caller said that the shares go.
     package var sharesLocation: String?
+    /// The check value of the group's first epoch key. It differs whenever the placement was founded anew.
+    package var founding: String?
 
     package init() {}
 
@@ -92,9 +94,12 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     }
 
     private var fitsFormat: Bool {
-        guard format == 2 else { return generation == nil && federationChunks == nil && sharesLocation == nil }
+        guard format == 2 else {
+            return generation == nil && federationChunks == nil && sharesLocation == nil && founding == nil
+        }
         return generation ?? .max < 1 << 60 && (0...chunks.count).contains(federationChunks ?? 0)
             && sharesLocation.map { NameRules.isPrintable($0, 1...2048) } ?? true
+            && founding.map { Hexadecimal.decode($0)?.count == 16 } ?? true
     }
 }
 

@@ -16,6 +16,7 @@ package struct BackupSummary: Hashable, Sendable {
     /// Milliseconds since 1970, by the clock of the node that served the backup.
     package let time: Int64
     package let keys: Int
+    package let founding: String?
     package let epochs: [BackupManifest.Epoch]
 
     package init(_ manifest: BackupManifest) {
@@ -27,6 +28,7 @@ package struct BackupSummary: Hashable, Sendable {
         index = manifest.index
         time = manifest.time
         keys = manifest.keys
+        founding = manifest.founding
         epochs = manifest.epochs
     }
 
@@ -47,6 +49,16 @@ package struct BackupSummary: Hashable, Sendable {
     /// have the same keys, and go by their names.
     package func sortsBefore(_ other: BackupSummary) -> Bool {
         (generation ?? 0, term, index, id) < (other.generation ?? 0, other.term, other.index, other.id)
+    }
+
+    /// Whether this backup is of a placement that was founded anew and not restored, so that it would pass for a
+    /// successor of `other` and lack its keys. Only a recovery, which skips a thousand terms, loses keys otherwise.
+    package func wouldBury(_ other: BackupSummary) -> Bool {
+        guard other.keys > 0 else { return false }
+        guard keys > 0 else { return true }
+        guard let generation, generation <= other.generation ?? 0 else { return false }
+        if let founding, let former = other.founding { return founding != former }
+        return keys < other.keys && term < other.term + 1000
     }
 
     /// Terms and indexes begin anew in a federation that is made anew. Unless both backups count their restores or

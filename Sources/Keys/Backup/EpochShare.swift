@@ -128,7 +128,9 @@ package struct EpochShare: Codable, Hashable, Sendable {
     ) throws(BackupError) -> KeyCrypto.SharedSecret {
         let own = shares.filter { $0.label.epoch == epoch }
         guard own.allSatisfy({ $0.recipient == BackupCipher.name(of: node.publicKey) }) else {
-            throw BackupError("a share was released to another node, or to a former disk of this one")
+            throw BackupError(
+                "a share was released to another node, to a former disk of this one, or not at all: its custodian "
+                    + "runs `claviger custodian release` for this node")
         }
         let splits = Dictionary(grouping: own, by: \.label.split).values.map { split in
             Array(Dictionary(split.map { ($0.label.number, $0) }) { first, _ in first }.values)

@@ -39,14 +39,13 @@ struct NodeMembership: Sendable {
         var isFounder = node.cluster.replica.incarnation == 1
         let others = topology.nodes.count - 1
         let voters = founding.voters.count
-        // A node that has come back with its stores has lost no disk, and the others may be gone.
-        let hasStores = !node.cluster.publishedStatuses.isEmpty && !isFounder
-        let needed = min(others, hasStores ? 1 : voters - (voters / 2 + 1) + 1)
+        // A later incarnation was given to this disk alone and begins as no member, so one peer is enough for it.
+        let needed = min(others, isFounder ? voters - (voters / 2 + 1) + 1 : 1)
         let disk = node.cluster.diskAcceptance
         let began = ContinuousClock.now
         while !Task.isCancelled {
-            // Peers that accept this disk have lost theirs too, and have nothing to offer.
-            let knowing = others - Set(disk.accepted.map(\.node)).count
+            // Peers that accept this disk have lost theirs too, and have nothing to offer. Nor have fenced ones.
+            let knowing = others - Set(disk.accepted.map(\.node)).count - disk.fencedPeers
             if let offer = disk.offer(madeBy: min(needed, knowing)) { return keep(RejoinIdentity(offer)) }
             if disk.refusal == nil, disk.accepted.count >= needed {
                 let hints = isFounder ? await node.controllers.addresses.askPeers() : []

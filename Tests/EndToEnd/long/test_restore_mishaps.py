@@ -99,6 +99,31 @@ def test_an_interrupted_restore_is_replaced_or_abandoned_or_goes_on_at_another_n
     site.expect_opens("orders", "--identity app")
 
 
+def test_whoever_finishes_a_restore_keeps_its_hold(site: RestoreSite) -> None:
+    fill(site, 2200)
+    backup = site.back_up()
+    site.lose_everything()
+    restore = site.release()
+    interrupt(site, f"{restore} --hold", backup)
+
+    assert "begun with --hold" in site.refusal(f"{restore} --yes")
+    assert site.json(f"{restore} --hold --yes")["stage"] == "held"
+
+
+def test_a_placement_that_was_set_up_anew_does_not_bury_its_backups(site: RestoreSite) -> None:
+    backup = site.back_up()
+    site.lose_everything()
+    for name in CUSTODIANS:
+        for file in site.folder.glob(f"{name}.key*"):
+            file.unlink()
+    (site.folder / "app").rename(site.folder / "former-app")
+    anew = RestoreSite(site.federation)
+    anew.create(*(f"k-{number}" for number in range(12)))
+
+    assert "set up anew" in anew.refusal("backup create eu --to vault/backups --shares vault/shares")
+    assert [file.name for file in (site.folder / "vault/backups/eu/manifests").iterdir()] == [backup]
+
+
 def test_of_two_restores_that_would_found_the_group_at_most_one_succeeds(site: RestoreSite) -> None:
     federation = site.federation
     site.back_up()
@@ -185,8 +210,9 @@ def test_a_held_recovery_is_replaced_by_a_backup_that_is_ahead_and_by_no_other(s
     await_voters(federation, "eu")
 
     restore = f"{site.release(NORTH)} --replace --yes"
-    for refused in ["restore eu --abandon --yes", f"{restore} --backup {behind}"]:
+    for refused in ["restore eu --abandon --yes", f"{restore} --hold --backup {behind}"]:
         assert "not behind that node" in site.refusal(refused)
+    assert "begun with --redo" in site.refusal(restore)
     site.insist(f"{restore} --redo --audit eu.jsonl")
     for label in ["known", "late"]:
         site.expect_opens(label, "--identity app")

@@ -1,5 +1,7 @@
 """What becomes of the stores of fenced nodes, and of clients that meet them."""
 
+import shutil
+
 import pytest
 from disasters import (
     CENTRAL,
@@ -15,6 +17,8 @@ from disasters import (
     launch,
     lose,
 )
+
+from local_federation import ROOT, wait_for
 
 LATE = "eu/acme/late"
 
@@ -68,6 +72,40 @@ def test_fenced_nodes_that_keep_their_stores_take_the_recovered_history(federati
         await_refusal(federation, "disabled", "decrypt", *at(federation, node), stdin=ciphertext)
     await_voters(federation, "eu")
     await_voters(federation, "directory")
+
+
+def test_fenced_nodes_come_back_one_by_one_when_their_stores_are_removed(federation, ciphertext):
+    give_up_west_and_central(federation)
+    launch(federation, WEST, CENTRAL)
+    for node in (WEST, CENTRAL):
+        await_fence(federation, node)
+
+    for count, node in enumerate((WEST, CENTRAL), start=2):
+        federation.kill(node)
+        shutil.rmtree(federation.directory / "nodes" / node / "data/store")
+        launch(federation, node)
+        await_voters(federation, "directory", count)
+
+    await_voters(federation, "eu")
+    assert insist(federation, "decrypt", *at(federation, WEST), stdin=ciphertext).stdout == KEY.encode()
+
+
+def test_a_second_survivor_follows_the_recovery_while_the_lost_nodes_stay_away(start_federation):
+    federation = start_federation(ROOT / "topology/five.yaml")
+    sealed = create_key(federation)
+    survivors = ("eu-south", "eu-east")
+    for node in survivors:
+        insist(federation, "decrypt", *at(federation, node), stdin=sealed)
+    federation.kill(WEST, CENTRAL, NORTH)
+    insist(federation, "placement", "recover", "--directory", "--yes")
+    insist(federation, "placement", "recover", "eu", "--yes")
+    insist(federation, "key", "disable", KEY)
+
+    def says_disabled(node):
+        return "disabled" in federation.claviger("decrypt", *at(federation, node), stdin=sealed, check=False).stderr
+
+    wait_for("both survivors know of the disabling", lambda: all(map(says_disabled, survivors)))
+    assert "no majority" not in federation.claviger("cluster", "status", check=False).text
 
 
 def test_a_fenced_node_goes_on_only_when_the_survivor_is_gone_too(federation, ciphertext):

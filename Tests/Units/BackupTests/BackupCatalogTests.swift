@@ -40,6 +40,25 @@ struct BackupCatalogTests {
         #expect(BackupCatalog(backups).highestGeneration == 1)
     }
 
+    @Test("A placement that was founded anew follows a backup only after a restore")
+    func foundedAnew() {
+        func summary(keys: Int, generation: UInt64, founding: String?) -> BackupSummary {
+            var manifest = BackupManifest()
+            manifest.keys = keys
+            manifest.generation = generation
+            manifest.founding = founding
+            return BackupSummary(manifest)
+        }
+        let real = summary(keys: 5, generation: 0, founding: "a")
+        #expect(summary(keys: 0, generation: 0, founding: "b").wouldBury(real))
+        #expect(summary(keys: 9, generation: 0, founding: "b").wouldBury(real))
+        #expect(!summary(keys: 6, generation: 0, founding: "a").wouldBury(real))
+        #expect(!summary(keys: 5, generation: 1, founding: "b").wouldBury(real))
+        #expect(
+            summary(keys: 1, generation: 0, founding: "b").wouldBury(summary(keys: 5, generation: 0, founding: nil)))
+        #expect(!real.wouldBury(summary(keys: 0, generation: 0, founding: "b")))
+    }
+
     @Test("Backups that count no restores are ordered only by dates that agree, or by a common epoch key")
     func uncounted() throws {
         let old = backup(day: 10, index: 500, generation: nil, key: 1)

@@ -130,6 +130,15 @@ struct PeerDiskRegistryTests {
         }
     }
 
+    @Test("A confirmed offer is read as confirmed, and nothing is confirmed without an offer")
+    func confirmedOffer() {
+        let offer = RejoinOffer(incarnation: 2, store: Array(repeating: 10, count: 16))
+        var refusal = DiskRefusal(.replaced, of: "eu-west", offer: offer)
+        refusal.isConfirmed = true
+        #expect(DiskRefusal(refusal.text) == refusal)
+        #expect(DiskRefusal(DiskRefusal(.replaced, of: "eu-west").text + " confirmed") == nil)
+    }
+
     @Test(
         "No other text is taken for one, whatever words it has",
         arguments: [

@@ -53,6 +53,36 @@ import Verification
         #expect(federation.advice(.membership, "n2").hasPrefix("keep its disk"))
     }
 
+    @Test("A fenced disk is copied before its store is removed") func copyFirst() {
+        var federation = SampleFederation()
+        federation.nodes[2].facts.standing = .fenced("replaced")
+        #expect(federation.advice(.membership, "n2").contains("copy its data directory to a safe place, remove"))
+    }
+
+    @Test("A disk from before a restore is not told to come back with its stores") func supersededDisk() {
+        var federation = SampleFederation(down: ["n1"])
+        federation.nodes[2].facts.standing = .fenced("fenced: n2 has a disk from before the federation was restored")
+        #expect(!federation.findings().compactMap(\.advice).contains { $0.contains("--keep-stores") })
+    }
+
+    @Test("The only restored node keeps its disk when former disks turn it away") func displacedNode() {
+        var federation = SampleFederation()
+        federation.nodes[0].facts.standing = .turnedAway
+        federation.changeReplicas(of: 0) { $0.generation = 1 }
+        #expect(federation.advice(.history, "eu").hasPrefix("stop n1, n2"))
+        #expect(federation.advice(.membership, "n0").hasPrefix("keep its disk"))
+    }
+
+    @Test("A silent node that a recovery gave up is told to take an empty disk") func givenUp() {
+        var federation = SampleFederation(down: ["n1", "n2"])
+        federation.changeReplicas(of: 0) {
+            $0.leader = "n0"
+            $0.voters = ["n0"]
+        }
+        #expect(federation.advice(.node, "n2").contains("empty one"))
+        #expect(!SampleFederation(down: ["n2"]).advice(.node, "n2").contains("empty one"))
+    }
+
     @Test("Two leaders are rivals if each has a majority or they share a term") func rivals() {
         func judged(term: UInt64, voters: [String]) -> Bool {
             var federation = SampleFederation()

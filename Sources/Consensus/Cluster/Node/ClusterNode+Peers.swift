@@ -5,11 +5,11 @@ package import Wire
 extension ClusterNode: PeerNetworkDelegate {
     package func peerWillConnect(_ peer: PeerIdentity, hello: PeerHello) -> String? {
         // What a fenced node knows may be of an abandoned history, so it passes no judgement on disks.
-        guard fence == nil else { return "this node takes no part, because it is fenced" }
+        guard fence == nil else { return DiskRefusal.ofFencedNode }
         let (refusal, isNew) = peerDisks.judge(hello)
         // Each shard writes it, so that none counts on the peer before it is on disk.
         if isNew { shards.broadcast { .fact(key: PeerDiskRegistry.key(hello.replica), value: hello.store) } }
-        return refusal?.text
+        return refusal.map(peerDisks.confirming)?.text
     }
 
     package func peerDidConnect(_ peer: PeerIdentity, hello: PeerHello) {

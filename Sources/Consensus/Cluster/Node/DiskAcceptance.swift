@@ -68,8 +68,14 @@ package final class DiskAcceptance: Sendable {
         }
     }
 
-    /// The offer that at least `count` peers make, above this node's own incarnation.
+    /// How many peers say that they are fenced themselves.
+    package var fencedPeers: Int { state.withLock { $0.refusals.count { $0.reason == DiskRefusal.ofFencedNode } } }
+
+    /// The offer that a quorum has confirmed or at least `count` peers make, above this node's own incarnation. One
+    /// peer that lags could offer an incarnation that another disk has had already.
     package func offer(madeBy count: Int) -> RejoinOffer? {
+        let confirmed = state.withLock { $0.refusals.compactMap { DiskRefusal($0.reason) } }.filter(\.isConfirmed)
+        if let offer = confirmed.compactMap(\.offer).first(where: { $0.incarnation > own.incarnation }) { return offer }
         let offers = state.withLock { $0.refusals.compactMap { DiskRefusal($0.reason)?.offer } }
         return offers.first { offer in
             offer.incarnation > own.incarnation && offers.count { $0 == offer } >= max(1, count)

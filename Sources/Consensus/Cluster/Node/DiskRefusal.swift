@@ -19,6 +19,11 @@ package struct DiskRefusal: Hashable, Sendable {
     package var node: String
     /// How the peer may come back.
     package var offer: RejoinOffer?
+    /// Whether a quorum confirmed the directory that makes the offer a moment ago. Only said from feature level 5 on.
+    package var isConfirmed = false
+
+    /// What a fenced node tells every peer. It is no refusal of a disk.
+    package static let ofFencedNode = "this node takes no part, because it is fenced"
 
     package init(_ cause: Cause, of node: String, offer: RejoinOffer? = nil) {
         self.cause = cause
@@ -45,7 +50,7 @@ package struct DiskRefusal: Hashable, Sendable {
             case .superseded: "fenced: \(node) has a disk from before the federation was restored"
             case .removed(let number): "fenced: \(node) was removed from the federation as number \(number)"
             }
-        return offer.map { "\(reason) seat=\($0.text)" } ?? reason
+        return offer.map { "\(reason)\(isConfirmed ? " confirmed" : "") seat=\($0.text)" } ?? reason
     }
 
     /// Reads what a peer sent. Nil for every other text: peers refuse for many reasons.
@@ -57,8 +62,10 @@ package struct DiskRefusal: Hashable, Sendable {
             offer = named
             words.removeLast()
         }
+        let isConfirmed = offer != nil && words.last == "confirmed"
+        if isConfirmed { words.removeLast() }
         guard words.count > 4 else { return nil }
-        let read: [DiskRefusal]
+        var read: [DiskRefusal]
         if let incarnation = UInt16(words[2]), let newest = words.last.flatMap({ UInt16($0) }) {
             read = [DiskRefusal(.fenced(incarnation: incarnation, newest: newest), of: String(words[4]), offer: offer)]
         } else {
@@ -67,6 +74,7 @@ package struct DiskRefusal: Hashable, Sendable {
                 DiskRefusal($0, of: String(words[1]), offer: offer)
             }
         }
+        for place in read.indices { read[place].isConfirmed = isConfirmed }
         // The form is written down once, where it is made.
         guard let exact = read.first(where: { $0.text == text }) else { return nil }
         self = exact

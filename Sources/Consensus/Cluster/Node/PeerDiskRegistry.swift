@@ -25,6 +25,8 @@ package final class PeerDiskRegistry: Sendable {
         package var entry: @Sendable (_ number: UInt16) -> Entry?
         /// Whether a store is from before the federation was set up anew.
         package var isSuperseded: @Sendable (_ store: [UInt8]) -> Bool = { _ in false }
+        /// Whether a quorum confirmed the directory a moment ago, and all nodes can be told so.
+        package var isConfirmed: @Sendable () -> Bool = { false }
         /// The number of the last removed node with this name.
         package var removedNode: @Sendable (_ name: String) -> UInt16? = { _ in nil }
 
@@ -63,6 +65,13 @@ package final class PeerDiskRegistry: Sendable {
 
     /// As above, with all that the directory knows.
     package func consult(_ directory: Directory) { state.withLock { $0.directory = directory } }
+
+    /// The refusal with the note whether its offer is certain to be the present one.
+    func confirming(_ refusal: DiskRefusal) -> DiskRefusal {
+        var noted = refusal
+        noted.isConfirmed = refusal.offer != nil && state.withLock { $0.directory }.isConfirmed()
+        return noted
+    }
 
     /// The store that a replica had when this node met it.
     package func store(of replica: ReplicaID) -> [UInt8]? { state.withLock { $0.stores[replica] } }

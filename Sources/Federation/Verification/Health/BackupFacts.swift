@@ -104,7 +104,8 @@ extension Diagnosis {
         guard backups.hasCustodians || isScheduled || backups.lastBackupAt > 0 else {
             return report(
                 .note, "no backups are configured: losing all holders loses its keys",
-                advice: "run 'claviger backup init \(name)'")
+                advice: "run 'claviger backup init \(name)'; if it was set up anew after a loss, "
+                    + "'claviger restore \(name)' first")
         }
         // A restored placement has the settings from before its backup was complete.
         let isLate = isScheduled && age / 3 > backups.interval / 2

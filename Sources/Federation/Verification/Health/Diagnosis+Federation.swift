@@ -167,6 +167,13 @@ extension Diagnosis {
             let leaders = group.rivals.map { "\($0.node) in term \($0.replica.term)" }.joined(separator: " and ")
             add(.failure, .history, group.name, "has rival leaders: \(leaders)", advice: advice)
         }
+        if let (restored, former) = group.displaced {
+            let names = former.joined(separator: ", ")
+            add(
+                .failure, .history, group.name, "\(restored) has its restored history, and \(names) an earlier one",
+                advice: "stop \(names), set their disks aside, and start them with the disks that they had since the "
+                    + "restore; keep the disk of \(restored)")
+        }
         guard let (one, other) = group.diverged else { return }
         add(
             .failure, .history, group.name,

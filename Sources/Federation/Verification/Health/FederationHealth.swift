@@ -87,6 +87,8 @@ struct GroupHealth {
     let survivors: [String]
     /// Fenced nodes that have such a replica.
     let fencedCopies: [String]
+    /// A node that is turned away although it has counted more restores than those that turn it away.
+    let displaced: (restored: String, former: [String])?
 
     init(_ group: FederationHealth.Group, among nodes: [FederationHealth.Node]) {
         func views(at nodes: [FederationHealth.Node]) -> [View] {
@@ -102,7 +104,15 @@ struct GroupHealth {
         voters = ofLeader?.voters ?? group.holders
         survivors = counted.filter { $0.replica.applied > 0 && ($0.replica.stopped == nil || $0.replica.isFenced) }
             .map(\.node)
-        fencedCopies = views(at: nodes.filter(\.isFenced)).filter { $0.replica.applied > 0 }.map(\.node)
+        fencedCopies = views(at: nodes.filter(\.facts.standing.mayReturnWithStores)).filter { $0.replica.applied > 0 }
+            .map(\.node)
+        let unfenced = views(at: nodes.filter { $0.hasAnswered && !$0.isFenced }).filter { $0.replica.applied > 0 }
+        let rejected = views(at: nodes.filter { $0.facts.standing == .turnedAway })
+        displaced =
+            rejected.lazy.compactMap { view in
+                let former = unfenced.filter { $0.replica.generation ?? 0 < view.replica.generation ?? 0 }
+                return former.isEmpty ? nil : (view.node, former.map(\.node))
+            }.first
     }
 
     var isDirectory: Bool { group.placement.isEmpty }

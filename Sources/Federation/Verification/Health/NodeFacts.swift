@@ -118,3 +118,13 @@ package struct NodeFacts: Sendable {
 
     package init(_ name: String) { self.name = name }
 }
+
+extension NodeFacts.Standing {
+    /// Whether the node is fenced and can come back with its disk. One that was removed cannot, nor can a disk from
+    /// before the federation was set up anew. Nodes give these two reasons in words that never change.
+    package var mayReturnWithStores: Bool {
+        guard case .fenced(let reason) = self else { return false }
+        let words = reason.split(separator: " ")
+        return !words.contains("removed") && words.last != "restored"
+    }
+}

@@ -13,8 +13,11 @@ struct RecoveryAdvice {
             let isHeld =
                 group.voters.contains(node.name) || group.group.holders.contains(node.name)
                 || node.facts.replicas.contains { $0.group == group.group.id || $0.placement == group.group.placement }
-            let isDown = !group.hasMajority || closed.contains(group.group.placement) || !group.rivals.isEmpty
-            return isDown && (isHeld || group.isDirectory)
+            let isDivided = !group.rivals.isEmpty || group.displaced != nil
+            let isDown = !group.hasMajority || closed.contains(group.group.placement) || isDivided
+            // Once a node is fenced, the directory no longer names it as a holder.
+            let mayHaveHeld = !node.hasAnswered && group.survivors.contains { !group.running.map(\.node).contains($0) }
+            return isDown && (isHeld || mayHaveHeld || group.isDirectory)
         }.map(\.name)
         return names.isEmpty ? nil : names.joined(separator: ", ")
     }
@@ -22,7 +25,10 @@ struct RecoveryAdvice {
     func advice(forSilent node: FederationHealth.Node) -> String {
         let start = "start it or mend the network; if it runs, its /readyz says whether it is sealed"
         if let names = groupsInNeed(of: node) { return "\(start). Keep its disk: \(names) may need it" }
-        return "\(start). If it is gone for good: claviger node replace \(node.name) --with NEW --abandon \(node.name)"
+        let hasLostItsVote = groups.contains { $0.group.holders.contains(node.name) && !$0.voters.contains(node.name) }
+        let disk = hasLostItsVote ? ". If a recovery gave it up, set its old disk aside and give it an empty one" : ""
+        let replace = "claviger node replace \(node.name) --with NEW --abandon \(node.name)"
+        return "\(start)\(disk). If it is gone for good: \(replace)"
     }
 
     /// For a node that is fenced or turned away; nil for others.
@@ -34,10 +40,16 @@ struct RecoveryAdvice {
             return "if its former disk still exists, start it with that; otherwise, \(first)run '\(rejoin)'"
         }
         guard let names = groupsInNeed(of: node) else {
-            return "stop it, remove 'store' from its data directory, start it, and run '\(rejoin)'"
+            return "it may have keys and disables that the live history lacks: stop it, copy its data directory to a "
+                + "safe place, remove 'store' from it, and start it. If it is still turned away, run '\(rejoin)'. Its "
+                + "own audit export then shows those writes"
         }
         let keep = "keep its disk: \(names) may need it"
         let recoverable = groups.filter { !$0.isDirectory && !$0.hasMajority && $0.fencedCopies.contains(node.name) }
+        guard node.facts.standing.mayReturnWithStores || !node.isFenced else {
+            return "its disk cannot come back into this federation: stop it, and start it with its latest disk or an "
+                + "empty one. Keep this one until \(names) works"
+        }
         guard !recoverable.isEmpty else { return "\(keep). Run 'claviger doctor' again when that works" }
         let recover = recoverable.map { "'claviger placement recover \($0.name)'" }.joined(separator: " and ")
         return "\(keep); \(first)run '\(rejoin) --keep-stores', then \(recover)"
@@ -52,8 +64,10 @@ struct RecoveryAdvice {
         if hasOnlyEmptyReplicas, stopped.isEmpty, group.fencedCopies.isEmpty, !group.isDirectory, !isDirectoryDown {
             return "all its holders are empty: unless the placement is new, run 'claviger restore \(group.name)'"
         }
-        let names = (hasOnlyEmptyReplicas ? group.absent : stopped).joined(separator: ", ")
-        let bringBack = "bring back \(names) with their disks. Only if those are lost for good: "
+        let away = (hasOnlyEmptyReplicas ? group.absent : stopped).filter { !group.survivors.contains($0) }
+        let names = away.joined(separator: ", ")
+        let bringBack =
+            away.isEmpty ? "run " : "bring back \(names) with their disks. Only if those are lost for good: "
         guard !group.isDirectory else { return bringBack + "'claviger placement recover --directory'" }
         var steps = isDirectoryDown ? ["'claviger placement recover --directory'"] : []
         steps += group.fencedCopies.map { "'claviger node rejoin \($0) --keep-stores'" }

@@ -142,7 +142,7 @@ extension ApprovalGate {
 
     private static func describe(_ step: RestoreStep, of record: PlacementRecord) -> [String]? {
         switch step {
-        case .begin(let origin, _, _) where record.restoring != origin.backup:
+        case .begin(let origin, _, _, _) where record.restoring != origin.backup:
             return ["restore backup \(quoted(origin.backup)), with its policies and approvers"]
         case .abandon(_, let next?) where record.needsApprovalToReplace && record.restoring != next.backup:
             return ["remove all keys, and restore backup \(quoted(next.backup)), with its policies and approvers"]

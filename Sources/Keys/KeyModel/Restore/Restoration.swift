@@ -64,6 +64,8 @@ package struct Restoration: Hashable, Sendable {
     package var attempt: UInt64
     /// Counts the entries with rows, which shows whether an attempt is still running.
     package var entries: UInt64 = 0
+    /// Whether the stage `redoing` is to follow the stage `loading`.
+    package var redoes = false
     /// Whether the stage `held` follows the stage `redoing`.
     package var holds = false
     /// Whether an operator has made a key or a version, which no backup has.

@@ -2,8 +2,8 @@
 package enum RestoreStep: Hashable, Sendable {
     /// Closes an empty placement to all but the rows of a backup, or takes an interrupted restore of the same backup
     /// over. `generation` is the least one that the placement has afterwards. `after` is the attempt that the proposer
-    /// saw, or zero.
-    case begin(Restoration.Origin, generation: UInt64, after: UInt64)
+    /// saw, or zero. The opening is noted, so that whoever takes over knows of it.
+    case begin(Restoration.Origin, generation: UInt64, after: UInt64, Restoration.Opening = Restoration.Opening())
     /// Items that are there already are left out, so that a restore can be repeated.
     case load([BackupItem], attempt: UInt64)
     case finish(Restoration.Opening, attempt: UInt64)

@@ -10,8 +10,12 @@ extension KeyStateMachine {
     ) throws(Refusal) -> CommandOutcome {
         let principal = gate.command.header.principal
         switch step {
-        case .begin(let origin, let generation, _):
+        case .begin(let origin, let generation, _, let opening):
             try begin(origin, generation: generation, attempt: gate.index, in: &table)
+            try change(&table) { record in
+                record.restoration?.redoes = opening.redoes
+                record.restoration?.holds = opening.holds
+            }
         case .load(let items, _):
             try change(&table) { $0.restoration?.entries &+= 1 }
             return try restore(items, in: &table)
@@ -48,7 +52,7 @@ extension KeyStateMachine {
         try FeatureLevel.validate(FeatureLevel.safeRestores, inForce: table.featureLevel())
         let record = try placement(of: &table)
         switch step {
-        case .begin(let origin, _, let attempt):
+        case .begin(let origin, _, let attempt, _):
             guard record.restoration?.attempt ?? 0 == attempt else { throw Refusal(.restoreTakenOver) }
             if let restoration = record.restoration, restoration.stage != .loading {
                 throw record.refusal(in: restoration.stage)
@@ -104,6 +108,7 @@ extension KeyStateMachine {
         var restoration = present.restoration ?? Restoration(stage, origin: origin, attempt: attempt)
         if present.restoration == nil { restoration.formerApprovers = table.approvers() }
         restoration.stage = stage
+        restoration.redoes = restoration.redoes || opening.redoes
         restoration.holds = opening.holds || present.restoration != nil
         try change(&table) { $0.restoration = restoration }
     }

@@ -72,6 +72,7 @@ package final class BackupService: Sendable {
                 manifest.format = 2
                 manifest.generation = image.placement?.generation ?? 0
                 manifest.sharesLocation = shares
+                manifest.founding = image.epochs.first.map { Hexadecimal.encode($0.keyCheckValue) }
             }
             record.effect = "backup \(manifest.id) begun: to \(location), shares to \(shares)"
             let issue = BackupCommand.issueShares(

@@ -78,11 +78,22 @@ struct RestoreStart: Sendable {
             guard isEmpty else {
                 throw KMSError(
                     .invalidKeyState,
-                    "placement \(name) is not empty, and is open: add what it lacks with --key or --tenant")
+                    "placement \(name) is not empty, and is open: add what it lacks with --key or --tenant. That "
+                        + "keeps a key that was made anew under an old name; if clients made such keys after a loss, "
+                        + "stop them, set the placement's holders up empty once more, and restore then")
             }
             return .load
         }
-        if record.restoring == origin.backup { return stage == .discarding ? .replace : .load }
+        if options.replaces, record.restoration?.redoes == true, options.opening.firstStage == nil {
+            throw KMSError(
+                .invalidKeyState,
+                "what would be replaced was begun with --redo, and its disables and revocations would be undone: add "
+                    + "--redo with --audit, or --hold")
+        }
+        if record.restoring == origin.backup {
+            if stage == .loading, !options.replaces { try checkKept(record.restoration, by: options.opening) }
+            return stage == .discarding ? .replace : .load
+        }
         if options.replaces {
             do throws(Refusal) {
                 try record.checkAbandonable(record.restoration?.attempt ?? 0, for: origin.position)
@@ -102,6 +113,18 @@ struct RestoreStart: Sendable {
             ? Refusal(.anotherRestoreUnfinished, .name(record.restoring)).message : record.refusal(in: stage).message
         let canReplace = view.featureLevel >= FeatureLevel.safeRestores
         throw KMSError(.invalidKeyState, state + (canReplace ? "; to restore this backup instead, add --replace" : ""))
+    }
+
+    /// Whoever finishes another operator's restore must not open it sooner than that one meant to.
+    private static func checkKept(_ begun: Restoration?, by opening: Restoration.Opening) throws(KMSError) {
+        var dropped: [String] = []
+        if begun?.redoes == true, !opening.redoes { dropped.append("--redo") }
+        if begun?.holds == true, !opening.holds { dropped.append("--hold") }
+        guard !dropped.isEmpty else { return }
+        throw KMSError(
+            .invalidKeyState,
+            "the interrupted restore was begun with \(dropped.joined(separator: " and ")): give that again, or "
+                + "begin anew with --replace")
     }
 
     /// How many approvers the real run would wait for.
@@ -129,7 +152,7 @@ struct RestoreStart: Sendable {
             record.effect = effect
             seen = 0
         }
-        let begin = RestoreStep.begin(origin, generation: options.generation, after: seen)
+        let begin = RestoreStep.begin(origin, generation: options.generation, after: seen, options.opening)
         _ = try await service.change(.backup(.restoration(begin)), at: runtime, [], context, &record)
         // The entry may stand in the log twice, so its index does not tell the attempt. Whoever took over since has
         // named this one, and the two then write the same rows.

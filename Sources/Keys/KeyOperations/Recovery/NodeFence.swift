@@ -27,6 +27,10 @@ package final class NodeFence: Sendable {
             let state = directory.state
             return state.nodes.last { $0.isRemoved && $0.name == name }?.number
         }
+        knowledge.isConfirmed = { [weak cluster] in
+            let isFresh = cluster?.freshness(of: DirectoryController.group).map { $0 < .seconds(1) } ?? false
+            return isFresh && directory.state.cluster?.featureLevel ?? 0 >= FeatureLevel.safeRestores
+        }
         cluster.peerDisks.consult(knowledge)
     }
 
@@ -37,8 +41,14 @@ package final class NodeFence: Sendable {
 
     /// What an operator does about this node once it is fenced.
     package var advice: String {
-        "`claviger doctor` says whether its stores are still needed; `claviger node rejoin \(node) --keep-stores` "
-            + "takes it back and removes only replicas whose placement works without them"
+        if let cause = cluster.fence.flatMap(DiskRefusal.init)?.cause {
+            switch cause {
+            case .removed, .superseded: return "this disk cannot come back: stop the node, and set the disk aside"
+            default: break
+            }
+        }
+        return "`claviger doctor` says whether its stores are still needed; `claviger node rejoin \(node) "
+            + "--keep-stores` takes it back and removes only replicas whose placement works without them"
     }
 
     /// What a caller is told who knows this incarnation of the node; nil unless that is a later one. A caller's word

@@ -1,4 +1,5 @@
 package import KeyModel
+import Raft
 
 /// What a caller asks of a recovery.
 package struct RecoveryRequest: Sendable {
@@ -36,5 +37,32 @@ package struct RecoveryPlan: Sendable {
     package var lastCommandAt: Int64 = 0
     /// Sentences for the operator.
     package var warnings: [String] = []
+    /// Other placements that have no majority without the lost nodes, and may need their disks.
+    package var placementsInNeed: [String] = []
+    /// Lost nodes that are back already, as their next incarnation.
+    package var returned: [String] = []
     package var isDone = false
+}
+
+extension RecoveryPlan {
+    /// A fence is on a node, so it takes a voter from every placement that the node holds.
+    mutating func noteOtherPlacements(in state: DirectoryState, without replicas: [UInt64]) {
+        let nodes = replicas.compactMap { state.node(ReplicaID($0).node) }
+        let isGone = { (node: DirectoryNode) in replicas.contains(node.replica) || !node.hasJoined }
+        returned = nodes.filter { !isGone($0) }.map(\.name)
+        for other in state.groups where other.id != group {
+            let hit = nodes.filter { isGone($0) && other.nodes.contains($0.number) }.map(\.name)
+            let left = other.nodes.compactMap(state.node(_:)).filter { !isGone($0) }
+            // One that was recovered already goes on with its survivor until the others are back.
+            let isRecovered = !other.isSettled && left.contains { $0.replica == other.founder?.replica }
+            guard !hit.isEmpty, !isRecovered else { continue }
+            let names = hit.joined(separator: ", ")
+            guard left.count <= other.nodes.count / 2 else {
+                warnings.append("placement \(other.placement) loses the replicas of \(names) too")
+                continue
+            }
+            placementsInNeed.append(other.placement.rawValue)
+            warnings.append("placement \(other.placement) has no majority without \(names), and may need their disks")
+        }
+    }
 }

@@ -116,7 +116,10 @@ package final class RecoveryService: Sendable {
         }
         let silence = service.cluster.freshness(of: group) ?? .now - started
         guard !survey.survivors.contains(where: \.log.isLeader), silence >= Self.patience else {
-            throw KMSError(.invalidKeyState, "\(name) had a quorum or was starting a moment ago: try again in 5 s")
+            throw KMSError(
+                .invalidKeyState,
+                "\(name) had a quorum or was starting a moment ago: try again in 5 s, unless `claviger cluster "
+                    + "status` shows that somebody has recovered it")
         }
         return survey
     }
@@ -170,6 +173,7 @@ package final class RecoveryService: Sendable {
             "node \(node) does not answer and is not fenced; if it went on with the lost majority, its replica halts "
                 + "when it returns, and it has to rejoin"
         }
+        plan.noteOtherPlacements(in: federation.directory, without: survey.lost.map(\.replica.rawValue))
         guard let runtime else {
             plan.revoked = federation.directory.cluster?.revocations.map(\.subject) ?? []
             plan.lastCommandAt = federation.directory.cluster?.clock ?? 0

@@ -38,6 +38,7 @@ extension Restoration {
         self.init(stage, origin: Origin(proto.origin), attempt: proto.attempt)
         entries = proto.entries
         holds = proto.holds
+        redoes = proto.redoes
         hasNewKeys = proto.newKeys
         formerApprovers = ApproverSet(proto.formerApprovers)
     }
@@ -49,6 +50,7 @@ extension Restoration {
         row.attempt = attempt
         row.entries = entries
         row.holds = holds
+        row.redoes = redoes
         row.newKeys = hasNewKeys
         row.formerApprovers = formerApprovers.proto
         return row
@@ -112,7 +114,7 @@ extension RestoreStep {
     init(_ row: ProtoRestoreStepRow) throws(CodecError) {
         let opening = Restoration.Opening(redoes: row.redoes, holds: row.holds)
         switch row.kind {
-        case 1: self = .begin(Restoration.Origin(row.origin), generation: row.generation, after: row.attempt)
+        case 1: self = .begin(Restoration.Origin(row.origin), generation: row.generation, after: row.attempt, opening)
         case 2: self = .load(try row.items.map(BackupItem.init(_:)), attempt: row.attempt)
         case 3: self = .finish(opening, attempt: row.attempt)
         case 4: self = .close(Restoration.Origin(row.origin), opening)
@@ -134,7 +136,9 @@ extension RestoreStep {
         var row = ProtoRestoreStepRow()
         row.kind = kind
         switch self {
-        case .begin(let origin, let generation, let attempt):
+        case .begin(let origin, let generation, let attempt, let opening):
+            row.redoes = opening.redoes
+            row.holds = opening.holds
             row.origin = origin.proto
             row.generation = generation
             row.attempt = attempt

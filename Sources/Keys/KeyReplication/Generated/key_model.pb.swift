@@ -183,46 +183,65 @@ package nonisolated struct ProtoOriginRow: Sendable {
   fileprivate var _position: ProtoHistoryPositionRow? = nil
 }
 
-package nonisolated struct ProtoRestorationRow: Sendable {
+package nonisolated struct ProtoRestorationRow: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// 1 loading, 2 redoing, 3 held, 4 discarding
-  package var stage: UInt32 = 0
+  package var stage: UInt32 {
+    get {_storage._stage}
+    set {_uniqueStorage()._stage = newValue}
+  }
 
   package var origin: ProtoOriginRow {
-    get {_origin ?? ProtoOriginRow()}
-    set {_origin = newValue}
+    get {_storage._origin ?? ProtoOriginRow()}
+    set {_uniqueStorage()._origin = newValue}
   }
   /// Returns true if `origin` has been explicitly set.
-  package var hasOrigin: Bool {self._origin != nil}
+  package var hasOrigin: Bool {_storage._origin != nil}
   /// Clears the value of `origin`. Subsequent reads from it will return its default value.
-  package mutating func clearOrigin() {self._origin = nil}
+  package mutating func clearOrigin() {_uniqueStorage()._origin = nil}
 
-  package var attempt: UInt64 = 0
+  package var attempt: UInt64 {
+    get {_storage._attempt}
+    set {_uniqueStorage()._attempt = newValue}
+  }
 
-  package var entries: UInt64 = 0
+  package var entries: UInt64 {
+    get {_storage._entries}
+    set {_uniqueStorage()._entries = newValue}
+  }
 
-  package var holds: Bool = false
+  package var holds: Bool {
+    get {_storage._holds}
+    set {_uniqueStorage()._holds = newValue}
+  }
 
-  package var newKeys: Bool = false
+  package var newKeys: Bool {
+    get {_storage._newKeys}
+    set {_uniqueStorage()._newKeys = newValue}
+  }
 
   package var formerApprovers: ProtoApproverSetRow {
-    get {_formerApprovers ?? ProtoApproverSetRow()}
-    set {_formerApprovers = newValue}
+    get {_storage._formerApprovers ?? ProtoApproverSetRow()}
+    set {_uniqueStorage()._formerApprovers = newValue}
   }
   /// Returns true if `formerApprovers` has been explicitly set.
-  package var hasFormerApprovers: Bool {self._formerApprovers != nil}
+  package var hasFormerApprovers: Bool {_storage._formerApprovers != nil}
   /// Clears the value of `formerApprovers`. Subsequent reads from it will return its default value.
-  package mutating func clearFormerApprovers() {self._formerApprovers = nil}
+  package mutating func clearFormerApprovers() {_uniqueStorage()._formerApprovers = nil}
+
+  package var redoes: Bool {
+    get {_storage._redoes}
+    set {_uniqueStorage()._redoes = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _origin: ProtoOriginRow? = nil
-  fileprivate var _formerApprovers: ProtoApproverSetRow? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct ProtoPartialRestoreRow: Sendable {
@@ -2902,63 +2921,118 @@ nonisolated extension ProtoOriginRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ProtoRestorationRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RestorationRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stage\0\u{1}origin\0\u{1}attempt\0\u{1}entries\0\u{1}holds\0\u{3}new_keys\0\u{3}former_approvers\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}stage\0\u{1}origin\0\u{1}attempt\0\u{1}entries\0\u{1}holds\0\u{3}new_keys\0\u{3}former_approvers\0\u{1}redoes\0")
+
+  fileprivate class _StorageClass {
+    var _stage: UInt32 = 0
+    var _origin: ProtoOriginRow? = nil
+    var _attempt: UInt64 = 0
+    var _entries: UInt64 = 0
+    var _holds: Bool = false
+    var _newKeys: Bool = false
+    var _formerApprovers: ProtoApproverSetRow? = nil
+    var _redoes: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _stage = source._stage
+      _origin = source._origin
+      _attempt = source._attempt
+      _entries = source._entries
+      _holds = source._holds
+      _newKeys = source._newKeys
+      _formerApprovers = source._formerApprovers
+      _redoes = source._redoes
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.stage) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._origin) }()
-      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.attempt) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.entries) }()
-      case 5: try { try decoder.decodeSingularBoolField(value: &self.holds) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.newKeys) }()
-      case 7: try { try decoder.decodeSingularMessageField(value: &self._formerApprovers) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt32Field(value: &_storage._stage) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._origin) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._attempt) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._entries) }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._holds) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._newKeys) }()
+        case 7: try { try decoder.decodeSingularMessageField(value: &_storage._formerApprovers) }()
+        case 8: try { try decoder.decodeSingularBoolField(value: &_storage._redoes) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.stage != 0 {
-      try visitor.visitSingularUInt32Field(value: self.stage, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._stage != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._stage, fieldNumber: 1)
+      }
+      try { if let v = _storage._origin {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if _storage._attempt != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._attempt, fieldNumber: 3)
+      }
+      if _storage._entries != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._entries, fieldNumber: 4)
+      }
+      if _storage._holds != false {
+        try visitor.visitSingularBoolField(value: _storage._holds, fieldNumber: 5)
+      }
+      if _storage._newKeys != false {
+        try visitor.visitSingularBoolField(value: _storage._newKeys, fieldNumber: 6)
+      }
+      try { if let v = _storage._formerApprovers {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      } }()
+      if _storage._redoes != false {
+        try visitor.visitSingularBoolField(value: _storage._redoes, fieldNumber: 8)
+      }
     }
-    try { if let v = self._origin {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    if self.attempt != 0 {
-      try visitor.visitSingularUInt64Field(value: self.attempt, fieldNumber: 3)
-    }
-    if self.entries != 0 {
-      try visitor.visitSingularUInt64Field(value: self.entries, fieldNumber: 4)
-    }
-    if self.holds != false {
-      try visitor.visitSingularBoolField(value: self.holds, fieldNumber: 5)
-    }
-    if self.newKeys != false {
-      try visitor.visitSingularBoolField(value: self.newKeys, fieldNumber: 6)
-    }
-    try { if let v = self._formerApprovers {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: ProtoRestorationRow, rhs: ProtoRestorationRow) -> Bool {
-    if lhs.stage != rhs.stage {return false}
-    if lhs._origin != rhs._origin {return false}
-    if lhs.attempt != rhs.attempt {return false}
-    if lhs.entries != rhs.entries {return false}
-    if lhs.holds != rhs.holds {return false}
-    if lhs.newKeys != rhs.newKeys {return false}
-    if lhs._formerApprovers != rhs._formerApprovers {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._stage != rhs_storage._stage {return false}
+        if _storage._origin != rhs_storage._origin {return false}
+        if _storage._attempt != rhs_storage._attempt {return false}
+        if _storage._entries != rhs_storage._entries {return false}
+        if _storage._holds != rhs_storage._holds {return false}
+        if _storage._newKeys != rhs_storage._newKeys {return false}
+        if _storage._formerApprovers != rhs_storage._formerApprovers {return false}
+        if _storage._redoes != rhs_storage._redoes {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

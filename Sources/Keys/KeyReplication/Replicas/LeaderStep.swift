@@ -19,7 +19,14 @@ package enum LeaderStep: Hashable, Sendable {
             return
         }
         let holders = group.replicas.compactMap { Self.holder($0, in: state) }
-        guard holders.count == group.replicas.count else { return nil }
+        guard holders.count == group.replicas.count else {
+            // After a recovery, another survivor would serve what it had for as long as the lost nodes stay away.
+            let admitted = holders.filter { view.holder($0.replica) != nil }.map { ReplicaID($0.replica) }
+            guard !status.membership.isJoint, let survivor = admitted.first(where: { !status.membership.contains($0) })
+            else { return nil }
+            self = .changeMembers(.change([.init(.addLearner, survivor)]))
+            return
+        }
         if let command = Self.preparation(of: group, placement, holders, in: state, view: view) {
             self = .propose(command)
             return

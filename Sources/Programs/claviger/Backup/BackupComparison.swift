@@ -12,20 +12,22 @@ struct BackupComparison: Encodable {
     let text: String
 
     /// Reads the backups at `location`. Without one it looks in the directories of this host that the survivor names.
-    init(of placement: String, in cluster: String, with survivor: LogEnd, at location: ObjectLocation?, known: [String])
-        async throws
-    {
+    /// The survivor has every write from before the time `confirmed`.
+    init(
+        of placement: String, in cluster: String, with survivor: LogEnd, confirmed: Int64, at location: ObjectLocation?,
+        known: [String]
+    ) async throws {
         if let location {
             guard let manifest = try await Self.newest(of: placement, in: cluster, at: location) else {
                 throw CommandFailure("\(location): there is no backup of placement \(placement)")
             }
-            self.init(manifest, at: location, survivor)
+            self.init(manifest, at: location, survivor, confirmed)
             return
         }
         // Only an operator decides which servers get their credentials.
         for place in known.reversed().compactMap(ObjectLocation.init(directoryOfThisHost:)) {
             guard let manifest = try? await Self.newest(of: placement, in: cluster, at: place) else { continue }
-            self.init(manifest, at: place, survivor)
+            self.init(manifest, at: place, survivor, confirmed)
             return
         }
         self.init(
@@ -39,7 +41,7 @@ struct BackupComparison: Encodable {
         self.text = text
     }
 
-    private init(_ manifest: BackupManifest, at location: ObjectLocation, _ survivor: LogEnd) {
+    private init(_ manifest: BackupManifest, at location: ObjectLocation, _ survivor: LogEnd, _ confirmed: Int64) {
         let saved = LogEnd(generation: manifest.generation ?? 0, term: manifest.term, index: manifest.index)
         let subject = "backup \(manifest.id) at \(location) ends with entry \(saved.index) of term \(saved.term)"
         guard saved > survivor else {
@@ -48,10 +50,14 @@ struct BackupComparison: Encodable {
             self.init(standing: standing, backup: manifest.id, text: "\(subject), and is \(words) the survivor")
             return
         }
+        let doubt =
+            manifest.time < confirmed
+            ? ". But the survivor had every write at a later time than the backup's: is it of another federation?" : ""
         self.init(
             standing: .ahead, backup: manifest.id,
             text: "WARNING: \(subject), and is AHEAD of the survivor, which lacks writes that it has. To prefer the "
-                + "backup, recover with --hold, then run `claviger restore \(manifest.placement) --replace`")
+                + "backup, recover with --hold, then run `claviger restore \(manifest.placement) --replace`, and give "
+                + "it --redo with --audit if there are exports\(doubt)")
     }
 
     private static func newest(of placement: String, in cluster: String, at location: ObjectLocation) async throws

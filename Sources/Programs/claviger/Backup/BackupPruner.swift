@@ -15,6 +15,8 @@ struct BackupPruner {
         let retention: String
         /// The newest whole backup.
         let newest: String
+        /// What is known of the shares of the newest backup.
+        var shares = ""
         var removed: [String] = []
         var kept = 0
         var chunksRemoved = 0
@@ -28,6 +30,7 @@ struct BackupPruner {
             let lines = [
                 "\(dryRun ? "would remove" : "removed") \(removed.count) backups older than \(retention), and "
                     + "\(chunksRemoved) chunks of \(bytesRemoved) bytes; \(kept) backups stay, and \(newest) is whole",
+                shares,
                 locked == 0 ? nil : "\(locked) files are still locked by the bucket; a later prune removes them",
                 chunksDeferred == 0
                     ? nil : "\(chunksDeferred) chunks stay, because a backup has begun and none has finished since",
@@ -38,13 +41,15 @@ struct BackupPruner {
 
     private let client: FailoverClient
     private let archive: BackupArchive
+    private let shareCheck: ShareCheck
     private let isDryRun: Bool
     /// The sizes of the chunks that no manifest read so far names.
     private var unnamed: [String: Int] = [:]
     /// The manifests that are removed, or whose chunks are spared.
     private var settled = Set<String>()
 
-    init(_ client: FailoverClient, _ archive: BackupArchive, isDryRun: Bool) {
+    init(_ client: FailoverClient, _ archive: BackupArchive, shares: ShareCheck, isDryRun: Bool) {
+        shareCheck = shares
         self.client = client
         self.archive = archive
         self.isDryRun = isDryRun
@@ -64,11 +69,14 @@ struct BackupPruner {
                     + "federation. They stay, and so do chunks whose owner is not known")
         }
         let anchor = try await newestWhole(in: own, knownTo: terms)
+        // An older backup may be the last one that opens.
+        let shares = try await shareCheck.run(for: archive.manifest(anchor.id).manifest)
         // One clock that is ahead must not make backups old.
         let now = min(terms.now, BackupArchive.now)
         let expired = PrunePlan.expired(in: own, keeping: anchor, retention: max(0, terms.retentionMs), now: now)
         var outcome = Outcome(
             dryRun: isDryRun, retention: PeriodArgument(terms.retentionMs).description, newest: anchor.id)
+        outcome.shares = shares.text
 
         // Nothing is removed before every manifest that stays has been read once more.
         unnamed = try await archive.chunkSizes()

@@ -133,6 +133,12 @@ struct BackupTransfer {
 
     /// A backup behind one that the location had before would never be chosen as the newest.
     private func check(_ backup: BackupSummary, follows present: BackupCatalog) throws {
+        if let newest = present.backups.last, backup.wouldBury(newest) {
+            throw LastingFailure(
+                "\(archive.location) has backup \(newest.id) with \(newest.keys) keys, which placement "
+                    + "\(archive.placement) does not descend from: it was set up anew. Restore that backup with "
+                    + "`claviger restore`, or use another --to")
+        }
         guard backup.generation != nil,
             let ahead = present.backups.last(where: { $0.generation != nil && backup.sortsBefore($0) })
         else { return }
@@ -208,6 +214,8 @@ struct BackupTransfer {
     private func call<Response: Message>(
         _ method: BackupMethod, _ request: some Message, node: String?
     ) async throws -> Response {
+        let watch = SessionWatch.start(of: node, client, timeout: timeout)
+        defer { watch?.cancel() }
         do throws(ClientError) {
             return try await client.call(method, request, node: node, placement: archive.placement, timeout: timeout)
         } catch {

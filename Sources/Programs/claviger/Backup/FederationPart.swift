@@ -17,7 +17,8 @@ struct FederationPart: Encodable {
     /// What is said of a backup that has no such part.
     static let absence =
         "this backup has neither the revoked certificates nor the federation's policies: if the federation was set up "
-        + "anew, revoke and put them again, and keep clients away with --hold until then"
+        + "anew, revoke and put them again, and keep clients away with --hold until then. Nor can it fence the "
+        + "former disks: never start a node with one"
 
     init(_ message: Claviger_V1_RestoredFederation) {
         self.message = message

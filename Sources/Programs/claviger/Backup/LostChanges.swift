@@ -73,6 +73,16 @@ extension AuditEvidence {
         }
     }
 
+    /// A warning if the files have entries beyond `origin` that are older than it, which its own history cannot have.
+    func doubt(about origin: Restoration.Origin) -> String? {
+        let writes = writes
+        guard origin.time > 0, !writes.contains(where: \.isRestore) else { return nil }
+        let foreign = writes.count { $0.isBeyond(origin) && $0.time + Self.clockTolerance < origin.time }
+        guard foreign > 0 else { return nil }
+        return "WARNING: \(foreign) of these writes are older than the state that is kept: the files may be of another "
+            + "federation, or from before a restore"
+    }
+
     /// The certificates whose last record in the files is a revocation, and that the list `revoked` lacks.
     func lostRevocations(revoked: [String]) -> [LostChange] {
         lastRevocationRecords.filter { $0.revokes && !revoked.contains($0.subject) }.map { last in
@@ -139,7 +149,11 @@ extension AuditEvidence {
             ? "do those again afterwards that are not repeated"
             : "do these again afterwards, first of all those that disable, revoke or destroy"
         let table = Output.table(["entry", "time", "action", "key", "principal", "effect", "note"], rows)
-        return "\(table)\n\(advice)\n\(limits)"
+        let makesVersions = changes.contains { ["createKey", "rotateKey", "importKey"].contains($0.action) }
+        let versions =
+            "a key version that was made meanwhile cannot be made again, and its ciphertexts do not open. If a "
+            + "backup has it, `claviger restore --key` brings it back\n"
+        return "\(table)\n\(advice)\n\(makesVersions ? versions : "")\(limits)"
     }
 }
 

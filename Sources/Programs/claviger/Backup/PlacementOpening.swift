@@ -147,7 +147,8 @@ struct LossReport {
         }
         let revoked = try await client.revocations().entries.map(\.subject)
         let changes = evidence.changes(after: origin) + evidence.lostRevocations(revoked: revoked)
-        let reach = evidence.reach(after: origin.time, backup: origin.backup, in: try await client.describeFederation())
+        var reach = evidence.reach(after: origin.time, backup: origin.backup, in: try await client.describeFederation())
+        if let doubt = evidence.doubt(about: origin) { reach.append(doubt) }
         self.init(evidence, changes: changes, reach: reach, redoes: redoes)
     }
 }

@@ -110,6 +110,8 @@ struct RestoreTransfer {
     private func call<Response: Message>(
         _ method: RestoreMethod, _ request: some Message, node: String?
     ) async throws -> Response {
-        try await client.call(method, request, node: node, placement: archive.placement, timeout: timeout)
+        let watch = SessionWatch.start(of: node, client, timeout: timeout)
+        defer { watch?.cancel() }
+        return try await client.call(method, request, node: node, placement: archive.placement, timeout: timeout)
     }
 }

@@ -69,6 +69,7 @@ struct BackupCommand: ParsableCommand {
 
         @OptionGroup var federation: FederationOptions
         @OptionGroup var source: BackupSource
+        @OptionGroup var shares: ShareCheck
         @OptionGroup var job: JobMetrics
 
         @Flag(help: "Says what would be removed, and changes nothing.")
@@ -84,7 +85,7 @@ struct BackupCommand: ParsableCommand {
             let outcome = try await job.recording(.prune, of: source.placement.name) {
                 try await federation.use { client in
                     try await source.use { archive in
-                        var pruner = BackupPruner(client, archive, isDryRun: dryRun)
+                        var pruner = BackupPruner(client, archive, shares: shares, isDryRun: dryRun)
                         return try await pruner.run()
                     }
                 }

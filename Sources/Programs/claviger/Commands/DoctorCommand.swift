@@ -62,8 +62,9 @@ struct DoctorCommand: AsyncParsableCommand {
             return diagnosis.add(
                 .failure, .node, "federation", "\(error)",
                 advice: isRefused
-                    ? "the nodes that answer take no part in the federation: keep their disks, read their /readyz, and "
-                        + "start the others or name one with --endpoint"
+                    ? "the nodes that answer take no part in the federation: keep their disks, and start the others or "
+                        + "name one with --endpoint. Only if all others are lost for good: 'claviger placement "
+                        + "recover --directory --from-fenced NODE'"
                     : "name a running node and an operator's identity, or run 'claviger doctor --host' at a node")
         }
         diagnosis.examine(health, without: without, now: Date().milliseconds)

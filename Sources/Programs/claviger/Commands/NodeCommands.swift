@@ -1,6 +1,8 @@
 import ArgumentParser
 import ClientAPI
+import NIOCore
 import ProgramSupport
+import Verification
 
 /// `claviger node`
 struct NodeCommand: ParsableCommand {
@@ -58,6 +60,10 @@ struct NodeCommand: ParsableCommand {
                 // An older node would ignore the flag, and give an incarnation that only an empty disk can take.
                 if keepStores, try await client.describeFederation().lineage == 0 {
                     throw CommandFailure("--keep-stores requires feature level 5: run `claviger cluster upgrade`")
+                }
+                let fence = keepStores ? try? await client.nodeStatus(node: node.name, timeout: .seconds(3)).fence : nil
+                if let fence, !fence.isEmpty, !NodeFacts.Standing.fenced(fence).mayReturnWithStores {
+                    throw CommandFailure("this disk cannot come back (\(fence)): start the node with another one")
                 }
                 return try await client.rejoinNode(node.name, keepingStores: keepStores)
             }

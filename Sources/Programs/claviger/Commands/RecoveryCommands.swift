@@ -5,6 +5,7 @@ import KeyModel
 import NIOCore
 import ObjectStorage
 import ProgramSupport
+import Verification
 
 /// `claviger placement recover`
 struct RecoverCommand: AsyncParsableCommand {
@@ -26,6 +27,8 @@ struct RecoverCommand: AsyncParsableCommand {
         let later: [LostChange]
         let auditReach: [String]
         var warnings: [String] = []
+        var placementsInNeed: [String] = []
+        var returned: [String] = []
         var newestBackup: BackupComparison?
         var recovered = false
     }
@@ -103,11 +106,13 @@ struct RecoverCommand: AsyncParsableCommand {
             }, lost: plan.lost, confirmed: Timestamp.text(plan.confirmed),
             later: loss.changes, auditReach: loss.reach)
         result.warnings = plan.warnings
+        result.placementsInNeed = plan.placementsInNeed
+        result.returned = plan.returned
         if !directory {
             let end = LogEnd(generation: plan.generation, term: best.lastTerm, index: best.lastIndex)
             result.newestBackup = try await BackupComparison(
-                of: call.placement, in: client.describeFederation().clusterID, with: end, at: backups,
-                known: plan.backupLocations)
+                of: call.placement, in: client.describeFederation().clusterID, with: end,
+                confirmed: plan.confirmed, at: backups, known: plan.backupLocations)
         }
         if let request, !plan.request.isEmpty {
             try PrivateFile.write(plan.request, to: request, mode: 0o644, replacing: true)
@@ -200,7 +205,13 @@ struct RecoverCommand: AsyncParsableCommand {
 
     private func outcome(_ result: Result) -> String {
         var text = "recovered, with one copy until the others are back"
-        if !result.lost.isEmpty { text += ": start \(result.lost.joined(separator: ", ")) with empty disks" }
+        let absent = result.lost.filter { !result.returned.contains($0) }.joined(separator: ", ")
+        if !result.placementsInNeed.isEmpty {
+            text +=
+                ": keep the disks of \(absent) until \(result.placementsInNeed.joined(separator: ", ")) is recovered"
+        } else if !absent.isEmpty {
+            text += ": start \(absent) with empty disks, and set the old ones aside if they still exist"
+        }
         if hold, let name { text += "\nonly operators are served until `claviger placement open \(name.text)`" }
         return text
     }
@@ -214,7 +225,8 @@ private struct Replica {
 
     init?(of group: UInt64, at node: String, in survey: FederationSurvey) {
         guard let status = survey.answer(of: node)?.status,
-            let replica = status.groups.first(where: { $0.id == group && $0.applied > 0 })
+            let replica = status.groups.first(where: { $0.id == group && $0.applied > 0 }),
+            status.fence.isEmpty || NodeFacts.Standing.fenced(status.fence).mayReturnWithStores
         else { return nil }
         self.node = node
         end = LogEnd(generation: 0, term: replica.lastTerm, index: replica.lastIndex)

@@ -120,6 +120,12 @@ package nonisolated struct Claviger_V1_RecoverResponse: Sendable {
   /// What the operator should know before deciding, as sentences.
   package var warnings: [String] = []
 
+  /// Other placements that have no majority without the lost nodes, and may need their disks.
+  package var placementsInNeed: [String] = []
+
+  /// Lost nodes that are back already, as their next incarnation.
+  package var returned: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct Survivor: Sendable {
@@ -248,7 +254,7 @@ nonisolated extension Claviger_V1_RecoverRequest.Approval: SwiftProtobuf.Message
 
 nonisolated extension Claviger_V1_RecoverResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RecoverResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}group\0\u{1}survivors\0\u{1}lost\0\u{1}confirmed\0\u{1}request\0\u{1}threshold\0\u{3}approved_by\0\u{1}done\0\u{1}generation\0\u{3}backup_locations\0\u{1}revoked\0\u{3}last_command\0\u{3}knows_options\0\u{1}warnings\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}group\0\u{1}survivors\0\u{1}lost\0\u{1}confirmed\0\u{1}request\0\u{1}threshold\0\u{3}approved_by\0\u{1}done\0\u{1}generation\0\u{3}backup_locations\0\u{1}revoked\0\u{3}last_command\0\u{3}knows_options\0\u{1}warnings\0\u{3}placements_in_need\0\u{1}returned\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -270,6 +276,8 @@ nonisolated extension Claviger_V1_RecoverResponse: SwiftProtobuf.Message, SwiftP
       case 12: try { try decoder.decodeSingularInt64Field(value: &self.lastCommand) }()
       case 13: try { try decoder.decodeSingularBoolField(value: &self.knowsOptions) }()
       case 14: try { try decoder.decodeRepeatedStringField(value: &self.warnings) }()
+      case 15: try { try decoder.decodeRepeatedStringField(value: &self.placementsInNeed) }()
+      case 16: try { try decoder.decodeRepeatedStringField(value: &self.returned) }()
       default: break
       }
     }
@@ -318,6 +326,12 @@ nonisolated extension Claviger_V1_RecoverResponse: SwiftProtobuf.Message, SwiftP
     if !self.warnings.isEmpty {
       try visitor.visitRepeatedStringField(value: self.warnings, fieldNumber: 14)
     }
+    if !self.placementsInNeed.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.placementsInNeed, fieldNumber: 15)
+    }
+    if !self.returned.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.returned, fieldNumber: 16)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -336,6 +350,8 @@ nonisolated extension Claviger_V1_RecoverResponse: SwiftProtobuf.Message, SwiftP
     if lhs.lastCommand != rhs.lastCommand {return false}
     if lhs.knowsOptions != rhs.knowsOptions {return false}
     if lhs.warnings != rhs.warnings {return false}
+    if lhs.placementsInNeed != rhs.placementsInNeed {return false}
+    if lhs.returned != rhs.returned {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -60,6 +60,8 @@ extension RecoveryPlan {
         message.revoked = revoked
         message.lastCommand = lastCommandAt
         message.warnings = warnings
+        message.placementsInNeed = placementsInNeed
+        message.returned = returned
         message.knowsOptions = true
         message.survivors = survivors.map { node, log in
             .with {

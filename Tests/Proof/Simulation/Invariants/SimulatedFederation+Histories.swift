@@ -95,7 +95,7 @@ extension SimulatedFederation {
             known.discardedThrough = index
             known.keys = [:]
             known.wraps.isFollowed = false
-        case .begin(_, _, let attempt) where attempt != 0: events.note(.restoreTakenOver)
+        case .begin(_, _, let attempt, _) where attempt != 0: events.note(.restoreTakenOver)
         case .finishRedo: events.note(.changesRedone)
         case .open: events.note(.heldPlacementOpened)
         case .add(let part, _, _): known.wraps.restoredParts.append(part)
