@@ -60,7 +60,7 @@ def test_the_newest_backup_is_the_furthest_in_history_whatever_its_date(site: Si
 def test_old_backups_whose_dates_contradict_their_history_need_a_choice(site: Site) -> None:
     real = site.back_up()
     epochs = [{"number": 9, "checkValue": "ab" * 16}]
-    old = {"format": 1, "generation": "", "sharesLocation": "", "federationChunks": ""}
+    old = {"format": 1, "generation": "", "sharesLocation": "", "federationChunks": "", "founding": ""}
     copy_manifest(site, real, year=2020, term=99, epochs=epochs, **old)
     refused = site.read("backup verify", check=False)
     assert refused.code == 1 and "--backup" in refused.stderr
@@ -96,7 +96,7 @@ def test_a_backup_that_the_server_does_not_keep_does_not_count(nodes: Federation
     def intercept(method: str, name: str) -> tuple[int, bytes] | None:
         if lost == "listing" and not name:
             return 200, b"<ListBucketResult></ListBucketResult>"
-        return (200, b"<html>Please sign in</html>") if method == "PUT" and lost in name else None
+        return (200, b"") if method == "PUT" and lost in name else None
 
     bucket.intercept = intercept
     before = nodes.json("backup", "status", "eu")["lastBackup"]
@@ -123,6 +123,10 @@ def test_shares_may_be_write_only_but_not_lost(nodes: Federation, bucket: Bucket
     assert site.read("backup verify", "--shares", site.shares, check=False).code == 1
 
     bucket.intercept = lambda *_: (200, b"<html>Please sign in</html>")
+    assert "not as S3 does" in site.create(check=False).stderr
+
+    bucket.objects.clear()
+    bucket.intercept = lambda method, _: (200, b"") if method == "PUT" else None
     assert "does not count" in site.create(check=False).stderr
 
 
