@@ -196,7 +196,7 @@ let package = Package(
             dependencies: [
                 "CChaos", "CFaultPage", "Sovereignty", "Files", "UnaryGRPC", "KeyModel", "KeyCrypto", "Raft",
                 "ClientAPI", "EtcdClient", "YAMLGuard", "Audit", "Topology", "Identity", "LocalDeployment",
-                "Verification", "Simulation", "FederationHarness", "TestSupport", nio, nioPosix, protobuf,
+                "Storage", "Verification", "Simulation", "FederationHarness", "TestSupport", nio, nioPosix, protobuf,
             ]),
 
         // 8: programs
