@@ -6,7 +6,7 @@ import KeyReplication
 
 /// What a restore reads, and the commands of backups.
 enum BackupDecoders {
-    static let all = [command, manifest, share]
+    static let all = [command, manifest, share] + RestoreDecoders.all
 
     private static let custodians = ["a", "b"].enumerated().map {
         Custodian(principal: "spiffe://d/\($1)", publicKey: [UInt8](repeating: UInt8($0), count: 1216))
@@ -55,7 +55,13 @@ enum BackupDecoders {
             (manifest.cluster, manifest.placement, manifest.node, manifest.required) = ("07", "eu", "a", 2)
             manifest.epochs = [.init(number: 1, checkValue: [UInt8](repeating: 1, count: 16))]
             let cipher = BackupCipher(epochKey: try KeyType.aes256.generate())
-            return [Array(try manifest.sealed(by: cipher).prefix { $0 != 0x0a })]
+            var second = manifest
+            second.format = 2
+            second.generation = 3
+            second.chunks = [String(repeating: "01", count: 32)]
+            second.federationChunks = 1
+            second.sharesLocation = "file://a/b"
+            return try [manifest, second].map { Array(try $0.sealed(by: cipher).prefix { $0 != 0x0a }) }
         },
         examine: { input in
             let signed = input + [0x0a, 0x0a]

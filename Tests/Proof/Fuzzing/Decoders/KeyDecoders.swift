@@ -52,7 +52,7 @@ enum KeyDecoders {
             }
         })
 
-    private static let preparedDirectory: Result<InMemoryDirectoryTable, any Error> = Result {
+    static let preparedDirectory: Result<InMemoryDirectoryTable, any Error> = Result {
         var table = InMemoryDirectoryTable()
         for (position, command) in try KeySamples().directoryCommands.enumerated() {
             _ = DirectoryStateMachine.apply(command, at: (2, UInt64(position + 1)), to: &table)
