@@ -11,6 +11,7 @@ load:
 length: 25s
 schedule:
   - {at: 6s, kill: all, for: 2s}
+  - {at: 6200ms, doctor: fails, with: [node]}
 expect:
   firstCrypto: 10s
   nodeReady: 30s

@@ -13,7 +13,8 @@ load:
 length: 28s
 schedule:
   - {at: 5s, end: all}
-  - {at: 9s, start: all}
+  - {at: 5200ms, doctor: fails, with: [node]}
+  - {at: 13s, start: all}
 expect:
   firstCrypto: 10s
   nodeReady: 30s

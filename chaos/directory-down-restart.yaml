@@ -11,6 +11,7 @@ load:
 length: 32s
 schedule:
   - {at: 2s, kill: [us-east, us-central, us-west]}
+  - {at: 2500ms, doctor: fails, with: [node, quorum]}
   - {at: 6s, end: follower of eu, for: 3s}
   - {at: 16s, kill: leader of eu, for: 3s}
 expect:

@@ -13,6 +13,7 @@ load:
 length: 25s
 schedule:
   - {at: 2s, kill: [us-east, us-central, us-west]}
+  - {at: 2500ms, doctor: fails, with: [node, quorum]}
 expect:
   writesBack: 1s
   writeErrors: 0

@@ -11,6 +11,7 @@ load:
 length: 26s
 schedule:
   - {at: 6s, fillDisk: holders of eu, area: audit, left: 1MiB, for: 8s}
+  - {at: 9s, doctor: fails, with: [audit, serving]}
 expect:
   refusalAfterFull: 1s
   cryptoGap: 13s

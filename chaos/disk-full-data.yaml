@@ -13,6 +13,7 @@ load:
 length: 26s
 schedule:
   - {at: 6s, fillDisk: holders of eu, area: store, left: 1MiB, for: 8s}
+  - {at: 9s, doctor: fails, with: [disk]}
 expect:
   refusalAfterFull: 1s
   cryptoErrors: 0

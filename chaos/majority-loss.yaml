@@ -13,6 +13,7 @@ load:
 length: 28s
 schedule:
   - {at: 5s, kill: 2 followers of eu, for: 10s}
+  - {at: 11s, doctor: fails, with: [node, quorum, serving]}
 expect:
   minorityServes: 6s
   writesBack: 18s

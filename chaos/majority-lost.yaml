@@ -13,6 +13,7 @@ length: 25s
 schedule:
   - {at: 3s, kill: eu-north}
   - {at: 6s, kill: eu-west}
+  - {at: 6500ms, doctor: fails, with: [node, quorum]}
   - {at: 7s, wipe: [eu-north, eu-west]}
   - {at: 8s, recover: eu}
 expect:

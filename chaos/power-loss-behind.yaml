@@ -16,6 +16,7 @@ schedule:
   - {at: 4s, cut: eu-north, from: eu-west, for: 14s}
   - {at: 11s, slowDisk: eu-central, by: 2s, for: 2s}
   - {at: 12s, losePower: [eu-west, eu-central]}
+  - {at: 12200ms, doctor: fails, with: [node]}
   - {at: 14s, start: eu-central}
   - {at: 23s, start: eu-west}
 expect:

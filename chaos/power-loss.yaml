@@ -12,7 +12,8 @@ load:
   - crypto: {placement: eu, rate: 100}
 length: 30s
 schedule:
-  - {at: 3s, losePower: all, for: 1s}
+  - {at: 3s, losePower: all, for: 2s}
+  - {at: 3200ms, doctor: fails, with: [node]}
   - {at: 16s, losePower: all, for: 1s}
 expect:
   writesBack: 10s

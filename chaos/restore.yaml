@@ -13,6 +13,7 @@ schedule:
   - {at: 2s, backUp: eu}
   - {at: 6s, backUp: eu}
   - {at: 10s, kill: holders of eu}
+  - {at: 10500ms, doctor: fails, with: [node, quorum, serving]}
   - {at: 11s, wipe: same}
   - {at: 12s, restore: eu}
 expect:

@@ -294,7 +294,7 @@ tests:
 
   # Outages, with the series that the nodes a, b and c show in them. Each begins after ten minutes, and the test names all
   # alerts that fire five minutes later. Group 1 is the directory, and group 2 the placement eu.
-  - name: two of three nodes are dead (majority-loss, majority-lost, power-loss-behind)
+  - name: two of three nodes are dead (majority-loss, majority-lost, fenced-return, power-loss-behind)
     interval: 1m
     input_series:
       - {series: 'up{job="claviger",instance="a"}', values: 1x9 1x10}
@@ -337,7 +337,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="ClavigerNodeDown"}', value: 1}
           - {labels: '{alertname="ClavigerNoNodes"}', value: 1}
-  - name: all holders are dead, and other nodes run (restore)
+  - name: all holders are dead, and other nodes run (restore, restore-twice)
     interval: 1m
     input_series:
       - {series: 'up{job="claviger",instance="a"}', values: 1x9 0x10}
@@ -378,7 +378,7 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="ClavigerHealthFailure"}', value: 1}
-  - name: all holders have rejoined, and wait for the restore (restore)
+  - name: all holders have rejoined, and wait for the restore (restore, restore-twice)
     interval: 1m
     input_series:
       - {series: 'up{job="claviger",instance="a"}', values: 1x9 1x10}
@@ -400,7 +400,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="ClavigerNoLeader"}', value: 1}
           - {labels: '{alertname="ClavigerPlacementNotServing"}', value: 1}
-  - name: a restore is under way or was interrupted (restore)
+  - name: a restore is under way or was interrupted (restore, restore-twice)
     interval: 1m
     input_series:
       - {series: 'up{job="claviger",instance="a"}', values: 1x9 1x10}
@@ -518,7 +518,7 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="ClavigerHealthFailure"}', value: 1}
-  - name: a fenced node has returned after a recovery
+  - name: a fenced node has returned after a recovery (fenced-return)
     interval: 1m
     input_series:
       - {series: 'up{job="claviger",instance="a"}', values: 1x9 1x10}

@@ -94,9 +94,27 @@ package struct BackupOperator: Sendable {
 
     /// Restores the newest backup into the empty placement.
     package func restore(at node: String, shares: [String]) async throws -> Restored {
-        let options = ["--from", backups, "--node", node, "--yes"] + shares.flatMap { ["--share", $0] }
         // It is refused until every holder has registered, and may be repeated.
-        return try await retrying("no restore") { try await answer(to: ["restore", placement] + options) }
+        try await retrying("no restore") { try await restoreOnce(at: node, shares: shares) }
+    }
+
+    /// Types the command of `restore` one time, and throws if it fails.
+    package func restoreOnce(at node: String, shares: [String]) async throws -> Restored {
+        try await answer(to: restoreCommand(at: node, shares: shares) + ["--yes"])
+    }
+
+    /// Returns when a rehearsal finds nothing in the way of the restore.
+    package func awaitRestorable(at node: String, shares: [String]) async throws {
+        try await retrying("no rehearsal") {
+            _ = try await claviger(restoreCommand(at: node, shares: shares) + ["--dry-run"])
+        }
+    }
+
+    private func restoreCommand(at node: String, shares: [String]) -> [String] {
+        // The backup's topology would go into the working directory otherwise.
+        let topologyFile = "\(folder)/restored-topology-\(UInt32.random(in: .min ... .max)).yaml"
+        return ["restore", placement, "--from", backups, "--node", node, "--topology-out", topologyFile]
+            + shares.flatMap { ["--share", $0] }
     }
 
     /// Nodes need seconds to notice who is gone and who is back, and refuse until then.

@@ -40,6 +40,12 @@ package protocol SystemUnderTest: LoadEnvironment {
     func change(_ change: FederationChange) async throws
     /// Those that were completed so far.
     var restores: [RunRecord.Restore] { get }
+    /// Runs `claviger doctor`, and adds its verdict to `operations`. The run counts from the time `since`.
+    func consultDoctor(expecting checks: [String], since: Int64) async throws
+    /// What is known so far.
+    var operations: RunRecord.Operations { get }
+    /// Of all holders of the placements that were restored or recovered, each placement's at one log entry.
+    func replicaDigests() async throws -> [RunRecord.ReplicaDigest]
 
     /// A fault of the network; the number undoes it.
     func disturb(_ fault: NetworkFault) throws -> Int
@@ -83,6 +89,9 @@ extension SystemUnderTest {
     package func transfer(placement: String, to node: String) async throws { throw cannot("choose a leader") }
     package func change(_ change: FederationChange) async throws { throw cannot("be changed") }
     package var restores: [RunRecord.Restore] { [] }
+    package func consultDoctor(expecting checks: [String], since: Int64) async throws { throw cannot("ask a doctor") }
+    package var operations: RunRecord.Operations { RunRecord.Operations() }
+    package func replicaDigests() async throws -> [RunRecord.ReplicaDigest] { [] }
 
     package func disturb(_ fault: NetworkFault) throws -> Int { throw cannot("disturb its network") }
     package func mend(_ number: Int) {}

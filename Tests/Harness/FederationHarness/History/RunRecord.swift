@@ -130,6 +130,9 @@ package struct RunRecord: Sendable {
     package var turnoverProblems: [String] = []
     package var storms: [Storm] = []
     package var restores: [Restore] = []
+    package var operations = Operations()
+    /// Of the placements that were restored or recovered, after the load.
+    package var replicas: [ReplicaDigest] = []
     /// Whatever kept the run from being what the scenario says: it does not pass then.
     package var mishaps: [String] = []
     /// How far times can be trusted.

@@ -45,9 +45,17 @@ final class LoadContext: Sendable {
     /// The client of a purpose in a region, made when it is first asked for. Purposes do not share connections, so that
     /// one load's trouble is not another's.
     package func client(for purpose: String, in region: String) async throws -> FailoverClient {
-        let name = "\(purpose)/\(region)"
+        try await client(named: "\(purpose)/\(region)") { try await environment.client(in: region) }
+    }
+
+    /// The client that asks only this node, made when it is first asked for.
+    func client(pinnedTo node: String) async throws -> FailoverClient {
+        try await client(named: "pinned to \(node)") { try await environment.client(pinnedTo: node) }
+    }
+
+    private func client(named name: String, make: () async throws -> FailoverClient) async throws -> FailoverClient {
         if let known = clients.withLock({ $0[name] }) { return known }
-        let new = try await environment.client(in: region)
+        let new = try await make()
         let (kept, spare) = clients.withLock { clients -> (FailoverClient, FailoverClient?) in
             if let known = clients[name] { return (known, new) }
             clients[name] = new

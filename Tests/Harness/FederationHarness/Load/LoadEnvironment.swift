@@ -10,6 +10,8 @@ package protocol LoadEnvironment: Sendable {
     func nodes(of placement: String) -> [String]
     /// A new client with its own connections, on an event loop of the region. It may put policies.
     func client(in region: String) async throws -> FailoverClient
+    /// A new client in the node's region that asks no other node.
+    func client(pinnedTo node: String) async throws -> FailoverClient
     /// Path of the socket of the region's Kubernetes plugin; throws `TestFailure` where there is none.
     func socket(in region: String, placement: String) throws -> String
     /// An event loop whose connections begin in the region.
@@ -27,6 +29,10 @@ package protocol LoadEnvironment: Sendable {
 extension LoadEnvironment {
     package var trustDomain: String { "claviger.local" }
     package var names: LoadNames { LoadNames() }
+    /// Only a system that overrides this takes the load `pinned`.
+    package func client(pinnedTo node: String) async throws -> FailoverClient {
+        throw TestFailure("this system", "has no clients that know only one node")
+    }
     /// There is no etcd but where it is measured.
     package func etcdEndpoints(in region: String) -> [(host: String, port: Int)] { [] }
 }

@@ -59,6 +59,7 @@ package final class LoadRunner: Sendable {
         case .crypto: CryptoLoad(load, context, store)
         case .kubernetes: KubernetesLoad(load, context)
         case .probe: ProbeLoad(load, context)
+        case .pinned: PinnedLoad(load, context)
         case .policies: PoliciesLoad(load, context)
         case .listing: ListingLoad(load, context)
         case .revocation: RevocationLoad(load, context)

@@ -85,11 +85,19 @@ package final class FaultInjector: Sendable {
         let parties = try await parties(of: fault)
         let place = parties.all
         // A change begins whenever the one before is complete, so it must not come between a fault and its `same`.
-        if case .change = fault {} else { state.withLock { $0.last = place } }
+        switch fault {
+        case .change, .doctor: break
+        default: state.withLock { $0.last = place }
+        }
         onPlaced()
         let words = FaultText.begin(fault, at: Self.words(place))
         let concern = recorder.affect(nodes: place.nodes, at: system.now)
-        recorder.note(RunRecord.Event(at: system.now, .fault, words, nodes: place.nodes, fault: fault))
+        if case .doctor = fault {
+            // Measures count from the first fault, and the doctor is none.
+            recorder.note(RunRecord.Event(at: system.now, .note, words))
+        } else {
+            recorder.note(RunRecord.Event(at: system.now, .fault, words, nodes: place.nodes, fault: fault))
+        }
         let undo = try await perform(fault, at: parties)
         if fault.isOver || fault.isUnfelt { recorder.relieve(concern, at: system.now) }
         switch fault {
@@ -125,7 +133,7 @@ package final class FaultInjector: Sendable {
             return Parties(sides)
         case .loseRegion(let target), .rejoin(let target), .transfer(_, let target), .pull(_, let target):
             return Parties([try await resolve([target])])
-        case .mend, .disableKey, .storm, .overload, .change: return Parties()
+        case .mend, .disableKey, .storm, .overload, .doctor, .change: return Parties()
         }
     }
 
@@ -183,20 +191,39 @@ package final class FaultInjector: Sendable {
             let given = try await system.pull(
                 placement: placement, from: nodes, ciphertexts: loads.ciphertexts(of: placement))
             recorder.change { $0.leaks += given }
+        case .doctor(let checks):
+            let asked = system.now
+            // A node that was told to end may still be draining.
+            try await line.perform(on: state.withLock { $0.down.sorted() }) {}
+            try await system.consultDoctor(expecting: checks, since: asked)
         case .change(let change): try await carryOut(change)
         }
         return {}
     }
 
     private func carryOut(_ change: FederationChange) async throws {
-        try await system.change(change)
-        let holders = placements.map(system.nodes(of:))
+        switch change {
+        case .recover:
+            // The survivor becomes a majority of its own at some moment of the recovery.
+            state.withLock { state in state.holders = state.holders.map { $0.filter { !state.down.contains($0) } } }
+            judgeReach()
+            try await system.change(change)
+        case .revive(let placement, _):
+            try await loads.disableKey(placement: placement)
+            state.withLock { _ = $0.disabled.insert(placement) }
+            try await system.change(change)
+            try await enableKey(of: placement)
+        default: try await system.change(change)
+        }
+        let fenced = system.operations.fences.filter { $0.until == .max }.map(\.name)
+        let holders = placements.map { system.nodes(of: $0).filter { !fenced.contains($0) } }
         state.withLock { $0.holders = holders }
         switch change {
-        case .restore, .recover:
+        case .restore, .recover, .revive:
             recorder.change { $0.restores = system.restores }
+            let rebuilt = system.operations.fences.filter { $0.until < .max }.map(\.name)
             // They run already; from now on they count as up.
-            try await start(state.withLock { $0.down.intersection($0.wiped).sorted() })
+            try await start(state.withLock { $0.down.intersection($0.wiped.union(rebuilt)).sorted() })
         default: break
         }
     }
@@ -303,7 +330,8 @@ extension Fault {
     /// Whether nothing of it goes on when it was performed. Of one that goes on, only its own undoing is an end.
     fileprivate var isOver: Bool {
         switch self {
-        case .start, .resume, .roll, .wipe, .rejoin, .transfer, .pull, .mend, .storm, .change, .killModules: true
+        case .start, .resume, .roll, .wipe, .rejoin, .transfer, .pull, .mend, .storm, .doctor, .change, .killModules:
+            true
         default: false
         }
     }

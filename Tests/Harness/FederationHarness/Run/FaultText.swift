@@ -31,6 +31,7 @@ enum FaultText {
             "\(clusters) API servers of \(placement) begin, \(seeds) seeds each"
         case .overload(let placement, let callers): "\(callers) callers of \(placement) in each region without pause"
         case .pull(let placement, _): "attempts to pull \(placement) to \(place)"
+        case .doctor: "ask the doctor"
         case .change(let change): text(of: change)
         }
     }
@@ -45,7 +46,9 @@ enum FaultText {
         case .completeUpgrade: "complete the upgrade"
         case .rollOverAuthority: "roll the authority over"
         case .backUp(let placement): "back \(placement) up"
-        case .restore(let placement): "restore \(placement)"
+        case .restore(let placement, operators: 1): "restore \(placement)"
+        case .restore(let placement, let operators): "\(operators) operators restore \(placement) at once"
+        case .revive(let placement, _): "the fenced holders of \(placement) return with their old disks"
         case .recover(let placement): "recover \(placement)"
         }
     }

@@ -40,7 +40,8 @@ package struct ScenarioRun: Sendable {
         progress("close connections")
         await session.end()
         var record = session.record(until: end)
-        record.mishaps += record.unexpectedEnds
+        record.operations = system.operations
+        record.mishaps += record.unexpectedEnds + record.overtakenDoctorRuns + record.untriedFences
         return record
     }
 
@@ -131,6 +132,9 @@ package struct ScenarioRun: Sendable {
             progress("search for leaks")
             let found = try await system.leakScan(patterns: session.loads.plaintexts)
             recorder.change { $0.leaks += found }
+            progress("compare the replicas")
+            let replicas = try await system.replicaDigests()
+            recorder.change { $0.replicas = replicas }
             progress("stop the nodes")
             try await system.stop(system.nodes)
             progress("read the audit logs")

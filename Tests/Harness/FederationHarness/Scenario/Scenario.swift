@@ -90,6 +90,9 @@ package struct Load: Sendable, Equatable {
         case kubernetes
         /// Encrypts at each single node, without failover: shows what each of them serves.
         case probe
+        /// Encrypts and makes keys by clients that know one holder each, and so never hear of a recovery. The history
+        /// has these calls as `probe` and `writes`.
+        case pinned
         /// Puts and reads policies.
         case policies
         /// Lists keys page by page.

@@ -70,6 +70,8 @@ package enum Fault: Sendable, Equatable {
     case overload(placement: String, callers: Int)
     /// An operator of one jurisdiction tries in every way to get material of the placement from a node outside it.
     case pull(placement: String, from: Target)
+    /// `claviger doctor` must exit with 1 and report a failure of each of these checks. Nothing waits for it.
+    case doctor(failing: [String])
     /// An operator changes the federation, when the changes before are complete.
     case change(FederationChange)
 }
@@ -94,10 +96,14 @@ package enum FederationChange: Sendable, Equatable {
     /// Every certificate is replaced by one of a new authority, and the former authority is trusted no more.
     case rollOverAuthority
     case backUp(placement: String)
-    /// Brings the wiped nodes back, among them all holders, and fills the placement from its newest backup.
-    case restore(placement: String)
-    /// Goes on from the minority of holders that is not wiped, and brings the wiped nodes back.
+    /// Brings the wiped nodes back, among them all holders, and fills the placement from its newest backup. Several
+    /// operators restore at the same time, each at another holder.
+    case restore(placement: String, operators: Int = 1)
+    /// Goes on from the minority of holders that runs. Wiped nodes come back, and the other lost ones stay fenced.
     case recover(placement: String)
+    /// Runs the fenced nodes with their old disks for a while, in which the keys of crypto and probes are disabled.
+    /// Then they get empty disks, and vote again.
+    case revive(placement: String, stay: Duration)
 }
 
 /// The two seals that each node has in a scenario about HSMs.

@@ -22,6 +22,14 @@ package struct Finding: Sendable, Codable, Equatable {
         case turnover
         /// Two leaders of one group in one term.
         case twoLeaders
+        /// An answer of a node that a recovery has fenced, from its old disk.
+        case abandonedHistory
+        /// More than one of several simultaneous restores reported success.
+        case twoRestores
+        /// Two replicas with different rows at the same log entry.
+        case unequalReplicas
+        /// The doctor did not report a failure that it must report.
+        case falseAllClear
         /// An answer about a policy that its history does not explain.
         case policy
         /// A node's reply without a row in its audit record, or with a row that contradicts it.

@@ -26,6 +26,9 @@ package struct Judgement: Sendable, Equatable {
         checker.checkCiphertexts()
         checker.checkPolicies()
         let mostLeaders = checker.checkLeaders()
+        checker.checkFences()
+        checker.checkRestores()
+        checker.checkDoctor()
         checker.checkAudit(of: record)
         for leak in record.leaks { checker.report(.leak, leak) }
         for problem in record.turnoverProblems { checker.report(.turnover, problem) }

@@ -4,8 +4,8 @@ enum FaultVerb: String, CaseIterable, Sendable {
     case cut, cutOneWay, split, flap, link, mend
     case slowDisk, failSync, fillDisk, freeDisk
     case stepClock, runClock, slowProcessor, killModules, loseHSM
-    case wipe, rejoin, handOver, disableKey, storm, overload, pull
-    case resize, move, replace, readdress, install, complete, rollOver, backUp, restore, recover
+    case wipe, rejoin, handOver, disableKey, storm, overload, pull, doctor
+    case resize, move, replace, readdress, install, complete, rollOver, backUp, restore, recover, revive
 
     /// How a verb may be used.
     struct Rule {
@@ -54,7 +54,10 @@ enum FaultVerb: String, CaseIterable, Sendable {
         case .replace: Rule(keys: ["with"], isAboutNodes: false)
         case .readdress: Rule(keys: ["new"], isAboutNodes: false)
         case .install, .rollOver, .backUp: Rule(isAboutNodes: false)
-        case .restore, .recover: Rule(after: [.wipe], isAboutNodes: false)
+        case .doctor: Rule(keys: ["with"], isAboutNodes: false)
+        case .restore: Rule(keys: ["operators"], after: [.wipe], isAboutNodes: false)
+        case .recover: Rule(after: [.kill, .end, .lose, .losePower], isAboutNodes: false)
+        case .revive: Rule(keys: ["stay"], after: [.recover], isAboutNodes: false)
         case .complete: Rule(after: [.install], isAboutNodes: false)
         }
     }

@@ -1,5 +1,6 @@
 import FederationHarness
 import Topology
+import Verification
 import YAMLGuard
 
 /// An item of a schedule, and its place in the file.
@@ -82,9 +83,18 @@ extension ScenarioReader {
         case .overload:
             .overload(placement: try placement(object), callers: try fields.required("callers").integer(in: 1...1000))
         case .pull: .pull(placement: try placement(object), from: try outsider(fields.required("from"), object))
-        case .resize, .move, .replace, .readdress, .install, .complete, .rollOver, .backUp, .restore, .recover:
+        case .doctor: .doctor(failing: try failingChecks(object, fields))
+        case .resize, .move, .replace, .readdress, .install, .complete, .rollOver, .backUp, .restore, .recover, .revive:
             .change(try change(verb, object, fields))
         }
+    }
+
+    private func failingChecks(_ object: YAMLValue, _ fields: YAMLFields) throws(DocumentError) -> [String] {
+        guard try object.text() == "fails" else { throw object.error("a scenario can only say that it 'fails'") }
+        let list = try fields.required("with")
+        let checks = try list.items().map { (item) throws(DocumentError) in try item.word(Diagnosis.Check.self) }
+        guard !checks.isEmpty else { throw list.error("no check is listed") }
+        return checks.map(\.rawValue)
     }
 
     private func change(
@@ -99,7 +109,11 @@ extension ScenarioReader {
             let part = try fields.required("new").word(FederationChange.AddressPart.self)
             return .readdress(node: try object.text(), part)
         case .backUp: return .backUp(placement: try placement(object))
-        case .restore: return .restore(placement: try placement(object))
+        case .restore:
+            let name = try placement(object)
+            let operators = try fields.optional("operators")?.integer(in: 1...max(1, holders(of: name).count))
+            return .restore(placement: name, operators: operators ?? 1)
+        case .revive: return .revive(placement: try placement(object), stay: try fields.required("stay").time())
         case .recover: return .recover(placement: try placement(object))
         case .install: return .install(try object.word(FederationChange.Version.self))
         case .complete:

@@ -159,7 +159,7 @@ struct ScenarioReader: Sendable {
         switch kind {
         case .writes, .crypto, .kubernetes: ["rate", "regions"]
         case .lifecycle, .registers: ["rate", "clients", "keys", "regions"]
-        case .probe: ["rate"]
+        case .probe, .pinned: ["rate"]
         case .policies: ["rate", "keys", "regions"]
         case .listing: ["rate", "clients", "regions"]
         case .revocation, .turnover, .destruction: ["regions"]

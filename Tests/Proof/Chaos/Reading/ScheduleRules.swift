@@ -11,6 +11,11 @@ struct ScheduleRules {
     func check(_ items: [ScheduleItem]) throws(DocumentError) {
         for (index, item) in items.enumerated() {
             if let problem = problem(with: item, after: items[..<index]) { throw item.value.error(problem) }
+            let bringsNodesBack =
+                items[..<index].contains { $0.verb == .wipe } || items[index...].contains { $0.verb == .revive }
+            if item.verb == .recover, !bringsNodesBack {
+                throw item.value.error("'recover' comes after 'wipe' or before 'revive'")
+            }
         }
     }
 
@@ -28,10 +33,11 @@ struct ScheduleRules {
         guard needed.isEmpty || earlier.contains(where: { needed.contains($0.verb) }) else {
             return "\(verb) comes after one of \(FaultVerb.words(needed))"
         }
-        if item.step.fault.targets.contains(.same), earlier.last?.verb.rule.isAboutNodes != true {
+        let previous = earlier.last { $0.verb != .doctor }
+        if item.step.fault.targets.contains(.same), previous?.verb.rule.isAboutNodes != true {
             return "'same' is whom the item before was about, and that was nobody"
         }
-        if case .change(.restore(let placement)) = item.step.fault {
+        if case .change(.restore(let placement, _)) = item.step.fault {
             return problem(restoring: placement, after: earlier.map(\.step.fault))
         }
         return missingLoad(for: item.step.fault)
@@ -40,10 +46,11 @@ struct ScheduleRules {
     /// What a restore may lose is known only of keys that are made once, and of versions, in the log that was backed
     /// up.
     private func problem(restoring placement: String, after earlier: [Fault]) -> String? {
-        let (backUp, restore) = (
-            Fault.change(.backUp(placement: placement)), Fault.change(.restore(placement: placement))
-        )
-        guard earlier.last(where: { $0 == backUp || $0 == restore }) == backUp else {
+        let backUp = Fault.change(.backUp(placement: placement))
+        let last = earlier.last { fault in
+            if case .change(.restore(placement, _)) = fault { true } else { fault == backUp }
+        }
+        guard last == backUp else {
             return "each 'restore' comes after a 'backUp' of '\(placement)'"
         }
         let judged: [Load.Kind] = [.writes, .crypto]
@@ -57,8 +64,13 @@ struct ScheduleRules {
         case .disableKey(let name): (kinds, placement) = ([.crypto, .probe], name)
         case .overload(let name, _): (kinds, placement) = (Load.Kind.ofFiles.filter { $0 != .registers }, name)
         case .pull(let name, _): (kinds, placement) = ([.crypto], name)
+        case .change(.revive(let name, _)): return missingLoad(of: [.pinned], on: name)
         default: return nil
         }
+        return missingLoad(of: kinds, on: placement)
+    }
+
+    private func missingLoad(of kinds: [Load.Kind], on placement: String) -> String? {
         if loads.contains(where: { kinds.contains($0.kind) && $0.placement == placement }) { return nil }
         return "it needs a load of \(Load.Kind.words(kinds)) on '\(placement)'"
     }
@@ -80,7 +92,7 @@ extension Fault {
         case .cut(let one, let other, _), .flap(let one, let other, _), .link(let one, let other, _, _): one + other
         case .split(let groups): groups.flatMap(\.self)
         case .loseRegion(let target), .rejoin(let target), .transfer(_, let target), .pull(_, let target): [target]
-        case .mend, .disableKey, .storm, .overload, .change: []
+        case .mend, .disableKey, .storm, .overload, .doctor, .change: []
         }
     }
 }

@@ -33,7 +33,8 @@ package struct ChaosPrograms: Sendable {
             scenario.loads.contains { $0.kind == .kubernetes }
             || scenario.schedule.contains { if case .storm = $0.fault { true } else { false } }
         if usesPlugin { try Self.check(plugin, "build it") }
-        if !scenario.changes.isEmpty { try Self.check(command, "build it") }
+        let asksDoctor = scenario.schedule.contains { if case .doctor = $0.fault { true } else { false } }
+        if asksDoctor || !scenario.changes.isEmpty { try Self.check(command, "build it") }
         if scenario.needsRelease { try scenario.release.checkPrograms() }
     }
 

@@ -37,8 +37,9 @@ extension FederationUnderTest {
             }
         case .rollOverAuthority: try await rollOverAuthority()
         case .backUp(let placement): try await backUp(placement)
-        case .restore(let placement): try await restore(placement)
+        case .restore(let placement, let operators): try await restore(placement, operators: operators)
         case .recover(let placement): try await recover(placement)
+        case .revive(_, let stay): try await reviveFencedNodes(for: stay)
         }
     }
 

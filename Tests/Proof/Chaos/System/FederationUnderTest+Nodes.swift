@@ -15,7 +15,10 @@ extension FederationUnderTest {
 
     package func stop(_ nodes: [String]) async throws { try await processes.stop(nodes) }
 
-    package func start(_ nodes: [String]) async throws {
+    package func start(_ nodes: [String]) async throws { try await start(nodes) { LocalFederation.isReady($0) } }
+
+    /// Starts those that do not run, and returns when each is `awaited`.
+    func start(_ nodes: [String], until awaited: @escaping @Sendable (FederationTopology.Node) -> Bool) async throws {
         let (network, topology, pages) = (network, topology, pages)
         try await processes.each(nodes) { process in
             guard let node = topology.node(named: process.name) else { return }
@@ -23,7 +26,7 @@ extension FederationUnderTest {
             let before = pages[node.name]?.seen.processes
             // All of it on the node's host: the process is born there, and its door is asked there.
             try network.run(at: .node(node.name, region: node.region)) {
-                _ = try process.start { LocalFederation.isReady(node) }
+                _ = try process.start { awaited(node) }
             }
             // The loader only warns about a library that it cannot load, and then no fault would ever be felt.
             if isNew, let before, pages[node.name]?.seen.processes == before {

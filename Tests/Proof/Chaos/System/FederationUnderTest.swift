@@ -30,6 +30,7 @@ package final class FederationUnderTest: FederationSystem {
         /// The newest of each placement, and when it was begun.
         var backups: [String: (began: Int64, BackupOperator.Backup)] = [:]
         var restores: [RunRecord.Restore] = []
+        var operations = RunRecord.Operations()
     }
 
     /// What a node is started with.
@@ -137,6 +138,14 @@ package final class FederationUnderTest: FederationSystem {
     /// An operator's client that prefers the region's own nodes, then those of the others in the topology's order.
     package func client(in region: String) async throws -> FailoverClient {
         try await callers.client(configuration(near: region), on: callers.loop(in: region))
+    }
+
+    /// An operator's client in the node's region that knows no other node, and learns of none.
+    package func client(pinnedTo node: String) async throws -> FailoverClient {
+        var configuration = try configuration()
+        configuration.endpoints.removeAll { $0.node != node }
+        configuration.asksOthers = false
+        return try await callers.client(configuration, on: callers.loop(in: region(of: node)))
     }
 
     package func socket(in region: String, placement: String) throws -> String {

@@ -84,7 +84,7 @@ extension FederationTopology {
         case .readdress(let name, let part):
             let old = try existing(name)
             return try with(nodes: nodes.map { $0 == old ? try address(old, part) : $0 })
-        case .install, .completeUpgrade, .rollOverAuthority, .backUp, .restore, .recover: return self
+        case .install, .completeUpgrade, .rollOverAuthority, .backUp, .restore, .recover, .revive: return self
         }
     }
 

@@ -37,6 +37,30 @@ struct ScenarioFolderTests {
         }
     }
 
+    @Test func eachThatTakesSeveralNodesOrDisksAsksTheDoctor() throws {
+        func areSeveral(_ targets: [Target]) -> Bool {
+            switch targets.first {
+            case .all, .holders: true
+            case .followers(_, let count): count > 1
+            default: targets.count > 1
+            }
+        }
+        for scenario in try ScenarioFolder.load(ScenarioText.folder) where scenario.subject == .claviger {
+            let faults = scenario.schedule.map(\.fault)
+            let isOutage = faults.contains { fault in
+                switch fault {
+                case .kill(let targets), .end(let targets), .pause(let targets), .losePower(let targets),
+                    .disk(let targets, .space):
+                    areSeveral(targets)
+                case .change(.restore), .change(.recover): true
+                default: false
+                }
+            }
+            let asksDoctor = faults.contains { if case .doctor = $0 { true } else { false } }
+            #expect(asksDoctor || !isOutage, "\(scenario.name)")
+        }
+    }
+
     @Test func aFolderThatIsNotThereIsAnError() {
         #expect(throws: TestFailure.self) { try ScenarioFolder.load(ScenarioText.folder + "/none") }
     }

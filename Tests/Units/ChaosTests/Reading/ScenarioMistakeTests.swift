@@ -50,15 +50,15 @@ struct ScenarioMistakeTests {
         "known here: title, promises, short, subject, topology, distances, load, length, schedule, expect, release"
     static let regions = "known here: eu-west, eu-central, eu-north, us-east, us-central, us-west"
     static let noLoad =
-        "there is no such load of claviger; known here: writes, lifecycle, crypto, kubernetes, probe, policies, "
-        + "listing, revocation, turnover, destruction"
+        "there is no such load of claviger; known here: writes, lifecycle, crypto, kubernetes, probe, pinned, "
+        + "policies, listing, revocation, turnover, destruction"
     static let noRegion = "needs a fault that is about a region's clients: 'lose', 'split', or clients cut off"
     static let nothing =
         "schedule[1]: nothing happens; one of 'kill', 'end', 'start', 'pause', 'resume', 'roll', 'lose', 'losePower', "
         + "'cut', 'cutOneWay', 'split', 'flap', 'link', 'mend', 'slowDisk', 'failSync', 'fillDisk', 'freeDisk', "
         + "'stepClock', 'runClock', 'slowProcessor', 'killModules', 'loseHSM', 'wipe', 'rejoin', 'handOver', "
-        + "'disableKey', 'storm', 'overload', 'pull', 'resize', 'move', 'replace', 'readdress', 'install', "
-        + "'complete', 'rollOver', 'backUp', 'restore', 'recover' is needed"
+        + "'disableKey', 'storm', 'overload', 'pull', 'doctor', 'resize', 'move', 'replace', 'readdress', 'install', "
+        + "'complete', 'rollOver', 'backUp', 'restore', 'recover', 'revive' is needed"
     static let share = "'0.95' is not a share; write it as 95%, at most 100%"
     static let fixed = Set(Measure.always.map(\.measure))
     static let measures = Measure.allCases.filter { !fixed.contains($0) }.map(\.rawValue).joined(separator: ", ")
