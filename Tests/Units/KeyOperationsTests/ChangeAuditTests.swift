@@ -73,10 +73,29 @@ extension Operations {
             }
         }
 
-        /// An entry with a record of this action, as the log has it.
-        private func change(_ action: String, in group: GroupID, at node: FederationNode) async throws -> AppliedChange
+        @Test("A repeated write that is read back from the log has the outcome of the first") func repeated()
+            async throws
         {
-            var header = CommandHeader(proposedAt: 1, principal: "p")
+            try await Federation.run { federation in
+                let node = federation.nodes[0]
+                _ = try await node.directoryController.propose(.raiseFeatureLevel(FeatureLevel.keyLifecycle))
+                try await eventually("the level is in force") {
+                    node.runtime?.view.featureLevel == FeatureLevel.keyLifecycle
+                }
+                let group = try #require(node.runtime).group
+                let request = Idempotency(key: [1], requestDigest: [1])
+                let first = try #require(try await change("a", as: request, in: group, at: node).outcome)
+                #expect(try await change("a", as: request, in: group, at: node).outcome == first)
+                let other = try await change("a", as: Idempotency(key: [1], requestDigest: [2]), in: group, at: node)
+                #expect(other.outcome == .rejected(.coded(Refusal(.idempotencyKeyReused))))
+            }
+        }
+
+        /// An entry with a record of this action, as the log has it.
+        private func change(
+            _ action: String, as request: Idempotency? = nil, in group: GroupID, at node: FederationNode
+        ) async throws -> AppliedChange {
+            var header = CommandHeader(proposedAt: 1, principal: "p", idempotency: request)
             header.auditRecord = AuditRecordCodec.encode(
                 AuditRecord(time: 1, action: action, decision: .allow, outcome: .done, node: "n", region: "r"),
                 sequence: 0)

@@ -18,6 +18,7 @@ package struct AppliedChange: Sendable {
             from: first, to: LogIndex(last.rawValue + 1), maxBytes: 256 << 10)
         let table = try store.table(of: group)
         var changes: [AppliedChange] = []
+        var earlier: IdempotencyTable?
         for entry in entries where entry.kind == .normal {
             guard let (envelope, body) = ProposalEnvelope.decode(entry.payload), envelope.kind == .command else {
                 continue
@@ -31,9 +32,35 @@ package struct AppliedChange: Sendable {
             if outcome == nil, case .createKey(let creation) = command.body {
                 outcome = try table.value(for: RowKey.id(.key, creation.id)).map { .created(try Key(bytes: $0)) }
             }
+            // A repetition has no record of its own, and ended as the first entry did.
+            if outcome == nil, let request = header.idempotency {
+                let records = try earlier ?? Self.records(before: entries.last?.index ?? last, in: table)
+                earlier = records
+                let first = records.record(principal: header.principal, key: request.key)
+                if let first, first.index < entry.index.rawValue {
+                    let isSameRequest = first.requestDigest == request.requestDigest
+                    outcome = isSameRequest ? first.outcome : .rejected(.coded(Refusal(.idempotencyKeyReused)))
+                }
+            }
             changes.append(AppliedChange(position: entry.position, header: header, outcome: outcome))
         }
         return (changes, entries.last?.index ?? last)
+    }
+
+    /// The oldest records go first, so a reader that is far behind finds none and stops at the first row.
+    private static func records(before end: LogIndex, in table: any TableReader) throws -> IdempotencyTable {
+        var records = IdempotencyTable()
+        var after: [UInt8]?
+        while true {
+            let rows = try table.rows(withPrefix: [RowKey.Kind.idempotency.rawValue], after: after, limit: 256)
+            for row in rows {
+                let record = try IdempotencyRecord(bytes: row.value)
+                guard record.index < end.rawValue else { return records }
+                records.add(record, row: row.value)
+            }
+            guard let last = rows.last else { return records }
+            after = last.key
+        }
     }
 }
 
