@@ -53,8 +53,13 @@ extension RecoveryRequest {
 extension RecoveryPlan {
     fileprivate var message: Claviger_V1_RecoverResponse {
         var message = Claviger_V1_RecoverResponse()
-        (message.group, message.lost, message.confirmed, message.done) = (group, lost, confirmedAt, isDone)
-        (message.request, message.threshold, message.approvedBy) = (request, required, approvedBy)
+        message.group = group
+        message.lost = lost
+        message.confirmed = confirmedAt
+        message.done = isDone
+        message.request = request
+        message.threshold = required
+        message.approvedBy = approvedBy
         message.generation = survivors.first?.log.generation ?? 0
         message.backupLocations = backupLocations
         message.revoked = revoked
@@ -65,8 +70,10 @@ extension RecoveryPlan {
         message.knowsOptions = true
         message.survivors = survivors.map { node, log in
             .with {
-                ($0.node, $0.commit) = (node, log.commit.rawValue)
-                ($0.lastTerm, $0.lastIndex) = (log.last.term.rawValue, log.last.index.rawValue)
+                $0.node = node
+                $0.commit = log.commit.rawValue
+                $0.lastTerm = log.last.term.rawValue
+                $0.lastIndex = log.last.index.rawValue
             }
         }
         return message
