@@ -1,0 +1,54 @@
+"""What `placement recover` says of other placements, and of files that may be another federation's."""
+
+import json
+
+from disasters import CENTRAL, WEST, insist
+from restore_site import RestoreSite
+
+from local_federation import ROOT
+
+SHARED_HOLDERS = """directory:
+  voters: [eu-north, eu-south, eu-east]
+placements:
+  eu: {jurisdictions: [EU], replicas: 3, regions: [eu-west, eu-central, eu-north]}
+  two: {jurisdictions: [EU], replicas: 3, regions: [eu-west, eu-central, eu-south]}
+  three: {jurisdictions: [EU], replicas: 3, regions: [eu-west, eu-east, eu-south]}
+"""
+HOUR_NANOSECONDS = 3600 * 10**9
+
+
+def test_a_recovery_names_the_placements_that_need_the_lost_disks(start_federation, tmp_path):
+    nodes = (ROOT / "topology/five.yaml").read_text().partition("directory:")[0]
+    (tmp_path / "shared.yaml").write_text(nodes + SHARED_HOLDERS)
+    federation = start_federation(tmp_path / "shared.yaml")
+    federation.kill(WEST, CENTRAL)
+
+    rehearsal = insist(federation, "placement", "recover", "eu", "--dry-run")
+    assert "placement two has no majority without" in rehearsal.stderr
+    assert f"placement three loses the replicas of {WEST} too" in rehearsal.stderr
+    outcome = insist(federation, "placement", "recover", "eu", "--yes").text
+    assert "until two is recovered" in outcome
+    assert "empty disks" not in outcome
+
+
+def test_a_recovery_doubts_exports_and_backups_that_are_ahead_but_older(federation):
+    site = RestoreSite(federation)
+    # The later term puts this history ahead of the next federation's.
+    for node in [CENTRAL, WEST] * 5:
+        site.insist(f"leadership transfer eu --to {node}")
+    site.create("orders")
+    site.back_up()
+    site.export("createKey")
+    own = site.records()
+    older = [{**row, "timeNanoseconds": str(int(row["timeNanoseconds"]) - HOUR_NANOSECONDS)} for row in own]
+    site.write_records("older.jsonl", older)
+    site.lose_everything()
+    federation.kill(WEST, CENTRAL)
+    site.insist("placement recover --directory --yes")
+
+    def rehearse(options):
+        return json.loads(site.insist(f"placement recover eu --dry-run --output json {options}").stdout)
+
+    assert "may be of another federation" in rehearse("--audit older.jsonl")["auditReach"][-1]
+    assert "another federation" not in " ".join(rehearse("--audit eu.jsonl")["auditReach"])
+    assert "is it of another federation?" in rehearse("--backups vault/backups")["newestBackup"]["text"]
