@@ -31,6 +31,14 @@ class Question:
     def agree(self) -> None:
         os.write(self.terminal, b"y\n")
 
+    def expect(self, words: str) -> None:
+        """Reads on until the command has said the words."""
+        said = b""
+        while words.encode() not in said:
+            more = os.read(self.process.stdout.fileno(), 65536)
+            assert more, said.decode()
+            said += more
+
     def outcome(self) -> tuple[int, str]:
         output, _ = self.process.communicate(timeout=PATIENCE_SECONDS)
         return self.process.returncode, output.decode()
@@ -43,12 +51,9 @@ def asking(site: RestoreSite, line: str) -> Iterator[Question]:
     output = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
     with subprocess.Popen(["claviger", *line.split()], cwd=site.folder, env=environment, stdin=stdin, **output) as run:
         try:
-            said = b""
-            while b"[y/N]" not in said:
-                more = os.read(run.stdout.fileno(), 65536)
-                assert more, said.decode()
-                said += more
-            yield Question(run, terminal)
+            question = Question(run, terminal)
+            question.expect("[y/N]")
+            yield question
         finally:
             run.kill()
             os.close(terminal)
@@ -65,6 +70,27 @@ def interrupt(site: RestoreSite, line: str, backup: str) -> None:
         code, said = question.outcome()
     (site.folder / "away").rename(chunk)
     assert code == 1 and "missing or damaged" in said, said
+
+
+def revoking(site: RestoreSite, *subjects: str) -> str:
+    """Writes an export in which the subjects are revoked. Returns the option that names it."""
+    record = {**site.records()[-1], "placement": "", "action": "manageNodes"}
+    site.write_records("revoked.jsonl", [{**record, "effect": f"revoke {subject}"} for subject in subjects])
+    return "--audit revoked.jsonl"
+
+
+def node_id(node: str) -> str:
+    return f"spiffe://{TRUST_DOMAIN}/region/{node}/node/{node}"
+
+
+def fail_redo(site: RestoreSite, line: str) -> None:
+    """Runs a restore whose redo would revoke one node, while another is lost after the rehearsal."""
+    with asking(site, f"{line} {revoking(site, node_id(CENTRAL))}") as question:
+        site.federation.kill(NORTH)
+        question.agree()
+        code, said = question.outcome()
+    assert code == 1 and "the redo has not ended" in said, said
+    launch(site.federation, NORTH)
 
 
 def fill(site: RestoreSite, count: int) -> None:
@@ -160,19 +186,57 @@ def test_a_second_restore_is_refused_while_the_first_is_running(site: RestoreSit
     assert [code for code, _ in outcomes] == [0, 1], outcomes
 
 
+def test_a_restore_says_that_its_node_is_gone(site: RestoreSite) -> None:
+    site.back_up()
+    site.lose_everything()
+    with asking(site, site.release(WEST)) as question:
+        site.federation.kill(WEST)
+        question.agree()
+        question.expect(f"node {WEST} does not answer")
+
+
+def test_a_rehearsal_finds_the_revocations_that_a_redo_could_not_repeat(site: RestoreSite) -> None:
+    site.back_up()
+    site.export("createKey")
+    site.lose_everything()
+    restore = f"{site.release()} --redo --audit eu.jsonl"
+
+    site.claviger(f"{restore} --dry-run {revoking(site, node_id(CENTRAL))}")
+    both = revoking(site, node_id(CENTRAL), node_id(NORTH))
+    assert "1 of the directory's 3 voters" in site.refusal(f"{restore} --dry-run {both}")
+    for consent in ("--dry-run", "--yes"):
+        assert "lock you out" in site.refusal(f"{restore} {consent} {revoking(site, OPERATOR)}")
+    assert "was open already" in site.claviger("placement open eu").text
+    assert not site.json("ca revoked")
+
+
+def test_the_doctor_knows_who_opens_a_backup_that_was_restored(site: RestoreSite) -> None:
+    site.back_up()
+    site.claviger("custodian keygen cleo.key")
+    members = [f"--custodian spiffe://{TRUST_DOMAIN}/operator/{name}={name}.key.pub" for name in [*CUSTODIANS, "cleo"]]
+    site.claviger(f"backup custodians eu --required 2 {' '.join(members)}")
+    site.back_up()
+    site.lose_everything()
+    site.claviger(f"{site.release()} --yes")
+
+    said = wait_for(
+        "the doctor knows of the restore",
+        lambda: "since the restore" in (text := site.claviger("doctor", check=False).text) and text,
+    )
+    assert "former custodians" not in said
+
+
 def test_a_redo_that_fails_leaves_the_placement_closed_to_everybody(site: RestoreSite) -> None:
     site.back_up()
     site.claviger("key disable eu/acme/orders")
     audit = site.export("disableKey")
-    lockout = {**site.records()[-1], "placement": "", "action": "manageNodes", "effect": f"revoke {OPERATOR}"}
-    site.write_records("lockout.jsonl", [lockout])
     site.lose_everything()
-    restore = f"{site.release()} --redo --yes {audit}"
+    restore = f"{site.release()} --redo {audit}"
 
-    assert "the redo has not ended" in site.refusal(f"{restore} --audit lockout.jsonl")
+    fail_redo(site, restore)
     site.expect_refused("orders", "closed until")
     assert "--without-redo" in site.refusal("placement open eu")
-    assert site.json(restore)["stage"] == "open"
+    assert site.json(f"{restore} --yes")["stage"] == "open"
     site.expect_refused("orders", "disabled")
 
     # The redo's own records are enough for the next loss.
@@ -183,7 +247,7 @@ def test_a_redo_that_fails_leaves_the_placement_closed_to_everybody(site: Restor
     site.claviger(f"{site.release()} --redo --hold --yes --audit eu.jsonl")
     site.expect_refused("orders", "disabled")
 
-    site.refusal(f"{site.release()} --replace --redo --yes --audit eu.jsonl --audit lockout.jsonl")
+    fail_redo(site, f"{site.release()} --replace --redo --audit eu.jsonl")
     site.claviger("placement open eu --without-redo")
     site.expect_opens("orders", "--identity app")
 

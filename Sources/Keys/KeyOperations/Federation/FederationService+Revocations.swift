@@ -15,6 +15,15 @@ package struct RevocationReach: Sendable {
         self.isAuthority = isAuthority
         self.nodes = nodes
     }
+
+    fileprivate func requireRevocable() throws(KMSError) {
+        guard !isCaller else {
+            throw KMSError(.invalidKeyState, "this would lock you out; revoke it with another operator certificate")
+        }
+        guard !isAuthority else {
+            throw KMSError(.invalidRequest, "this is an authority; see `claviger ca trust --remove`")
+        }
+    }
 }
 
 /// Gives the reach of a subject for one call.
@@ -34,12 +43,7 @@ extension FederationService {
     ) async throws(KMSError) -> Bool {
         try await service.audited(.manageNodes, in: context) { record in
             let list = try await self.prepare("revoke", subject, reason: reason, in: context, record: &record)
-            guard !reach.isCaller else {
-                throw KMSError(.invalidKeyState, "this would lock you out; revoke it with another operator certificate")
-            }
-            guard !reach.isAuthority else {
-                throw KMSError(.invalidRequest, "this is an authority; see `claviger ca trust --remove`")
-            }
+            try reach.requireRevocable()
             if list.contains(subject) { return false }
             if !reach.nodes(subject).isEmpty {
                 try await self.requireQuorum(without: (list + [subject]).flatMap(reach.nodes))
@@ -48,6 +52,30 @@ extension FederationService {
                 .revoke(subject: subject, reason: reason, after: list.last ?? ""), principal: context.principal,
                 deadline: context.deadline)
             return true
+        }
+    }
+
+    /// Makes the checks of `revoke` as if all subjects were revoked one after the other.
+    package func rehearseRevocations(
+        of subjects: [String], reach: @escaping RevocationReachOf, in context: RequestContext
+    ) async throws(KMSError) {
+        try await service.audited(.manageNodes, in: context) { record in
+            try self.authorize(.manageNodes, in: context, record: &record)
+            record.effect = "rehearsal"
+            _ = try await self.confirmedRevocations(in: context)
+            guard let cluster = self.directory.cluster else { throw KMSError(Refusal(.federationNotStarted)) }
+            try FeatureLevel.require(FeatureLevel.reconfiguration, inForce: cluster.featureLevel)
+            let all: [Revocation]
+            do throws(Refusal) {
+                all = try cluster.revocations(
+                    adding: subjects.map { Revocation(subject: $0, reason: "", revokedAt: 0) })
+            } catch {
+                throw KMSError(error)
+            }
+            for subject in subjects { try reach(subject).requireRevocable() }
+            let nodes = { (subject: String) in reach(subject).nodes(subject) }
+            guard subjects.contains(where: { !nodes($0).isEmpty }) else { return }
+            try await self.requireQuorum(without: all.map(\.subject).flatMap(nodes))
         }
     }
 

@@ -137,7 +137,7 @@ struct LossReport {
         text = evidence.text(of: changes, reach: reach, redoes: redoes)
     }
 
-    /// Asks the directory for its revocations and nodes, if there are any files.
+    /// Asks the directory for its revocations and nodes, if there are any files. Throws if a redo could not revoke.
     init(
         _ evidence: AuditEvidence, after origin: Restoration.Origin, redoes: Bool, _ client: FailoverClient
     ) async throws {
@@ -146,10 +146,23 @@ struct LossReport {
             return
         }
         let revoked = try await client.revocations().entries.map(\.subject)
-        let changes = evidence.changes(after: origin) + evidence.lostRevocations(revoked: revoked)
+        let lostRevocations = evidence.lostRevocations(revoked: revoked)
+        if redoes { try await Self.rehearse(lostRevocations.compactMap(\.revokes), client) }
+        let changes = evidence.changes(after: origin) + lostRevocations
         var reach = evidence.reach(after: origin.time, backup: origin.backup, in: try await client.describeFederation())
         if let doubt = evidence.doubt(about: origin) { reach.append(doubt) }
         self.init(evidence, changes: changes, reach: reach, redoes: redoes)
+    }
+
+    private static func rehearse(_ subjects: [String], _ client: FailoverClient) async throws {
+        guard !subjects.isEmpty else { return }
+        do {
+            try await client.rehearseRevocations(of: subjects)
+        } catch {
+            guard error.code != .unsupported else { throw error }
+            let named = subjects.prefix(5).joined(separator: ", ") + (subjects.count > 5 ? " and more" : "")
+            throw CommandFailure("the redo could not revoke \(named): \(error)\nnothing was changed")
+        }
     }
 }
 

@@ -6,6 +6,7 @@ package enum CertificateMethod: String, CaseIterable, Sendable {
     case unrevoke = "Unrevoke"
     case listRevocations = "ListRevocations"
     case status = "CertificateStatus"
+    case rehearseRevocations = "RehearseRevocations"
 
     package var path: String { "/claviger.v1.CertificateService/\(rawValue)" }
 }
@@ -21,6 +22,14 @@ extension FailoverClient {
         let reply: Claviger_V1_RevocationResponse = try await send(
             method.path, request, route: .anywhere, mayHedge: false, timeout: nil)
         return reply.changed
+    }
+
+    /// Throws what revoking all of the subjects would throw, and changes nothing.
+    package func rehearseRevocations(of subjects: [String]) async throws(ClientError) {
+        var request = Claviger_V1_RehearseRevocationsRequest()
+        request.subjects = subjects
+        let _: Claviger_V1_RehearseRevocationsResponse = try await send(
+            CertificateMethod.rehearseRevocations.path, request, route: .anywhere, mayHedge: false, timeout: nil)
     }
 
     /// What nodes refuse, as the named node says or any.

@@ -38,6 +38,11 @@ package struct CertificateHandler: AsyncUnaryService {
             let request: Claviger_V1_RevocationRequest = try decode(call)
             let wasListed = try await federation.unrevoke(request.subject, in: context)
             return try encode(Claviger_V1_RevocationResponse.with { $0.changed = wasListed })
+        case .rehearseRevocations:
+            let request: Claviger_V1_RehearseRevocationsRequest = try decode(call)
+            try await federation.rehearseRevocations(
+                of: request.subjects, reach: admission.reach(of: call), in: context)
+            return try encode(Claviger_V1_RehearseRevocationsResponse())
         case .listRevocations:
             var reply = Claviger_V1_ListRevocationsResponse()
             reply.entries = try await federation.revocations(in: context).map { entry in
