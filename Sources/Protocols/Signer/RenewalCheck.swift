@@ -57,7 +57,8 @@ struct RenewalCheck {
             for node in nodes {
                 group.addTask {
                     do throws(ClientError) {
-                        return (node, .success(try await client.revocations(node: node).entries.map(\.subject)))
+                        let revoked = try await client.revocations(node: node).entries.map(\.subject)
+                        return (node, .success(revoked))
                     } catch {
                         // While a program without the list takes part, there is none.
                         return (node, error.code == .unsupported ? .success([]) : .failure(error))

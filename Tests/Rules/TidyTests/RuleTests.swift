@@ -108,6 +108,15 @@ struct RuleTests {
     { #expect(lines(OrderRule.check, text, module: "Raft").count == count) }
 
     @Test(
+        "Suspensions inside a returned tuple are found",
+        arguments: [
+            ("group.addTask { (a, await b()) }", 1), ("return (a, .success(try await b(c)))", 1),
+            ("  (a(b), c ? d : await e())", 1), ("return (a, b)", 0), ("let (a, b) = await c()", 0),
+            ("return a(b, await c())", 0), ("return (try await a(b, c))", 0),
+        ]) func tuples(text: String, count: Int)
+    { #expect(lines(WordRules.tuples, text).count == count) }
+
+    @Test(
         "Leftover notes are found",
         arguments: [("// TO" + "DO: later", 1), ("// FIX" + "ME", 1), ("let todo = 1", 0), ("mastodon", 0)])
     func leftovers(text: String, count: Int) { #expect(lines(WordRules.leftovers, text).count == count) }

@@ -56,6 +56,10 @@ struct TreeTests {
         judge(Repository.sources.flatMap(OrderRule.check))
     }
 
+    @Test("does not suspend inside a tuple that it returns") func tuples() {
+        judge(Repository.written.flatMap(WordRules.tuples))
+    }
+
     @Test("has no leftover notes") func leftovers() { judge(Repository.written.flatMap(WordRules.leftovers)) }
 
     @Test("shares by package and tests what is shared") func access() {

@@ -39,7 +39,8 @@ package struct ProgramSurvey: Sendable {
         return await withTaskGroup(of: (Int, UInt32).self) { group in
             for (place, node) in asked.enumerated() {
                 group.addTask {
-                    (place, node.replica == own ? FeatureLevel.highest : await level(of: node, on: network))
+                    let highest = node.replica == own ? FeatureLevel.highest : await level(of: node, on: network)
+                    return (place, highest)
                 }
             }
             var programs = asked.map { Program(node: $0.name, highestLevel: 0) }

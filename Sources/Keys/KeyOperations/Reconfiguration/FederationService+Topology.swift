@@ -67,7 +67,10 @@ extension FederationService {
         let groups = try make(seen).groupsToAsk
         seen.reports = await withTaskGroup(of: (UInt64, GroupReport?).self) { tasks in
             for group in groups {
-                tasks.addTask { (group.id, await GroupReport.ask(about: group, from: self.service)) }
+                tasks.addTask {
+                    let report = await GroupReport.ask(about: group, from: self.service)
+                    return (group.id, report)
+                }
             }
             var reports: [UInt64: GroupReport] = [:]
             for await (id, report) in tasks { reports[id] = report }

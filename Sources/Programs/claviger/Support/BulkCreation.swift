@@ -66,7 +66,10 @@ struct BulkCreation: Sendable {
                     if abandoned.contains(batch.placement) {
                         summary.skipped += batch.entries.count
                     } else {
-                        group.addTask { (batch, await send(batch)) }
+                        group.addTask {
+                            let answer = await send(batch)
+                            return (batch, answer)
+                        }
                         running += 1
                     }
                 }

@@ -22,7 +22,10 @@ struct FederationSurvey: Sendable {
         let federation = try await client.describeFederation()
         let answers = await withTaskGroup(of: (String, Result<Answer, ClientError>).self) { group in
             for node in federation.nodes where client.asksOthers || node.name == federation.answeredBy {
-                group.addTask { (node.name, await ask(node.name, client, patience)) }
+                group.addTask {
+                    let answer = await ask(node.name, client, patience)
+                    return (node.name, answer)
+                }
             }
             var answers: [String: Result<Answer, ClientError>] = [:]
             for await (name, answer) in group { answers[name] = answer }

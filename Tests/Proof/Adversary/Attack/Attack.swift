@@ -52,7 +52,10 @@ struct Attack: Sendable {
                         waiting -= 1
                     }
                     waiting += 1
-                    staying.addTask { (kind, volley, await self.send(volley, lane: lane)) }
+                    staying.addTask {
+                        let outcome = await self.send(volley, lane: lane)
+                        return (kind, volley, outcome)
+                    }
                     dealt += volley.inputs
                     continue
                 }

@@ -54,7 +54,8 @@ extension FederationUnderTest {
             for (node, files) in shares {
                 group.addTask {
                     do {
-                        return (node, .success(try await commands.restoreOnce(at: node, shares: files)))
+                        let restored = try await commands.restoreOnce(at: node, shares: files)
+                        return (node, .success(restored))
                     } catch {
                         return (node, .failure(error))
                     }

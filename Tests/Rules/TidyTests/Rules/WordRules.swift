@@ -12,6 +12,16 @@ enum WordRules {
         }.map { file.finding(.calls, at: $0, $1) }
     }
 
+    /// With optimization, Swift 6.3 writes the first elements of a task's tuple before the task suspends, and they are
+    /// then corrupted (swiftlang/swift#91911).
+    static func tuples(_ file: SourceFile) -> [Finding] {
+        each(file) { _, line in
+            guard line.has("await"), !line.has(") = ") else { return nil }
+            let suspendsInTuple = line.contains(/(?:^\s*|\{ |return | in )\((?:[^()]|\([^()]*\))*,.*\bawait\b/)
+            return suspendsInTuple ? "await into a constant first, and return the tuple then" : nil
+        }.map { file.finding(.tuples, at: $0, $1) }
+    }
+
     /// Promises that the compiler cannot check are explained where they stand.
     static func unsafety(_ file: SourceFile) -> [Finding] {
         each(file) { index, line in
