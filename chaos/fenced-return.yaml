@@ -6,11 +6,11 @@ promises: [R23]
 topology: ../topology/stale.yaml
 distances: {within: 250us, between: 500us}
 load:
-  - writes: {placement: eu, rate: 5}
-  - lifecycle: {placement: eu, rate: 6, clients: 2, keys: 4}
-  - crypto: {placement: eu, rate: 15}
-  - pinned: {placement: eu, rate: 12}
-length: 40s
+  - writes: {placement: eu, rate: 15}
+  - lifecycle: {placement: eu, rate: 20, clients: 2, keys: 4}
+  - crypto: {placement: eu, rate: 45}
+  - pinned: {placement: eu, rate: 36}
+length: 55s
 schedule:
   - {at: 3s, kill: eu-north}
   - {at: 6s, kill: eu-west}
