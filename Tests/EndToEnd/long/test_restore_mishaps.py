@@ -2,6 +2,8 @@
 
 import os
 import pty
+import re
+import signal
 import subprocess
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -10,7 +12,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 from conftest import start
-from disasters import CENTRAL, NORTH, WEST, at, await_voters, launch, lose
+from disasters import CENTRAL, NORTH, WEST, at, await_voters, launch, log_of, lose
 from restore_site import CUSTODIANS, NODES, RestoreSite
 
 from local_federation import ROOT, Federation, Programs, wait_for
@@ -150,9 +152,9 @@ def test_a_placement_that_was_set_up_anew_does_not_bury_its_backups(site: Restor
     assert [file.name for file in (site.folder / "vault/backups/eu/manifests").iterdir()] == [backup]
 
 
-def test_of_two_restores_that_would_found_the_group_at_most_one_succeeds(site: RestoreSite) -> None:
+def empty_holders(site: RestoreSite) -> None:
+    """Leaves the directory working, and every replica of the placement without a log."""
     federation = site.federation
-    site.back_up()
     lose(federation, WEST, CENTRAL)
     site.insist("placement recover --directory --yes")
     launch(federation, WEST, CENTRAL)
@@ -160,6 +162,39 @@ def test_of_two_restores_that_would_found_the_group_at_most_one_succeeds(site: R
     lose(federation, NORTH)
     launch(federation, NORTH)
     site.insist(f"node rejoin {NORTH}")
+
+
+def test_no_key_gets_in_while_a_restore_waits_for_a_slow_holder(site: RestoreSite) -> None:
+    federation = site.federation
+    site.back_up()
+    empty_holders(site)
+    restore = site.release(WEST)
+    site.insist(f"{restore} --dry-run")
+    slow = next(node["pid"] for node in federation.json("local", "status") if node["node"] == NORTH)
+    logged = len(log_of(federation, WEST))
+    at_west = f"{' '.join(at(federation, WEST))} --timeout 2"
+
+    with asking(site, restore) as question:
+        question.agree()
+        wait_for(
+            "the group is founded", lambda: re.search("leader changed.*group=2", log_of(federation, WEST)[logged:])
+        )
+        os.kill(slow, signal.SIGSTOP)
+        try:
+            site.claviger(f"policy put eu acme-admin policy-acme-admin.yaml {at_west}", check=False)
+            site.refusal(f"key create eu/acme/orders {at_west}")
+        finally:
+            os.kill(slow, signal.SIGCONT)
+        code, said = question.outcome()
+
+    assert code == 0, said
+    site.expect_opens("orders")
+
+
+def test_of_two_restores_that_would_found_the_group_at_most_one_succeeds(site: RestoreSite) -> None:
+    federation = site.federation
+    site.back_up()
+    empty_holders(site)
     restores = [site.release(WEST), site.release(CENTRAL)]
     for restore in restores:
         site.insist(f"{restore} --dry-run")

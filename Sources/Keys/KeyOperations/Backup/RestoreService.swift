@@ -96,15 +96,20 @@ package final class RestoreService: Sendable {
                 file, shares: released, for: placement, at: runtime, of: service, nodeKeys: keys)
             var started = StartedRestore()
             var attempt: UInt64?
-            if options.mode != .drill {
-                let start = try await prepare(source, options, at: runtime, in: context)
-                if options.mode == .rehearsal {
-                    started.missingApprovals = try start.missingApprovals(for: context.principal)
-                } else if start.step == .redo {
-                    return started
-                } else {
-                    attempt = try await start.carryOut(in: context, record: &record)
+            if options.mode != .drill { try await checkFeatureLevel(for: source, options) }
+            let start = { try await RestoreStart(source.origin, options, at: runtime, of: self.service, in: context) }
+            switch options.mode {
+            case .drill: break
+            case .rehearsal:
+                try await founder.check(runtime, for: manifest.position)
+                started.missingApprovals = try await start().missingApprovals(for: context.principal)
+            case .real:
+                let step = try await founder.prepare(runtime, for: manifest.position, in: context) {
+                    let start = try await start()
+                    if start.step != .redo { attempt = try await start.carryOut(in: context, record: &record) }
+                    return start.step
                 }
+                if step == .redo { return started }
             }
             started.session = try service.randomBytes(16)
             let job = try RestoreJob(
@@ -114,22 +119,12 @@ package final class RestoreService: Sendable {
         }
     }
 
-    /// Makes the checks that a rehearsal and the real run share. The real run also gets a working group.
-    private func prepare(
-        _ source: RestoreSource, _ options: RestoreOptions, at runtime: PlacementRuntime, in context: RequestContext
-    ) async throws(KMSError) -> RestoreStart {
+    private func checkFeatureLevel(for source: RestoreSource, _ options: RestoreOptions) async throws(KMSError) {
         let level = { self.service.directory.state.cluster?.featureLevel ?? 0 }
         let needsStages = options.replaces || options.opening.firstStage != nil || source.manifest.format > 1
-        if needsStages, level() < FeatureLevel.safeRestores {
-            try await service.confirmDirectoryForRecovery()
-            try FeatureLevel.require(FeatureLevel.safeRestores, inForce: level())
-        }
-        if options.mode == .real {
-            try await founder.prepare(runtime, for: source.manifest.position, in: context)
-        } else {
-            try await founder.check(runtime, for: source.manifest.position)
-        }
-        return try await RestoreStart(source.origin, options, at: runtime, of: service, in: context)
+        guard needsStages, level() < FeatureLevel.safeRestores else { return }
+        try await service.confirmDirectoryForRecovery()
+        try FeatureLevel.require(FeatureLevel.safeRestores, inForce: level())
     }
 
     /// Takes a chunk. Policies are not asked again: the backup's own ones take their place on the way.

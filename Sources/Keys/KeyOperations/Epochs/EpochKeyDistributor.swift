@@ -5,6 +5,7 @@ package import KeyModel
 import KeyReplication
 package import Peering
 import Raft
+import Synchronization
 
 extension PeerService {
     /// Brings an epoch key to a holder, sealed to it; the answer is the holder's durable receipt.
@@ -92,6 +93,8 @@ package final class EpochKeyDistributor: Sendable {
 
     /// Tries each step that is due once.
     private func maintain(_ runtime: PlacementRuntime) async -> NextPass {
+        // Without an epoch key no client can make a key in a placement that a restore has yet to close.
+        guard !service.founding.withLock({ $0.contains(runtime.group) }) else { return .soon }
         do {
             try runtime.whileHeld {
                 try service.materials.epochs.reclaim {

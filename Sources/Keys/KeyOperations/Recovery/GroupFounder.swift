@@ -20,13 +20,40 @@ struct GroupFounder: Sendable {
         throw KMSError(Refusal(.groupClaimed, .placement(runtime.name), .name(rival.name)))
     }
 
-    /// Founds the group anew where all its replicas are empty, and waits until it works with all of them.
-    func prepare(
-        _ runtime: PlacementRuntime, for backup: HistoryPosition, in context: RequestContext
-    ) async throws(KMSError) {
+    /// Founds the group anew where all its replicas are empty, and returns when it works with all of them.
+    ///
+    /// - Parameter close: closes the placement for the backup. In a new group it runs before there is an epoch key,
+    ///   since a key that a client made there would keep the backup out.
+    func prepare<Value>(
+        _ runtime: PlacementRuntime, for backup: HistoryPosition, in context: RequestContext,
+        close: () async throws -> Value
+    ) async throws -> Value {
         try await check(runtime, for: backup)
-        if runtime.status.lastIndex == .zero { try await found(runtime, for: backup, in: context) }
-        while !isReady(runtime) {
+        guard runtime.status.lastIndex == .zero else {
+            try await wait(at: runtime, until: isReady, in: context)
+            return try await close()
+        }
+        let closed = try await whileFounding(runtime) {
+            try await found(runtime, for: backup, in: context)
+            try await wait(at: runtime, until: hasFeatureLevel, in: context)
+            return try await close()
+        }
+        try await wait(at: runtime, until: isReady, in: context)
+        return closed
+    }
+
+    private func whileFounding<Value>(
+        _ runtime: PlacementRuntime, _ body: () async throws -> Value
+    ) async throws -> Value {
+        guard service.founding.withLock({ $0.insert(runtime.group).inserted }) else { throw Self.busy(service.node) }
+        defer { service.founding.withLock { _ = $0.remove(runtime.group) } }
+        return try await body()
+    }
+
+    private func wait(
+        at runtime: PlacementRuntime, until isReached: (PlacementRuntime) -> Bool, in context: RequestContext
+    ) async throws(KMSError) {
+        while !isReached(runtime) {
             guard context.remaining > .seconds(1), !Task.isCancelled else {
                 throw KMSError(.noLeader, "placement \(runtime.name) does not work with all its holders yet")
             }
@@ -46,8 +73,6 @@ struct GroupFounder: Sendable {
     private func found(
         _ runtime: PlacementRuntime, for backup: HistoryPosition, in context: RequestContext
     ) async throws(KMSError) {
-        guard service.founding.withLock({ $0.insert(runtime.group).inserted }) else { throw Self.busy(service.node) }
-        defer { service.founding.withLock { _ = $0.remove(runtime.group) } }
         var term = Term(backup.term)
         if service.directory.state.cluster?.featureLevel ?? 0 >= FeatureLevel.safeRestores {
             let claim = GroupClaim(group: runtime.group.rawValue, replica: own, lastTerm: 0, highestTerm: backup.term)
@@ -128,11 +153,14 @@ struct GroupFounder: Sendable {
         return KMSError(.invalidKeyState, "\(facts): \(advice)")
     }
 
+    private func hasFeatureLevel(_ runtime: PlacementRuntime) -> Bool {
+        runtime.view.featureLevel >= service.directory.state.cluster?.featureLevel ?? FeatureLevel.keyLifecycle
+    }
+
     private func isReady(_ runtime: PlacementRuntime) -> Bool {
-        let state = service.directory.state
-        return runtime.view.featureLevel >= state.cluster?.featureLevel ?? FeatureLevel.keyLifecycle
+        hasFeatureLevel(runtime)
             && runtime.view.epochStatus.current.flatMap { try? service.materials.epochKey($0, at: runtime) } != nil
-            && state.group(runtime.group.rawValue)?.isSettled == true
+            && service.directory.state.group(runtime.group.rawValue)?.isSettled == true
     }
 }
 

@@ -25,7 +25,7 @@ package final class KeyService: Sendable {
     /// Without it each call writes the record of its change itself.
     let changes: ChangeAuditor?
     let repeats = Mutex(RepeatedCalls(window: KeyService.repeatWindow))
-    /// The groups that this node is about to found for a restore.
+    /// The groups that this node is founding for a restore, until the restore has closed them.
     let founding = Mutex<Set<GroupID>>([])
     let random: @Sendable (Int) throws -> [UInt8]
     let wallClock: @Sendable () -> Int64

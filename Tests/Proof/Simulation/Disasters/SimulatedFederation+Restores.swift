@@ -88,9 +88,12 @@ extension SimulatedFederation {
     private func begin(_ job: Disaster.Job, _ record: PlacementRecord, at node: SimulatedNode) {
         let named = disaster.backups[job.group]?.first { $0.name == record.restoring }
         guard let view = node.view(of: job.group), view.featureLevel >= FeatureLevel.safeRestores,
-            view.epochStatus.current != nil, node.directory.state.group(job.group.rawValue)?.isSettled == true,
-            let backup = named ?? anyBackup(of: job.group)
+            let group = node.directory.state.group(job.group.rawValue)
         else { return }
+        let isReady = view.epochStatus.current != nil && group.isSettled
+        // The founder closes the placement at once, and loads when the group is ready.
+        let isFounding = record.restoration == nil && group.founder?.replica == node.replica.rawValue
+        guard isReady || isFounding, let backup = named ?? anyBackup(of: job.group) else { return }
         let step = RestoreStep.begin(backup.origin, generation: 0, after: record.restoration?.attempt ?? 0)
         take(step, for: job, at: node) { [unowned self] index in
             load(backup.runs.flatMap { $0 }[...], of: backup, attempt: index.rawValue, for: job, at: node)
