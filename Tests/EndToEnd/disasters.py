@@ -3,7 +3,7 @@
 import shutil
 from typing import Any
 
-from local_federation import Federation, Result, wait_for
+from local_federation import Federation, Result, RunError, wait_for
 from local_federation.federation import TRUST_DOMAIN
 
 WEST = "eu-west"
@@ -15,12 +15,18 @@ APP = f"spiffe://{TRUST_DOMAIN}/workload/app"
 
 def insist(federation: Federation, *arguments: str, stdin: bytes = b"") -> Result:
     """Repeats a command until it succeeds, as after a loss, when nodes need a moment to notice."""
+    failures: list[str] = []
 
     def attempt() -> Result | None:
         result = federation.claviger(*arguments, stdin=stdin, check=False)
+        failures.append(result.stderr)
         return result if result.code == 0 else None
 
-    return wait_for(f"`claviger {' '.join(arguments)}` succeeds", attempt)
+    try:
+        return wait_for(f"`claviger {' '.join(arguments)}` succeeds", attempt)
+    except RunError as error:
+        error.add_note(f"The last attempt said: {failures[-1] if failures else 'nothing'}")
+        raise
 
 
 def create_key(federation: Federation, key: str = KEY) -> bytes:

@@ -5,6 +5,8 @@ import shutil
 from pathlib import Path
 from typing import Any
 
+from disasters import insist
+
 from local_federation import Federation, Result, wait_for
 from local_federation.federation import TRUST_DOMAIN
 from local_federation.waiting import PATIENCE_SECONDS
@@ -44,9 +46,7 @@ class RestoreSite:
 
     def insist(self, line: str, *, stdin: bytes = b"") -> Result:
         """Repeats a command until it succeeds."""
-        return wait_for(
-            f"`{line}` succeeds", lambda: (r := self.claviger(line, stdin=stdin, check=False)).code == 0 and r
-        )
+        return insist(self.federation, *line.split(), stdin=stdin)
 
     def told(self, line: str, text: str, *, stdin: bytes = b"") -> None:
         """Waits until a command fails with the text. A short time limit may end it before a node has answered."""

@@ -159,6 +159,8 @@ def empty_holders(site: RestoreSite) -> None:
     site.insist("placement recover --directory --yes")
     launch(federation, WEST, CENTRAL)
     await_voters(federation, "directory")
+    # The new voters may not know of their promotion yet. One that has won an election does.
+    site.insist(f"leadership transfer directory --to {WEST}")
     lose(federation, NORTH)
     launch(federation, NORTH)
     site.insist(f"node rejoin {NORTH}")
