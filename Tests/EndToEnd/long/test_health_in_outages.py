@@ -35,7 +35,9 @@ def test_a_fenced_node_fails_and_keeps_its_disk_while_its_placement_has_no_major
 
     wait_for("the metric fails", lambda: metric(federation, "eu-north", "membership") == FAILURE)
     assert probe(federation, "eu-north", "/healthz/eu") == (503, "the node is fenced\n")
-    assert "remove" not in probe(federation, "eu-north", "/readyz")[1]
+    reasons = probe(federation, "eu-north", "/readyz")[1]
+    assert "--keep-stores" in reasons
+    assert "remove" not in reasons.split()
     advice = await_finding(federation, "failure", "membership", "eu-north")["advice"]
     assert "'claviger node rejoin eu-north --keep-stores', then 'claviger placement recover eu'" in advice
 
