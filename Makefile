@@ -12,6 +12,7 @@ TEST_PACKAGES := python3 python3-venv curl jq xz-utils iproute2
 QUICK := .build/debug
 BIN := .build/release
 PYTHON := .build/python
+COLLECTORS := .build/collectors
 TOOL := PYTHONPATH=tools python3 -m
 
 # Overridable on the command line.
@@ -67,6 +68,14 @@ deps-interop: deps-python ## install the foreign clients and servers without whi
 	@tools/install-python $(PYTHON) --requirement tools/requirements-interop.txt
 	@tools/install-python .build/cryptography 'cryptography==48.*'
 	@tools/install-python .build/moto 'moto[s3]==5.2.*' 'flask==3.*' 'flask-cors==6.*'
+	@tools/install-packages libestr0 libfastjson4 liblognorm5 liblua5.3-0 libopentracing-c-wrapper0
+	@$(MAKE) --no-print-directory --silent $(COLLECTORS)/usr/sbin/rsyslogd $(COLLECTORS)/usr/sbin/haproxy
+
+# Unpacked only: installing the packages would start servers.
+$(COLLECTORS)/usr/sbin/rsyslogd $(COLLECTORS)/usr/sbin/haproxy &:
+	rm -rf $(COLLECTORS) && mkdir -p $(COLLECTORS)
+	cd $(COLLECTORS) && apt-get download -qq rsyslog haproxy
+	for package in $(COLLECTORS)/*.deb; do dpkg-deb --extract "$$package" $(COLLECTORS); done
 
 # The measure for failover, and an HSM that can be taken away.
 deps-chaos:

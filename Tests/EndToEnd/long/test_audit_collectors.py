@@ -1,7 +1,6 @@
 """`claviger audit export` with its default settings, against rsyslog and HAProxy."""
 
 import json
-import shutil
 import socket
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -9,10 +8,12 @@ from pathlib import Path
 import pytest
 from audit_collectors import Exporter
 
-from local_federation import Federation, Server, wait_for
+from local_federation import ROOT, Federation, Server, wait_for
 from local_federation.federation import OPERATOR
 
 Start = Callable[[str, int, str], None]
+
+UNPACKED = ROOT / ".build/collectors/usr"
 
 
 @pytest.fixture
@@ -32,13 +33,15 @@ def start(exporter: Exporter) -> Iterator[Start]:
             with socket.socket() as probe:
                 return probe.connect_ex(("127.0.0.1", port)) == 0
 
-        if not shutil.which(program):
-            pytest.skip(f"SKIPPED: there is no {program}; install it")
+        path = UNPACKED / "sbin" / program
+        if not path.exists():
+            pytest.skip(f"SKIPPED: there is no {program}; make deps-interop")
         file = exporter.folder / f"{program}.conf"
         file.write_text(configuration)
-        options = ["-db"] if program == "haproxy" else ["-n", "-i", str(exporter.folder / "pid")]
+        (modules,) = UNPACKED.glob("lib/*-linux-*/rsyslog")
+        options = ["-db"] if program == "haproxy" else ["-n", "-i", str(exporter.folder / "pid"), "-M", str(modules)]
         environment = exporter.federation.programs.environment()
-        server = Server([program, *options, "-f", str(file)], log=file.with_suffix(".log"), environment=environment)
+        server = Server([str(path), *options, "-f", str(file)], log=file.with_suffix(".log"), environment=environment)
         servers.append(server)
         server.start(is_ready=listens)
 
