@@ -403,7 +403,7 @@ let rooms: KeyValuePairs = [
 ]
 for target in package.targets {
     let room = rooms.first { $0.value.contains(target.name) }?.key ?? "Tests/Units"
-    target.path = "\(room)/\(target.name)"
+    target.path = target.name == "KeyOperations" ? "Sources/Services" : "\(room)/\(target.name)"
 }
 
 // One list for every Swift target, so that none opts out of strictness.
