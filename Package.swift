@@ -131,13 +131,53 @@ let package = Package(
             dependencies: ["Bytes", "Sovereignty", "Raft", "KeyModel", "Storage", "Cluster", protobuf, crypto],
             exclude: ["Protos"]),
 
-        // 6: use cases, simulation
+        // 6: services, simulation
+        .target(
+            name: "ServiceCore",
+            dependencies: [
+                "Audit", "Bytes", "Cluster", "KeyCrypto", "KeyModel", "KeyReplication", "Peering", "Raft", "Storage",
+                "Telemetry", deque,
+            ]),
+        .target(
+            name: "EpochOperations",
+            dependencies: [
+                "Audit", "Cluster", "KeyCrypto", "KeyModel", "KeyReplication", "Peering", "Raft", "ServiceCore",
+            ]),
         .target(
             name: "KeyOperations",
             dependencies: [
-                "Bytes", "Sovereignty", "Addressing", "Raft", "KeyModel", "Telemetry", "KeyCrypto", "Audit", "Topology",
-                "Storage", "Peering", "Cluster", "KeyReplication", "Backup", "Compliance", "YAMLGuard", "Files",
-                "KeyFormats",
+                "Audit", "Bytes", "Cluster", "Compliance", "EpochOperations", "Files", "KeyCrypto", "KeyFormats",
+                "KeyModel", "KeyReplication", "Peering", "Raft", "ServiceCore",
+            ]),
+        .target(
+            name: "AccessOperations",
+            dependencies: [
+                "Audit", "Bytes", "Cluster", "KeyModel", "KeyReplication", "Raft", "ServiceCore", "Sovereignty",
+                "YAMLGuard",
+            ]),
+        .target(
+            name: "FederationOperations",
+            dependencies: [
+                "Addressing", "Audit", "Cluster", "KeyCrypto", "KeyModel", "KeyReplication", "Peering", "Raft",
+                "ServiceCore", "Sovereignty", "Storage", "Topology",
+            ]),
+        .target(
+            name: "AuditOperations",
+            dependencies: [
+                "Audit", "Cluster", "FederationOperations", "KeyCrypto", "KeyModel", "KeyReplication", "Raft",
+                "ServiceCore",
+            ]),
+        .target(
+            name: "ComplianceOperations",
+            dependencies: [
+                "Audit", "Bytes", "Cluster", "Compliance", "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication",
+                "Peering", "Raft", "ServiceCore", "YAMLGuard",
+            ]),
+        .target(
+            name: "RecoveryOperations",
+            dependencies: [
+                "Addressing", "Audit", "Backup", "Bytes", "Cluster", "FederationOperations", "KeyCrypto", "KeyModel",
+                "KeyReplication", "Peering", "Raft", "ServiceCore", "Storage", "Topology",
             ]),
         .target(
             name: "Simulation",
@@ -147,12 +187,14 @@ let package = Package(
             ]),
 
         // 7: protocols
+        .target(name: "Serving", dependencies: ["KeyModel", "ServiceCore", "Telemetry", deque, nio]),
         .target(
             name: "NodeEndpoints",
             dependencies: [
-                "Bytes", "Sovereignty", "Addressing", "UnaryGRPC", "KeyModel", "ClientAPI", "Telemetry", "YAMLGuard",
-                "Files", "Topology", "Identity", "KeyOperations", "AuditFormats", "Compliance", "Raft", "Verification",
-                nio, nioPosix, nioHTTP1, protobuf,
+                "Bytes", "Addressing", "UnaryGRPC", "KeyModel", "ClientAPI", "Telemetry", "Files", "Topology",
+                "Identity", "KeyOperations", "AuditFormats", "Compliance", "Raft", "Verification", "AccessOperations",
+                "AuditOperations", "ComplianceOperations", "EpochOperations", "FederationOperations",
+                "RecoveryOperations", "ServiceCore", "Serving", nio, nioPosix, nioHTTP1, protobuf, deque,
             ]),
         .target(
             name: "KubernetesKMS",
@@ -200,10 +242,9 @@ let package = Package(
             dependencies: [
                 "CPlatform", "CFuzzer", "Bytes", "Files", "UnaryGRPC", "Raft", "KeyModel", "ClientAPI", "YAMLGuard",
                 "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Authority", "Storage", "Peering", "Cluster",
-                "KeyReplication", "KeyOperations", "NodeEndpoints", "KubernetesKMS", "Addressing", "Enrollment",
-                "Sealing", "Adversary", "InMemoryTables", "Backup", "Compliance", "KeyFormats", "StreamEncryption", nio,
-                nioHPACK, nioSSL,
-                protobuf,
+                "KeyReplication", "KubernetesKMS", "Addressing", "Enrollment", "Sealing", "Adversary",
+                "InMemoryTables", "Backup", "Compliance", "KeyFormats", "StreamEncryption", "AccessOperations",
+                "FederationOperations", "ServiceCore", nio, nioHPACK, nioSSL, protobuf,
             ]),
 
         .target(
@@ -219,9 +260,11 @@ let package = Package(
             name: "clavigerd",
             dependencies: [
                 "CPlatform", "Bytes", "Addressing", "Files", "UnaryGRPC", "Raft", "KeyModel", "Telemetry",
-                "ProgramSupport", "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Storage", "Peering", "Cluster",
-                "KeyReplication", "KeyOperations", "NodeEndpoints", "Enrollment", "Sealing", "SealControl",
-                "Compliance", "Verification", nio, nioPosix, protobuf, logging, lifecycle, signals, arguments,
+                "ProgramSupport", "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Storage", "Peering",
+                "Cluster", "KeyReplication", "KeyOperations", "NodeEndpoints", "Enrollment", "Sealing", "SealControl",
+                "Compliance", "Verification", "AccessOperations", "AuditOperations", "ComplianceOperations",
+                "EpochOperations", "FederationOperations", "RecoveryOperations", "ServiceCore", "Serving", nio,
+                nioPosix, protobuf, logging, lifecycle, signals, arguments,
             ]),
         .executableTarget(
             name: "claviger",
@@ -324,13 +367,15 @@ let package = Package(
             dependencies: [
                 "Addressing", "Raft", "KeyModel", "Wire", "KeyCrypto", "Audit", "Topology", "Storage", "Peering",
                 "Cluster", "KeyReplication", "KeyOperations", "TestSupport", "Identity", "Compliance", "SQLite",
-                "Backup", logging,
+                "Backup", "AccessOperations", "AuditOperations", "ComplianceOperations", "EpochOperations",
+                "FederationOperations", "RecoveryOperations", "ServiceCore", logging,
             ]),
         .testTarget(
             name: "NodeEndpointsTests",
             dependencies: [
                 "UnaryGRPC", "Raft", "KeyModel", "ClientAPI", "Telemetry", "Wire", "KeyCrypto", "Audit", "Storage",
-                "Peering", "Cluster", "KeyReplication", "KeyOperations", "NodeEndpoints", "TestSupport", nio, nioPosix,
+                "Peering", "Cluster", "KeyReplication", "KeyOperations", "NodeEndpoints", "TestSupport",
+                "AccessOperations", "EpochOperations", "FederationOperations", "ServiceCore", "Serving", nio, nioPosix,
                 protobuf, logging,
             ]),
         .testTarget(
@@ -365,8 +410,8 @@ let package = Package(
         .testTarget(
             name: "ReferenceTests",
             dependencies: [
-                "Files", "KeyModel", "YAMLGuard", "Topology", "Sealing", "NodeEndpoints", "KubernetesKMS",
-                "TestSupport",
+                "Files", "KeyModel", "YAMLGuard", "Topology", "Sealing", "KubernetesKMS", "TestSupport",
+                "AccessOperations",
             ]),
         .testTarget(name: "TidyTests", dependencies: ["TestSupport"]),
     ],
@@ -387,11 +432,15 @@ let rooms: KeyValuePairs = [
     "Sources/Consensus": ["CRocksDB", "Cluster", "Peering", "Raft", "Storage", "Wire"],
     "Sources/Keys": [
         "Audit", "AuditFormats", "Backup", "CGFShare", "Compliance", "COpenSSL", "CPKCS11", "KeyCrypto", "KeyModel",
-        "KeyFormats", "KeyOperations", "KeyReplication", "Sealing", "StreamEncryption",
+        "KeyFormats", "KeyReplication", "Sealing", "StreamEncryption",
+    ],
+    "Sources/Services": [
+        "AccessOperations", "AuditOperations", "ComplianceOperations", "EpochOperations", "FederationOperations",
+        "KeyOperations", "RecoveryOperations", "ServiceCore",
     ],
     "Sources/Protocols": [
         "ClavigerClient", "ClientAPI", "Enrollment", "KubernetesKMS", "NodeEndpoints", "SealControl", "Signer",
-        "ClientSigning",
+        "ClientSigning", "Serving",
     ],
     "Sources/Programs": ["claviger", "claviger-kms-plugin", "clavigerd"],
     "Tests/Harness": ["EtcdClient", "FederationHarness", "InMemoryTables", "TestSupport"],
@@ -403,7 +452,7 @@ let rooms: KeyValuePairs = [
 ]
 for target in package.targets {
     let room = rooms.first { $0.value.contains(target.name) }?.key ?? "Tests/Units"
-    target.path = target.name == "KeyOperations" ? "Sources/Services" : "\(room)/\(target.name)"
+    target.path = "\(room)/\(target.name)"
 }
 
 // One list for every Swift target, so that none opts out of strictness.

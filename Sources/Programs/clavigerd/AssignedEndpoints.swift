@@ -1,11 +1,12 @@
 import Addressing
 import Cluster
+import FederationOperations
 import KeyModel
-import KeyOperations
 import Logging
 import NIOCore
 import NIOPosix
 import Peering
+import ServiceCore
 import Telemetry
 import Topology
 import UnaryGRPC

@@ -1,6 +1,6 @@
 import KeyModel
-import KeyOperations
 import Logging
+import ServiceCore
 import Telemetry
 
 extension FailureLog {

@@ -1,10 +1,10 @@
 import Cluster
 import FoundationEssentials
 import Identity
-import KeyOperations
 import Logging
 import NIOPosix
 import NodeEndpoints
+import ServiceCore
 import Synchronization
 import Telemetry
 import Topology

@@ -1,12 +1,15 @@
 import Audit
+import AuditOperations
 import Cluster
+import FederationOperations
 import Files
 import KeyModel
-import KeyOperations
 import KeyReplication
 import NodeEndpoints
 import Raft
 import Sealing
+import ServiceCore
+import Serving
 import Synchronization
 import Telemetry
 import Topology
@@ -18,11 +21,11 @@ extension Node {
     func refusal(in placement: PlacementName) -> String? {
         if let reason = refusalOfAllCalls(audit: auditState()) { return reason }
         // Whether a placement exists elsewhere is not for callers without a certificate.
-        guard placements[placement] != nil || keys.assignedPlacements.contains(placement) else {
+        guard placements[placement] != nil || NodeHealth(core: core).assignedPlacements.contains(placement) else {
             return "this node does not hold placement \(placement)"
         }
         do throws(KMSError) {
-            try keys.checkServing(placement)
+            try NodeHealth(core: core).checkServing(placement)
             return nil
         } catch {
             return error.message
@@ -41,7 +44,7 @@ extension Node {
                 default: nil
                 }
             let placement = finding.placement.flatMap { try? PlacementName($0) }
-            guard let action, !keys.allows(action, in: placement, to: context) else {
+            guard let action, !NodeHealth(core: core).allows(action, in: placement, to: context) else {
                 visible.add(finding)
                 continue
             }
@@ -74,10 +77,10 @@ extension Node {
         let auditState = auditState()
         let refusal = refusalOfAllCalls(audit: auditState)
         facts.standing = standing
-        facts.isDraining = drainFlag.isSet
+        facts.isDraining = runner.isDraining
         facts.isIsolated = isolation.isActive
         facts.replicas = replicaFacts(groups: groups)
-        facts.placements = keys.assignedPlacements.map { placementFacts(of: $0, refusal: refusal) }
+        facts.placements = NodeHealth(core: core).assignedPlacements.map { placementFacts(of: $0, refusal: refusal) }
         facts.seals = seals.keyring.status.filter(\.isEnrolled).map { NodeFacts.Seal($0) }
         facts.audit = auditState
         facts.exports = ([""] + placements.all.map(\.name.rawValue)).map(exportFacts(of:))
@@ -107,7 +110,7 @@ extension Node {
     private func refusalOfAllCalls(audit: NodeFacts.AuditState) -> String? {
         if cluster.fence != nil { return "the node is fenced" }
         if !openFlag.isSet { return "the node does not take calls yet" }
-        if drainFlag.isSet { return "the node is draining" }
+        if runner.isDraining { return "the node is draining" }
         if isolation.isActive { return "the node is out of service for a drill" }
         if let problem = identityReloader.problem { return problem }
         return audit == .failing ? "the audit log is failing" : nil
@@ -119,7 +122,7 @@ extension Node {
         return cluster.publishedStatuses.compactMap { status -> NodeFacts.Replica? in
             let runtime = runtimes[status.group]
             // A group has no placement for a moment while it is made or removed.
-            guard runtime != nil || status.group == DirectoryController.group else { return nil }
+            guard runtime != nil || status.group == GroupID.directory else { return nil }
             var replica = NodeFacts.Replica(group: status.group.rawValue, placement: runtime?.name.rawValue ?? "")
             replica.leader = status.leader == .none ? "" : "node \(status.leader.node)"
             if status.isStopped {
@@ -153,7 +156,7 @@ extension Node {
 
     private func service(in name: PlacementName) -> NodeFacts.Service {
         do throws(KMSError) {
-            try keys.checkServing(name)
+            try NodeHealth(core: core).checkServing(name)
             return .serves
         } catch {
             return error.code == .sovereigntyViolation ? .excluded : .refuses(error.message)

@@ -1,5 +1,8 @@
+import AccessOperations
 import Audit
 import Cluster
+import EpochOperations
+import FederationOperations
 import Files
 import KeyModel
 import KeyOperations
@@ -7,6 +10,8 @@ import KeyReplication
 import NodeEndpoints
 import Peering
 import Raft
+import ServiceCore
+import Serving
 import Storage
 import Telemetry
 import Topology
@@ -21,7 +26,7 @@ extension Node {
             [MetricSample(descriptors)]
         }
         metrics.observe(MetricName.compromisedUses, help: "Calls that a compromised version served.", isCounter: true) {
-            [keys] in [MetricSample(Double(keys.compromisedUseCount))]
+            [keys] in [MetricSample(Double(keys.crypto.compromisedUseCount))]
         }
         let cluster = cluster
         let perGroup: (@escaping @Sendable (PublishedGroupStatus) -> Double) -> @Sendable () -> [MetricSample] = {
@@ -80,7 +85,8 @@ extension Node {
     }
 
     private func registerPlacementMetrics() {
-        let (placements, keys) = (placements, keys)
+        let placements = placements
+        let approvals = ApprovalService(core: core)
         func observe(_ name: String, _ help: String, _ value: @escaping @Sendable (PlacementRuntime) -> Int) {
             metrics.observe(name, help: help) {
                 placements.all.map { MetricSample(Double(value($0)), ["group": "\($0.group.rawValue)"]) }
@@ -102,7 +108,7 @@ extension Node {
         observe(MetricName.pendingDestruction, "Versions whose destruction is scheduled.") {
             $0.view.versionsPendingDestruction
         }
-        observe(MetricName.approvalsPending, "Requests that wait for approvers.") { keys.pendingApprovals(at: $0) }
+        observe(MetricName.approvalsPending, "Requests that wait for approvers.") { approvals.pendingApprovals(at: $0) }
         metrics.observe(MetricName.throttled, help: "Uses of keys that a rate limit refused.", isCounter: true) {
             placements.all.flatMap { runtime in
                 RateLimit.Scope.allCases.map {
@@ -156,7 +162,7 @@ extension Node {
             reasons.append("\(refusal); \(recovery)")
         }
         if let problem = identityReloader.problem { reasons.append("node \(settings.node.name): \(problem)") }
-        if drainFlag.isSet { reasons.append("the node is draining") }
+        if runner.isDraining { reasons.append("the node is draining") }
         if !openFlag.isSet { reasons.append("the node does not take calls yet") }
         if isolation.isActive { reasons.append("the node is out of service for a drill") }
         switch cluster.space?.level ?? .good {

@@ -1,5 +1,6 @@
 import Audit
 import Cluster
+import FederationOperations
 import Glibc
 import Identity
 import KeyOperations
@@ -10,6 +11,8 @@ import NIOPosix
 import NodeEndpoints
 import Peering
 import ProgramSupport
+import ServiceCore
+import Serving
 import Synchronization
 import Telemetry
 import Topology
@@ -29,7 +32,9 @@ final class Node: Sendable {
     let fence: NodeFence
     let directory: DirectoryView
     let placements: PlacementTable
-    let keys: KeyService
+    let core: ServiceCore
+    let keys: KeyServices
+    let runner: CallRunner
     let controllers: NodeControllers
     let federation: FederationService
     let backups: NodeBackups
@@ -43,7 +48,7 @@ final class Node: Sendable {
     let identityReloader: IdentityReloader
     let certificateEnd: CertificateEnd
     private let reporter = HealthReporter()
-    let drainFlag = Latch()
+
     /// Set when callers are let in.
     let openFlag = Latch()
     let isolation: NodeIsolation
@@ -67,29 +72,35 @@ final class Node: Sendable {
         fence = resources.fence
         directory = resources.directory
         placements = resources.placements
-        keys = try resources.keyService(settings, logger: logger)
-        controllers = NodeControllers(settings, on: resources, keys: keys, logger: logger)
+        core = try resources.serviceCore(settings, logger: logger)
+        keys = KeyServices(core: core)
+        controllers = NodeControllers(settings, on: resources, core: core, rotations: keys.rotations, logger: logger)
         isolation = Self.isolation(of: cluster, firing: readinessTrigger, logger: logger)
+        runner = CallRunner(core: core, fence: fence, isolation: isolation, metrics: metrics)
         federation = FederationService(
-            service: keys, controller: controllers.directory, network: network, hints: controllers.hints,
-            startDrain: { [drainFlag] in
+            core: core, controller: controllers.directory, network: network, hints: controllers.hints,
+            startDrain: { [runner] in
                 // Whoever asks after the answer learns that this node is leaving.
-                drainFlag.set()
+                runner.beginDrain()
                 kill(getpid(), SIGTERM)
             }, isolation: isolation)
         backups = NodeBackups(settings, on: resources, federation: federation)
-        auditing = try NodeAudit(settings, on: resources, keys: keys, metrics: metrics, logger: logger)
-        compliance = try NodeCompliance(settings, on: resources, keys: keys, metrics: metrics, logger: logger)
+        auditing = try NodeAudit(settings, on: resources, core: core, metrics: metrics, logger: logger)
+        compliance = try NodeCompliance(
+            settings, on: resources, core: core, lifecycle: keys.lifecycle, metrics: metrics, logger: logger)
         loops = MultiThreadedEventLoopGroup(numberOfThreads: settings.threads.eventLoops)
         let refusals = RefusalLog(logger: logger)
         certificateEnd = CertificateEnd(credentials)
-        server = Self.server(
-            settings, keys: keys, federation: federation, fence: fence, metrics: metrics, loops: loops,
-            drainFlag: drainFlag, certificateEnd: certificateEnd, admission: admission, reporter: reporter,
-            onRefusal: { refusals.tell($0) },
-            further: { [backups, auditing, compliance] in
-                backups.services($0) + auditing.services($0) + compliance.services($0)
-            })
+        let handlers =
+            Self.keyHandlers(keys, core: core) + backups.handlers + auditing.handlers + compliance.handlers + [
+                Self.federationHandler(
+                    settings, federation: federation, runner: runner, certificateEnd: certificateEnd, reporter: reporter
+                ),
+                CertificateHandler(federation: federation, admission: admission),
+            ]
+        server = UnaryServer(
+            services: Self.services(handlers, crypto: keys.crypto, core: core, runner: runner, reporter: reporter),
+            configuration: settings.descriptors.server, group: loops, onRefusal: { refusals.tell($0) })
         endpoints = AssignedEndpoints(
             of: settings.node, directory: controllers.directory, network: network, server: server, logger: logger)
         identityReloader = Self.reloader(settings, watch, on: resources, logger: logger) { [server, certificateEnd] in
@@ -125,46 +136,6 @@ final class Node: Sendable {
             try serve(credentials)
             for connection in distrusted { connection.drain() }
         }
-    }
-
-    private static func server(
-        _ settings: NodeSettings, keys: KeyService, federation: FederationService, fence: NodeFence,
-        metrics: MetricsRegistry, loops: any EventLoopGroup, drainFlag: Latch, certificateEnd: CertificateEnd,
-        admission: CertificateAdmission, reporter: HealthReporter,
-        onRefusal: @escaping @Sendable (ConnectionFailure) -> Void, further: (OperationMetrics) -> [any UnaryService]
-    ) -> UnaryServer {
-        let operations = OperationMetrics(
-            ["Encrypt", "Decrypt", "EncryptBatch", "DecryptBatch"] + KeyHandler.operations
-                + OperationsHandler.operations + LifecycleHandler.operations + AccessHandler.operations
-                + FederationHandler.operations + CertificateHandler.operations + NodeBackups.operations
-                + NodeAudit.operations
-                + NodeCompliance.operations, in: metrics, service: keys)
-        let scheduler = FairScheduler(service: keys, metrics: metrics)
-        let crypto = CryptoHandler(service: keys, scheduler: scheduler, metrics: operations)
-        let services: [any UnaryService] = [
-            IsolationGate(crypto, isolation: federation.isolation),
-            IsolationGate(KeyDispatcher(service: keys, metrics: operations), isolation: federation.isolation),
-            IsolationGate(
-                FairOperations(service: keys, scheduler: scheduler, metrics: operations),
-                isolation: federation.isolation),
-            IsolationGate(
-                AsyncUnaryAdapter(LifecycleHandler(service: keys, metrics: operations)),
-                isolation: federation.isolation),
-            IsolationGate(
-                AsyncUnaryAdapter(AccessHandler(service: keys, metrics: operations)),
-                isolation: federation.isolation),
-            AsyncUnaryAdapter(
-                FederationHandler(
-                    federation: federation, metrics: operations, version: version, startedAt: wallClock(),
-                    isDraining: { drainFlag.isSet }, certificateEnds: { certificateEnd.milliseconds },
-                    host: { hostState(settings, keys.cluster) }, health: { reporter.report(for: $0, groups: $1) })),
-            AsyncUnaryAdapter(
-                CertificateHandler(federation: federation, admission: admission, metrics: operations)),
-        ]
-        let gated: [any UnaryService] = (services + further(operations)).map { FenceGate($0, fence: fence) }
-        let health = HealthCheckHandler(beside: gated) { reporter.isReady }
-        return UnaryServer(
-            services: gated + [health], configuration: settings.descriptors.server, group: loops, onRefusal: onRefusal)
     }
 
     private static func isolation(of cluster: ClusterNode, firing readiness: Trigger, logger: Logger) -> NodeIsolation {

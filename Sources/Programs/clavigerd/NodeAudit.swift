@@ -1,10 +1,11 @@
 import ArgumentParser
+import AuditOperations
 import KeyCrypto
 import KeyModel
-import KeyOperations
 import Logging
 import NodeEndpoints
 import ProgramSupport
+import ServiceCore
 import Synchronization
 import Telemetry
 import Topology
@@ -46,7 +47,6 @@ extension MetricName {
 
 /// Serves a node's audit log to callers, and keeps it anchored and pruned.
 final class NodeAudit: Sendable {
-    static let operations = AuditHandler.operations
 
     private let service: AuditService
     private let node: String
@@ -56,14 +56,14 @@ final class NodeAudit: Sendable {
     private let told = Mutex(EventThrottle<KMSError.Code>())
 
     init(
-        _ settings: NodeSettings, on resources: NodeResources, keys: KeyService, metrics: MetricsRegistry,
+        _ settings: NodeSettings, on resources: NodeResources, core: ServiceCore, metrics: MetricsRegistry,
         logger: Logger
     ) throws {
-        service = AuditService(service: keys, directory: settings.auditPath, key: try resources.nodeKeys.signingKey())
+        service = AuditService(core: core, directory: settings.auditPath, key: try resources.nodeKeys.signingKey())
         node = settings.node.name
         schedule = settings.audit.schedule
         self.logger = logger
-        failures = keys.failures
+        failures = core.failures
         metrics.observe(MetricName.auditUnanchored, help: "How long an audit record has waited for a signed head.") {
             [service] in [MetricSample(Double(service.unanchoredMilliseconds) / 1000)]
         }
@@ -71,9 +71,7 @@ final class NodeAudit: Sendable {
 
     var exports: ExportProgress { service.exports }
 
-    func services(_ metrics: OperationMetrics) -> [any UnaryService] {
-        [AsyncUnaryAdapter(AuditHandler(service: service, node: node, metrics: metrics))]
-    }
+    var handlers: [any NativeHandler] { [AuditHandler(service: service, node: node)] }
 
     func run() async {
         async let warning: Void = warnOfLongerMinimums()

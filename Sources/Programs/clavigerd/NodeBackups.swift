@@ -1,5 +1,7 @@
-import KeyOperations
+import FederationOperations
 import NodeEndpoints
+import RecoveryOperations
+import ServiceCore
 import UnaryGRPC
 
 /// The parts of a node that make and restore backups, and recover groups.
@@ -14,22 +16,17 @@ struct NodeBackups: Sendable {
         self.federation = federation
         admission = resources.admission
         backups = BackupService(
-            service: federation.service, federation: FederationBackup(federation: federation, file: settings.topology))
+            core: federation.core, federation: FederationBackup(federation: federation, file: settings.topology))
         restores = RestoreService(federation: federation, keys: resources.nodeKeys)
         recovery = RecoveryService(federation: federation)
     }
 
-    static var operations: [String] {
-        BackupHandler.operations + RestoreHandler.operations + RecoveryHandler.operations
-    }
-
-    func services(_ metrics: OperationMetrics) -> [any UnaryService] {
-        let keys = federation.service
+    var handlers: [any NativeHandler] {
+        let core = federation.core
         return [
-            AsyncUnaryAdapter(BackupHandler(service: keys, backups: backups, metrics: metrics), limit: 16),
-            AsyncUnaryAdapter(
-                RestoreHandler(service: keys, restores: restores, admission: admission, metrics: metrics), limit: 16),
-            AsyncUnaryAdapter(RecoveryHandler(recovery: recovery, metrics: metrics), limit: 16),
+            BackupHandler(backups: backups, custodians: CustodianService(core: core), node: core.node),
+            RestoreHandler(restores: restores, admission: admission, node: core.node),
+            RecoveryHandler(recovery: recovery),
         ]
     }
 

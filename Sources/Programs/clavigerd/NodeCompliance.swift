@@ -1,4 +1,5 @@
 import Compliance
+import ComplianceOperations
 import Glibc
 import KeyCrypto
 import KeyModel
@@ -7,6 +8,7 @@ import Logging
 import NodeEndpoints
 import ProgramSupport
 import Raft
+import ServiceCore
 import Telemetry
 import Topology
 import UnaryGRPC
@@ -24,7 +26,7 @@ extension MetricName {
 
 /// A node's reports, continuous checks and anomaly scoring, with their metrics and log lines.
 struct NodeCompliance: Sendable {
-    static let operations = ReportHandler.operations
+
     private static let learningVariable = "CLAVIGER_ANOMALY_LEARNING"
 
     private let reports: ReportService
@@ -35,29 +37,29 @@ struct NodeCompliance: Sendable {
     private let pause: Duration
 
     init(
-        _ settings: NodeSettings, on resources: NodeResources, keys: KeyService, metrics: MetricsRegistry,
+        _ settings: NodeSettings, on resources: NodeResources, core: ServiceCore, lifecycle: LifecycleService,
+        metrics: MetricsRegistry,
         logger: Logger
     ) throws {
         let timing = try Self.timing()
         pause = .milliseconds(timing.window / 4)
         let signingKey = try resources.nodeKeys.signingKey()
-        reports = ReportService(service: keys, signingKey: signingKey, clusterName: settings.topology.clusterName)
-        receipts = ReceiptService(service: keys, signingKey: signingKey, clusterName: settings.topology.clusterName)
+        reports = ReportService(core: core, signingKey: signingKey, clusterName: settings.topology.clusterName)
+        receipts = ReceiptService(
+            core: core, lifecycle: lifecycle, signingKey: signingKey, clusterName: settings.topology.clusterName)
         let counters = AnomalyScorer.Signal.allCases.map { signal in
             let help = "Behaviour that was new for a principal."
             return (signal, metrics.counter(MetricName.anomalySignals, help: help, labels: ["signal": signal.rawValue]))
         }
-        anomalies = AnomalyDetector(service: keys, timing: timing) { event in
+        anomalies = AnomalyDetector(core: core, timing: timing) { event in
             for (signal, counter) in counters where event.verdict.raised.contains(signal) { counter.add() }
             Self.log(event, to: logger)
         }
-        monitor = ComplianceMonitor(service: keys, anomalies: anomalies) { Self.log($0, to: logger) }
-        register(in: metrics, for: keys.placements)
+        monitor = ComplianceMonitor(core: core, anomalies: anomalies) { Self.log($0, to: logger) }
+        register(in: metrics, for: core.placements)
     }
 
-    func services(_ metrics: OperationMetrics) -> [any UnaryService] {
-        [AsyncUnaryAdapter(ReportHandler(reports: reports, receipts: receipts, metrics: metrics))]
-    }
+    var handlers: [any NativeHandler] { [ReportHandler(reports: reports, receipts: receipts)] }
 
     func run() async {
         await withDiscardingTaskGroup { group in

@@ -1,8 +1,11 @@
+import EpochOperations
+import FederationOperations
 import KeyCrypto
 import KeyModel
 import KeyOperations
 import Logging
 import Peering
+import ServiceCore
 import Storage
 import Synchronization
 import Telemetry
@@ -18,23 +21,26 @@ struct NodeControllers: Sendable {
     let hints: LeaderHints
     /// Runs apart from the others: a node needs it to join.
     let addresses: AddressBook
-    private let keys: KeyService
+    private let core: ServiceCore
     private let changes: ChangeAuditor
 
-    init(_ settings: NodeSettings, on resources: NodeResources, keys: KeyService, logger: Logger) {
-        self.keys = keys
+    init(
+        _ settings: NodeSettings, on resources: NodeResources, core: ServiceCore, rotations service: RotationService,
+        logger: Logger
+    ) {
+        self.core = core
         changes = resources.changes
         epochs = EpochKeyDistributor(
-            service: keys, keys: resources.nodeKeys, network: resources.network,
-            observe: Self.reporter("epoch keeper", to: logger, keys.failures))
+            core: core, keys: resources.nodeKeys, network: resources.network,
+            observe: Self.reporter("epoch keeper", to: logger, core.failures))
         lifecycle = LifecycleController(
-            service: keys, observe: Self.reporter("lifecycle controller", to: logger, keys.failures))
+            rotations: service, observe: Self.reporter("lifecycle controller", to: logger, core.failures))
         rotations = RotationController(
-            service: keys, observe: Self.reporter("rotation keeper", to: logger, keys.failures))
-        placements = PlacementController(service: keys) { placement in
+            rotations: service, observe: Self.reporter("rotation keeper", to: logger, core.failures))
+        placements = PlacementController(core: core) { placement in
             logger.notice("replica and epoch keys wiped", metadata: [LogKey.placement: "\(placement)"])
         } observe: { problem in
-            keys.failures.report(problem, during: "placement controller")
+            core.failures.report(problem, during: "placement controller")
             logger.debug("placement controller", metadata: [LogKey.errorReason: "\(problem)"])
         }
         let node = settings.node
@@ -49,11 +55,11 @@ struct NodeControllers: Sendable {
                 operators: settings.topology.operators.map(\.uri), node: entry),
             wallClock: Node.wallClock
         ) { problem in
-            keys.failures.report(problem, during: "directory controller")
+            core.failures.report(problem, during: "directory controller")
             logger.debug("directory controller", metadata: [LogKey.errorReason: "\(problem)"])
         }
-        hints = LeaderHints(service: keys, network: resources.network)
-        addresses = AddressBook(service: keys, own: PeerAddress(node), configured: settings.peers) {
+        hints = LeaderHints(core: core, network: resources.network)
+        addresses = AddressBook(core: core, own: PeerAddress(node), configured: settings.peers) {
             [network = resources.network] peers in
             do {
                 try network.update(peers: peers)
@@ -95,9 +101,9 @@ struct NodeControllers: Sendable {
             group.addTask { await rotations.run() }
             group.addTask { await lifecycle.run() }
             group.addTask { await hints.run() }
-            group.addTask { await keys.recordRepeats() }
-            group.addTask { await changes.run(on: keys.cluster) }
-            group.addTask { await keys.materials.wipeIdleKeys() }
+            group.addTask { await core.recorder.recordRepeats() }
+            group.addTask { await changes.run(on: core.cluster) }
+            group.addTask { await core.materials.wipeIdleKeys() }
             await group.waitForAll()
         }
     }

@@ -1,10 +1,11 @@
 import Cluster
+import FederationOperations
 import Glibc
 import KeyModel
-import KeyOperations
 import KeyReplication
 import Logging
 import Raft
+import ServiceCore
 import Storage
 import Telemetry
 import Topology
@@ -33,7 +34,7 @@ struct NodeMembership: Sendable {
     ///
     /// True if the node has been given another incarnation, under which the process begins anew.
     func joinDirectory() async -> Bool {
-        guard node.cluster.publishedStatus(of: DirectoryController.group) == nil else { return false }
+        guard node.cluster.publishedStatus(of: GroupID.directory) == nil else { return false }
         let topology = node.settings.topology
         let founding = Node.directoryMembership(topology)
         var isFounder = node.cluster.replica.incarnation == 1
@@ -60,7 +61,7 @@ struct NodeMembership: Sendable {
         do {
             _ = try await node.cluster.createGroup(
                 GroupSpecification(
-                    group: DirectoryController.group, membership: isFounder ? founding : Membership(),
+                    group: GroupID.directory, membership: isFounder ? founding : Membership(),
                     label: Array("directory".utf8)), machine: DirectoryReplica(view: node.directory))
         } catch {
             logger.critical("the directory's replica could not be made", metadata: [LogKey.errorReason: "\(error)"])

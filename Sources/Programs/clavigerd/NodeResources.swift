@@ -4,13 +4,13 @@ import Glibc
 import Identity
 import KeyCrypto
 import KeyModel
-import KeyOperations
 import KeyReplication
 import Logging
 import NodeEndpoints
 import Peering
 import Raft
 import Sealing
+import ServiceCore
 import Storage
 import Telemetry
 import Topology
@@ -62,7 +62,7 @@ struct NodeResources {
             configuration: try Node.shard(settings, replica: identity.replica), store: store, volume: store.volume,
             network: network,
             machineFor: { stored throws(ClusterError) in
-                if stored.group == DirectoryController.group { return (DirectoryReplica(view: directory), []) }
+                if stored.group == GroupID.directory { return (DirectoryReplica(view: directory), []) }
                 guard let name = try? PlacementName(String(decoding: stored.label, as: UTF8.self)) else {
                     throw ClusterError.refused("group \(stored.group.rawValue) belongs to no placement")
                 }
@@ -85,9 +85,9 @@ struct NodeResources {
         }
     }
 
-    /// The use cases on these resources.
-    func keyService(_ settings: NodeSettings, logger: Logger) throws -> KeyService {
-        KeyService(
+    /// What the services on these resources share.
+    func serviceCore(_ settings: NodeSettings, logger: Logger) throws -> ServiceCore {
+        ServiceCore(
             node: settings.node.name, region: KeyModel.Region(settings.region),
             clusterID: settings.topology.clusterID, cluster: cluster, placements: placements, directory: directory,
             materials: try KeyUnwrapper(cluster: settings.topology.clusterID, epochs: epochs), audit: audit,

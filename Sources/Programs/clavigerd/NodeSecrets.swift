@@ -1,7 +1,7 @@
 import KeyCrypto
-import KeyOperations
 import Logging
 import Sealing
+import ServiceCore
 import Telemetry
 
 /// The node's own secrets: the memory that they are in, and the seal that they are kept under.

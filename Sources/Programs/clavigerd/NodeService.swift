@@ -1,9 +1,9 @@
 import Addressing
 import Audit
 import Cluster
+import FederationOperations
 import Glibc
 import KeyModel
-import KeyOperations
 import KeyReplication
 import Logging
 import NIOCore
@@ -12,7 +12,9 @@ import NodeEndpoints
 import Peering
 import ProgramSupport
 import Raft
+import ServiceCore
 import ServiceLifecycle
+import Serving
 import Telemetry
 import Topology
 import UnaryGRPC
@@ -45,7 +47,7 @@ struct NodeService {
 
         let ending = await withTaskGroup(of: Ending?.self) { group -> Ending? in
             group.addTask { await work() }
-            let policies = PolicyLog(keys: node.keys, logger: logger)
+            let policies = PolicyLog(core: node.core, logger: logger)
             let membership = NodeMembership(node: node, logger: logger)
             let watches: [@Sendable () async -> Void] = [
                 { await watchRefusals() }, { await node.identityReloader.run(on: node.cluster) },
@@ -167,12 +169,13 @@ struct NodeService {
 
     /// Leadership goes first, then the server closes to new calls and let running ones finish.
     private func leave() async {
-        node.drainFlag.set()
+        node.runner.beginDrain()
         node.readinessTrigger.fire()
         node.isolation.close()
         logger.notice("draining")
         ServiceManager.notify(.stopping)
         await node.cluster.drain(timeout: .seconds(5))
         await node.server.shutdown()
+        await node.runner.finishDrain(within: .seconds(1))
     }
 }

@@ -1,20 +1,21 @@
+import AccessOperations
 import Cluster
 import KeyModel
-import KeyOperations
 import KeyReplication
 import Logging
 import NodeEndpoints
+import ServiceCore
 import Telemetry
 
 /// Says in the log which stored policies probably do not mean what their writers did: after a start, and when one is
 /// stored.
 struct PolicyLog: Sendable {
-    let keys: KeyService
+    let core: ServiceCore
     let logger: Logger
 
     /// Looks until cancelled.
     func run() async {
-        async let placements: Void = keys.controlEach(pause: .seconds(1)) { runtime, _ in
+        async let placements: Void = core.controlEach(pause: .seconds(1)) { runtime, _ in
             let name = runtime.name.rawValue
             var watch = PolicyWatch()
             return {
@@ -23,8 +24,8 @@ struct PolicyLog: Sendable {
             }
         }
         var watch = PolicyWatch()
-        await keys.cluster.watchDirectory().run(pause: .seconds(1)) { _ in
-            tell(watch.look(at: keys.directory.policies.policies, of: ""), of: "")
+        await core.cluster.watchDirectory().run(pause: .seconds(1)) { _ in
+            tell(watch.look(at: core.directory.policies.policies, of: ""), of: "")
             return .settled
         }
         await placements

@@ -4,9 +4,9 @@ import Files
 import FoundationEssentials
 import Glibc
 import KeyCrypto
-import KeyOperations
 import Raft
 import Sealing
+import ServiceCore
 import Storage
 import Topology
 
@@ -69,7 +69,7 @@ struct RejoinIdentity {
     /// directory goes, since a working directory has made the offer. Each step may be repeated.
     func takeOver(_ store: RocksDBStore, of identity: StoreIdentity, _ settings: NodeSettings, seal: Keyring) throws {
         for group in try store.groups().map(\.group) {
-            if group == DirectoryController.group {
+            if group == GroupID.directory {
                 try store.removeGroup(group)
             } else {
                 try FenceFacts.setAside(group, in: store)

@@ -3,6 +3,7 @@ import Bytes
 package import KeyModel
 import KeyReplication
 import Raft
+package import ServiceCore
 
 /// The approvers of a placement, and the open requests that a caller may see.
 package struct Approvals: Sendable {
@@ -12,19 +13,24 @@ package struct Approvals: Sendable {
     package let isRuleHeldBack: Bool
 }
 
-extension KeyService {
+/// Names approvers, lists requests for approval, and takes votes.
+package struct ApprovalService: Sendable {
+    let core: ServiceCore
+
+    package init(core: ServiceCore) { self.core = core }
+
     /// Names the approvers of a placement, or none. Once there are some, this needs their approval.
     package func setApprovers(
         _ members: [Approver], required: UInt32, placement: String, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> ConsistencyToken {
-        try await audited(.setApprovers, in: context) { record in
-            let runtime = try await self.administered(placement, .setApprovers, in: context, record: &record)
+        try await core.serve(.setApprovers, in: context) { call in
+            let runtime = try await core.admitToPlacement(placement, call: &call)
             let approvers = ApproverSet(
-                members: members.sorted { $0.principal < $1.principal }, required: required, cluster: self.clusterID,
+                members: members.sorted { $0.principal < $1.principal }, required: required, cluster: core.clusterID,
                 group: runtime.group.rawValue)
-            record.effect = "approvers: \(required) of [\(members.map(\.principal).joined(separator: ", "))]"
-            return try await self.change(
-                .access(.setApprovers(approvers)), at: runtime, idempotencyKey, context, &record
+            call.record.effect = "approvers: \(required) of [\(members.map(\.principal).joined(separator: ", "))]"
+            return try await core.proposer.propose(
+                .access(.setApprovers(approvers)), idempotencyKey: idempotencyKey, call: &call
             ).token
         }
     }
@@ -33,18 +39,18 @@ extension KeyService {
     package func approvals(
         of placement: String, id: [UInt8]? = nil, in context: RequestContext
     ) async throws(KMSError) -> Approvals {
-        try await audited(.listApprovals, in: context) { record in
-            let runtime = try await self.confirmed(placement, in: context, record: &record)
-            let requests = self.openRequests(at: runtime).filter { id == nil || $0.id == id }
+        try await core.serve(.listApprovals, in: context) { call in
+            let runtime = try await core.enterPlacement(placement, call: &call)
+            let requests = openRequests(at: runtime).filter { id == nil || $0.id == id }
             if id != nil, requests.first?.requester == context.principal {
-                (record.decision, record.rules) = (.allow, ["requester"])
+                call.allow(by: "requester")
             } else {
-                try self.authorizeApprover(.listApprovals, at: runtime, in: context, record: &record)
+                try core.authorizeRoleOrPolicy(roleFor: .listApprovals, call: &call)
             }
             guard id == nil || !requests.isEmpty else { throw KMSError(Refusal(.noSuchApprovalRequest)) }
             return Approvals(
                 approvers: runtime.view.approvers, requests: requests,
-                isRuleHeldBack: self.heldBackRule(at: runtime) != nil)
+                isRuleHeldBack: heldBackRule(at: runtime) != nil)
         }
     }
 
@@ -52,18 +58,20 @@ extension KeyService {
     package func vote(
         _ vote: ApprovalVote, on id: [UInt8], placement: String, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> Approvals {
-        try await audited(.approve, in: context) { record in
-            let runtime = try await self.confirmed(placement, in: context, record: &record)
-            try self.authorizeApprover(.approve, at: runtime, in: context, record: &record)
+        try await core.serve(.approve, in: context) { call in
+            let runtime = try await core.enterPlacement(placement, call: &call)
+            // No policy locks an approver out, since it could never be changed again.
+            try core.authorizeRoleOrPolicy(roleFor: .approve, call: &call)
             let approvers = runtime.view.approvers
             let requests = { runtime.view.approvalRequests.filter { $0.id == id } }
             let signer = approvers.members.first { $0.publicKey == vote.publicKey }?.principal ?? "an unknown key"
-            record.effect =
+            call.record.effect =
                 "\(vote.approves ? "approval" : "rejection") of request \(Hexadecimal.encode(id.prefix(32))) by "
                 + "\(signer): \(requests().first?.summary ?? "not open")"
-            _ = try await self.change(.access(.vote(request: id, vote)), at: runtime, idempotencyKey, context, &record)
+            try await core.proposer.propose(
+                .access(.vote(request: id, vote)), idempotencyKey: idempotencyKey, call: &call)
             return Approvals(
-                approvers: approvers, requests: requests(), isRuleHeldBack: self.heldBackRule(at: runtime) != nil)
+                approvers: approvers, requests: requests(), isRuleHeldBack: heldBackRule(at: runtime) != nil)
         }
     }
 
@@ -71,29 +79,18 @@ extension KeyService {
     package func adoptRule(
         of placement: String, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> ConsistencyToken {
-        try await audited(.setApprovers, in: context) { record in
-            let runtime = try await self.administered(placement, .setApprovers, in: context, record: &record)
-            try await self.cluster.confirm(DirectoryController.group)
-            guard let rule = self.heldBackRule(at: runtime) else {
-                return ConsistencyToken(group: runtime.group.rawValue, index: runtime.view.position.index.rawValue)
+        try await core.serve(.setApprovers, in: context) { call in
+            let runtime = try await core.admitToPlacement(placement, call: &call)
+            try await core.cluster.quorumRead(of: .directory)
+            guard let rule = heldBackRule(at: runtime) else {
+                return runtime.appliedToken
             }
-            record.effect = "rule of version \(rule.version)"
-            return try await self.change(
+            call.record.effect = "rule of version \(rule.version)"
+            return try await core.proposer.propose(
                 .access(.loosenRule(maxStaleness: rule.maxStaleness, servePlaintextAt: rule.servePlaintextAt)),
-                at: runtime,
-                idempotencyKey, context, &record
+                idempotencyKey: idempotencyKey, call: &call
             ).token
         }
-    }
-
-    /// Uses up the caller's approval to export this version to this recipient, or throws `approvalRequired`.
-    /// `recipient` is the SHA-256 of a SubjectPublicKeyInfo.
-    func claimExport(
-        of key: Key, version: KeyVersionNumber, recipient: [UInt8], at runtime: PlacementRuntime,
-        idempotencyKey: [UInt8], in context: RequestContext, record: inout AuditRecord
-    ) async throws(KMSError) {
-        _ = try await change(
-            .access(.export(key.name, version, recipient: recipient)), at: runtime, idempotencyKey, context, &record)
     }
 
     /// How many requests wait for approvers.
@@ -103,26 +100,16 @@ extension KeyService {
 
     /// The requests that have not expired by this node's clock.
     private func openRequests(at runtime: PlacementRuntime) -> [ApprovalRequest] {
-        let now = wallClock()
+        let now = core.wallClock()
         return runtime.view.approvalRequests.filter { $0.isOpen(at: now) }
     }
 
     private func heldBackRule(at runtime: PlacementRuntime) -> Placement? {
-        guard let present = runtime.view.placement?.placement, let wanted = directory.state.placement(runtime.name),
-            wanted.version == present.version || wanted.version > present.version && !runtime.view.approvers.isEmpty
+        guard let present = runtime.view.placement?.placement, let wanted = core.directory.state.placement(runtime.name)
         else { return nil }
+        let awaitsApprovers = wanted.version > present.version && !runtime.view.approvers.isEmpty
+        guard wanted.version == present.version || awaitsApprovers else { return nil }
         return wanted.noLooser(than: present) == wanted ? nil : wanted
     }
 
-    /// Approvers need no policy, and none locks them out: it could never be changed again.
-    private func authorizeApprover(
-        _ action: Action, at runtime: PlacementRuntime, in context: RequestContext, record: inout AuditRecord
-    ) throws(KMSError) {
-        if let role = role(of: context.principal, for: action, at: runtime) {
-            record.decision = .allow
-            record.rules = [role]
-        } else {
-            try authorize(action, AccessTarget(placement: runtime.name), at: runtime, in: context, record: &record)
-        }
-    }
 }

@@ -2,6 +2,8 @@ import Audit
 import Cluster
 package import KeyModel
 import KeyReplication
+import Raft
+package import ServiceCore
 
 /// Grants with their keys, and whether each works now.
 package struct GrantPage: Sendable {
@@ -19,7 +21,7 @@ package struct GrantPage: Sendable {
     package var isPartial = false
 }
 
-extension KeyService {
+extension GrantService {
     /// A page ends with the key that brings it to this many grants.
     private static let grantsInPage = 100
     /// The most keys with grants that are looked at for one page.
@@ -29,23 +31,23 @@ extension KeyService {
     package func grants(
         on text: String, issuer: String = "", after: KeyID? = nil, in context: RequestContext
     ) async throws(KMSError) -> GrantPage {
-        try await audited(.listGrants, in: context) { record in
+        try await core.serve(.listGrants, in: context) { call in
             let target = try AccessTarget(parsing: text)
             var page = GrantPage()
             if let name = target.keyName {
-                let (runtime, key) = try await self.confirmedKey(
-                    name.description, .listGrants, in: context, record: &record)
-                await self.confirm(.directory(self.directory), in: context)
+                let (runtime, key) = try await core.admitToKey(
+                    name.description, reading: .quorumIfAvailable, call: &call)
+                await core.tryQuorumRead(of: GroupID.directory, in: context)
                 page.entries = self.entries(on: key, issuer: issuer, at: runtime)
                 return page
             }
-            let runtime = try await self.confirmed(target.placement?.rawValue ?? "", in: context, record: &record)
-            record.describe(target)
-            try self.authorize(.listGrants, target, at: runtime, in: context, record: &record)
+            let runtime = try await core.enterPlacement(target.placement?.rawValue ?? "", call: &call)
+            call.record.describe(target)
+            try core.authorize(target, call: &call)
             // A revocation that another node has just acknowledged must show.
-            await self.confirm(.directory(self.directory), in: context)
+            await core.tryQuorumRead(of: GroupID.directory, in: context)
             page = self.page(of: target.tenant, issuer: issuer, after: after, at: runtime, in: context)
-            page.isPartial = self.isPartial(.listGrants, target, at: runtime, in: context)
+            page.isPartial = core.access.isPartial(.listGrants, on: target, at: runtime, for: context.principal)
             return page
         }
     }
@@ -54,7 +56,7 @@ extension KeyService {
     private func page(
         of tenant: TenantName?, issuer: String, after: KeyID?, at runtime: PlacementRuntime, in context: RequestContext
     ) -> GrantPage {
-        let visibility = visibility(.listGrants, at: runtime, in: context)
+        let visibility = core.access.visibility(of: runtime, by: .listGrants, to: context.principal)
         let ids = runtime.view.grantsByKey.compactMap { id, grants -> KeyID? in
             let isAhead = after.map { id > $0 } ?? true
             return isAhead && grants.contains { issuer.isEmpty || $0.issuer == issuer } ? id : nil
@@ -74,9 +76,9 @@ extension KeyService {
     }
 
     private func entries(on key: Key, issuer: String, at runtime: PlacementRuntime) -> [GrantPage.Entry] {
-        let now = wallClock()
+        let now = core.wallClock()
         let policies = runtime.view.policies
-        let revocations = revocations
+        let revocations = core.access.revocations
         return runtime.view.grants(on: key.name).filter { issuer.isEmpty || $0.issuer == issuer }.map { grant in
             let status = grant.status(on: key, at: now, policies: policies, revocations: revocations)
             return GrantPage.Entry(key: key.name, grant: grant, status: status)

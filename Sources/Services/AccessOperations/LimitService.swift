@@ -1,17 +1,26 @@
 import Audit
 package import KeyModel
 import KeyReplication
+package import ServiceCore
 
-extension KeyService {
+/// Sets, removes and lists the rate limits of placements.
+package struct LimitService: Sendable {
+    let core: ServiceCore
+
+    package init(core: ServiceCore) { self.core = core }
+
     /// Stores or replaces a rate limit.
     package func setLimit(
         _ limit: RateLimit, placement: String, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> ConsistencyToken {
-        try await audited(.setLimit, in: context) { record in
-            let runtime = try await self.authorizeLimit(
-                limit.scope, subject: limit.subject, placement: placement, in: context, record: &record)
-            record.effect = "\(Self.name(limit.scope, limit.subject)): \(limit.rate) a second, burst \(limit.burst)"
-            return try await self.change(.access(.setLimit(limit)), at: runtime, idempotencyKey, context, &record).token
+        try await core.serve(.setLimit, in: context) { call in
+            try await admit(
+                limit.scope, subject: limit.subject, placement: placement, call: &call)
+            call.record.effect =
+                "\(Self.name(limit.scope, limit.subject)): \(limit.rate) a second, burst \(limit.burst)"
+            return try await core.proposer.propose(
+                .access(.setLimit(limit)), idempotencyKey: idempotencyKey, call: &call
+            ).token
         }
     }
 
@@ -20,12 +29,12 @@ extension KeyService {
         _ scope: RateLimit.Scope, subject: String, placement: String, idempotencyKey: [UInt8],
         in context: RequestContext
     ) async throws(KMSError) -> ConsistencyToken {
-        try await audited(.setLimit, in: context) { record in
-            let runtime = try await self.authorizeLimit(
-                scope, subject: subject, placement: placement, in: context, record: &record)
-            record.effect = "\(Self.name(scope, subject)) removed"
-            return try await self.change(
-                .access(.removeLimit(scope, subject: subject)), at: runtime, idempotencyKey, context, &record
+        try await core.serve(.setLimit, in: context) { call in
+            try await admit(
+                scope, subject: subject, placement: placement, call: &call)
+            call.record.effect = "\(Self.name(scope, subject)) removed"
+            return try await core.proposer.propose(
+                .access(.removeLimit(scope, subject: subject)), idempotencyKey: idempotencyKey, call: &call
             ).token
         }
     }
@@ -34,54 +43,28 @@ extension KeyService {
     package func limits(
         of placement: String, in context: RequestContext
     ) async throws(KMSError) -> (limits: [RateLimit], isPartial: Bool) {
-        try await audited(.listLimits, in: context) { record in
-            let runtime = try await self.administered(placement, .listLimits, in: context, record: &record)
-            let visibility = self.visibility(.listLimits, at: runtime, in: context)
+        try await core.serve(.listLimits, in: context) { call in
+            let runtime = try await core.admitToPlacement(placement, call: &call)
+            let visibility = core.access.visibility(of: runtime, by: .listLimits, to: context.principal)
             let shown = runtime.view.limits.all.filter { visibility.shows($0, in: runtime.view) }
             let sorted = shown.sorted { ($0.scope.rawValue, $0.subject) < ($1.scope.rawValue, $1.subject) }
             return (sorted, !visibility.isComplete)
         }
     }
 
-    /// The placement, if the caller may change a limit for all that it covers.
-    private func authorizeLimit(
-        _ scope: RateLimit.Scope, subject: String, placement: String, in context: RequestContext,
-        record: inout AuditRecord
-    ) async throws(KMSError) -> PlacementRuntime {
-        let runtime = try await confirmed(placement, in: context, record: &record)
+    /// Admits a caller who may change a limit for all that it covers.
+    private func admit(
+        _ scope: RateLimit.Scope, subject: String, placement: String, call: inout Call
+    ) async throws(KMSError) {
+        let runtime = try await core.enterPlacement(placement, call: &call)
         // The name of another placement's key must reach neither log nor record.
         try RateLimit.check(subject, of: scope, in: runtime.name)
         let target = try scope.target(of: subject, in: runtime.name, view: runtime.view)
-        record.describe(target)
-        try authorize(.setLimit, target, at: runtime, in: context, record: &record)
-        return runtime
+        call.record.describe(target)
+        try core.authorize(target, call: &call)
     }
 
     private static func name(_ scope: RateLimit.Scope, _ subject: String) -> String {
         subject.isEmpty ? "default limit of a \(scope.noun)" : "limit of \(scope.noun) \(subject)"
-    }
-}
-
-extension RateLimit.Scope {
-    var noun: String { self == .flagged ? "flagged principal" : rawValue }
-
-    /// What a limit covers. A default, or the limit of a principal, holds for calls on every key of the placement.
-    fileprivate func target(
-        of subject: String, in placement: PlacementName, view: KeyView
-    ) throws(KMSError) -> AccessTarget {
-        guard !subject.isEmpty else { return AccessTarget(placement: placement) }
-        switch self {
-        case .principal, .flagged: return AccessTarget(placement: placement)
-        case .tenant: return AccessTarget(placement: placement, tenant: try TenantName(subject))
-        case .key: return view.target(try KeyName(parsing: subject))
-        }
-    }
-}
-
-extension Visibility {
-    /// Whether the caller is shown the key, tenant or placement that the limit covers.
-    func shows(_ limit: RateLimit, in view: KeyView) -> Bool {
-        guard let target = try? limit.scope.target(of: limit.subject, in: placement, view: view) else { return false }
-        return shows(target)
     }
 }

@@ -1,5 +1,6 @@
 import Audit
 import KeyModel
+import ServiceCore
 
 extension AuditAnchoring {
     /// Removes the oldest file if it is closed and ends before `cutoff`, in milliseconds since 1970, unless a minimum
@@ -10,8 +11,8 @@ extension AuditAnchoring {
             return PruneResult()
         }
         let held = runtimes
-        guard !held.isEmpty, held.count == service.placements.all.count else {
-            throw KMSError(.invalidKeyState, "node \(service.node) prunes only behind a head in each of its placements")
+        guard !held.isEmpty, held.count == core.placements.all.count else {
+            throw KMSError(.invalidKeyState, "node \(core.node) prunes only behind a head in each of its placements")
         }
         if let keeper = try await keeper(of: file, endingAt: end, in: context) { return PruneResult(keeper: keeper) }
         try await catchUp()
@@ -20,7 +21,7 @@ extension AuditAnchoring {
         let removed = file.start.sequence + 1...last
         let effect = "records \(removed.lowerBound) to \(last) pruned"
         for name in series.filter({ $1.next.start.sequence < last }).keys.sorted() {
-            try await service.writeOwnRecord("audit.prune", in: name, effect: effect, for: context)
+            try await writeOwnRecord("audit.prune", in: name, effect: effect, for: context)
         }
         try await catchUp()
         for runtime in held { try await anchor(runtime, start: starts[runtime.name.rawValue]) }
@@ -32,7 +33,8 @@ extension AuditAnchoring {
     /// were moved away and this one has no head of a placement, nothing tells: its beginning moves with a later file.
     private func positions(at last: Int64, in file: AuditArchive.File) async throws(KMSError) -> [String: AuditPosition]
     {
-        var (scan, unknown) = (AuditScan(), Set<String>())
+        var scan = AuditScan()
+        var unknown = Set<String>()
         for (name, series) in series where series.next.start.sequence < last {
             let start = series.next.start
             let known = start.sequence >= file.start.sequence ? start : try await firstHead(of: name, in: file)
@@ -49,7 +51,8 @@ extension AuditAnchoring {
 
     /// A position inside the file, for when those before it were moved away.
     private func firstHead(of name: String, in file: AuditArchive.File) async throws(KMSError) -> AuditPosition? {
-        let (start, last) = (file.start.sequence, file.last ?? 0)
+        let start = file.start.sequence
+        let last = file.last ?? 0
         for after in stride(from: start, to: last, by: 2000) {
             let heads = try await archive.perform {
                 try $0.rows(after: after, through: last, limit: 2000).compactMap(HeadStatement.init(keptIn:))

@@ -1,8 +1,10 @@
 import Audit
 import Cluster
+import FederationOperations
 package import KeyModel
 import KeyReplication
 import Raft
+import ServiceCore
 
 /// A placement whose minimum audit retention keeps a node from pruning.
 package struct AuditKeeper: Hashable, Sendable {
@@ -37,25 +39,25 @@ extension AuditAnchoring {
         of file: AuditArchive.File, endingAt end: Int64, in context: RequestContext
     ) async throws(KMSError) -> AuditKeeper? {
         // A node's own rows are reason enough to keep a file, and only a quorum is reason to remove one.
-        if let keeper = service.strictestKeeper(), keeper.keptFrom <= end { return keeper }
+        if let keeper = AuditKeeper.strictest(at: core), keeper.keptFrom <= end { return keeper }
         for runtime in runtimes {
-            try await service.confirm(runtime, in: context)
+            try await core.quorumRead(of: runtime, in: context)
             // A backup's approvers are the last rows to come.
             if let refusal = runtime.view.placement?.restoreRefusal {
                 throw KMSError(.invalidKeyState, "nothing is pruned now: \(refusal.message)")
             }
         }
-        if let keeper = service.strictestKeeper(), keeper.keptFrom <= end { return keeper }
+        if let keeper = AuditKeeper.strictest(at: core), keeper.keptFrom <= end { return keeper }
         for group in try await formerGroups(in: file) {
-            guard let report = await GroupReport.ask(about: group, from: service) else {
+            guard let report = await GroupReport.ask(about: group, from: core) else {
                 throw KMSError(
                     .invalidKeyState,
-                    "the oldest audit file of node \(service.node) has records of placement \(group.placement), which "
+                    "the oldest audit file of node \(core.node) has records of placement \(group.placement), which "
                         + "has no majority to tell its minimum audit retention: start its holders, and prune again")
             }
             // A holder of 0.2 does not say whether there are approvers.
             let retention = report.auditRetention ?? AuditRetention(minimum: AuditRetention.withApprovers)
-            let keeper = AuditKeeper(group.placement, retention, at: service.wallClock(), isHeld: false)
+            let keeper = AuditKeeper(group.placement, retention, at: core.wallClock(), isHeld: false)
             if keeper.keptFrom <= end { return keeper }
         }
         return nil
@@ -64,12 +66,12 @@ extension AuditAnchoring {
     /// The groups that this node has left, and whose records the file has. A node that never held a placement has
     /// only refusals under its name, and any caller can cause those.
     private mutating func formerGroups(in file: AuditArchive.File) async throws(KMSError) -> [DirectoryGroup] {
-        let others = service.directory.state.groups.filter {
-            service.placements[$0.placement] == nil && !$0.replicas.isEmpty
+        let others = core.directory.state.groups.filter {
+            core.placements[$0.placement] == nil && !$0.replicas.isEmpty
         }
         guard !others.isEmpty else { return [] }
         let found = try await contents(of: file)
-        let node = service.cluster.replica.node
+        let node = core.cluster.replica.node
         return others.filter { group in
             let name = group.placement.rawValue
             let wasHeld =
@@ -115,11 +117,11 @@ extension AuditArchive {
     }
 }
 
-extension KeyService {
+extension AuditKeeper {
     /// Of the placements that this node holds, the one that keeps the oldest records.
-    func strictestKeeper() -> AuditKeeper? {
-        let now = wallClock()
-        let keepers = placements.all.map { AuditKeeper($0.name, $0.view.auditRetention, at: now, isHeld: true) }
+    static func strictest(at core: ServiceCore) -> AuditKeeper? {
+        let now = core.wallClock()
+        let keepers = core.placements.all.map { AuditKeeper($0.name, $0.view.auditRetention, at: now, isHeld: true) }
         return keepers.min { $0.keptFrom < $1.keptFrom }
     }
 }

@@ -4,6 +4,7 @@ import KeyCrypto
 import KeyModel
 import KeyReplication
 import Raft
+import ServiceCore
 
 /// Signs heads of this node's log and puts them into the logs of its placements.
 ///
@@ -19,7 +20,7 @@ struct AuditAnchoring: Sendable {
         var pending: (anchor: AuditAnchor, head: HeadStatement, waitingSince: Int64?)?
     }
 
-    let service: KeyService
+    let core: ServiceCore
     let archive: AuditArchive
     let key: HybridSigningKey
     var series: [String: Series] = [:]
@@ -29,7 +30,7 @@ struct AuditAnchoring: Sendable {
 
     /// The placements whose logs take heads.
     var runtimes: [PlacementRuntime] {
-        service.placements.all.filter {
+        core.placements.all.filter {
             $0.view.featureLevel >= FeatureLevel.keyLifecycle && $0.view.holder(replica) != nil && $0.view.damage == nil
         }
     }
@@ -40,17 +41,19 @@ struct AuditAnchoring: Sendable {
             .min()
     }
 
-    private var replica: UInt64 { service.cluster.replica.rawValue }
+    private var replica: UInt64 { core.cluster.replica.rawValue }
 
     /// Learns what the placements have, and reads the log to its end. A placement that is far behind, as a new one is,
     /// holds the others up only until `deadline`.
     mutating func catchUp(until deadline: ContinuousClock.Instant? = nil) async throws(KMSError) {
         let held = runtimes
         for name in Set(series.keys).subtracting(held.map(\.name.rawValue)) {
-            (series[name], scan.placements[name]) = (nil, nil)
+            series[name] = nil
+            scan.placements[name] = nil
         }
         for runtime in held {
-            let (name, stored) = (runtime.name.rawValue, runtime.view.auditAnchors.first { $0.replica == replica })
+            let name = runtime.name.rawValue
+            let stored = runtime.view.auditAnchors.first { $0.replica == replica }
             if let pending = series[name]?.pending, pending.anchor.statement == stored?.statement { accept(name) }
             // After a fault the files are looked at anew: somebody may have put them back.
             if series[name] == nil || series[name]?.anchored?.statement != stored?.statement
@@ -59,7 +62,7 @@ struct AuditAnchoring: Sendable {
                 try await resume(runtime, from: stored)
             }
         }
-        try await scan.advance(through: service.audit.statistics.sequence, in: archive, until: deadline)
+        try await scan.advance(through: core.audit.statistics.sequence, in: archive, until: deadline)
         for (name, progress) in scan.placements where progress.fault != nil && progress.waitingSince == nil {
             scan.placements[name]?.waitingSince = series[name]?.next.time
         }
@@ -67,10 +70,11 @@ struct AuditAnchoring: Sendable {
 
     /// Goes on from this replica's head, from that of an earlier replica with the same log, or from the first record.
     private mutating func resume(_ runtime: PlacementRuntime, from stored: AuditAnchor?) async throws(KMSError) {
-        let (name, oldest) = (runtime.name.rawValue, try await archive.perform { try $0.oldest() })
+        let name = runtime.name.rawValue
+        let oldest = try await archive.perform { try $0.oldest() }
         var next = HeadStatement(
-            placement: name, node: service.node, replica: replica, log: oldest.log, start: AuditPosition(oldest.start))
-        next.time = service.wallClock()
+            placement: name, node: core.node, replica: replica, log: oldest.log, start: AuditPosition(oldest.start))
+        next.time = core.wallClock()
         var fault: String?
         if let stored {
             if let head = HeadStatement(stored) { next = head.successor }
@@ -83,7 +87,8 @@ struct AuditAnchoring: Sendable {
             // A restored placement has no anchors, and saved heads count the records that are gone.
             if head == nil, oldest.start.sequence > 0 { head = try await lastKeptHead(of: name, oldest) }
             if let head, try await contains(head, oldest) {
-                (next.start, next.end) = (head.start, head.end)
+                next.start = head.start
+                next.end = head.end
             }
         }
         series[name] = Series(anchored: stored, next: next)
@@ -92,7 +97,7 @@ struct AuditAnchoring: Sendable {
 
     /// Among the latest million records: a new placement has none, and the others wait meanwhile.
     private func lastKeptHead(of name: String, _ oldest: AuditArchive.File) async throws(KMSError) -> HeadStatement? {
-        let last = service.audit.statistics.sequence
+        let last = core.audit.statistics.sequence
         let start = max(oldest.start.sequence, last - 1_000_000)
         for through in stride(from: last, to: start, by: -2000) {
             guard !Task.isCancelled else { throw KMSError(.deadlineExceeded, "the audit log was not read in time") }
@@ -122,12 +127,14 @@ struct AuditAnchoring: Sendable {
             throw KMSError(.unsupported, "placement \(name) takes no audit heads yet: see `claviger cluster upgrade`")
         }
         if let fault = progress.fault {
-            throw KMSError(.corruption, "the audit log of node \(service.node) gets no more heads: \(fault)")
+            throw KMSError(.corruption, "the audit log of node \(core.node) gets no more heads: \(fault)")
         }
         guard progress.waitingSince != nil || head.end.sequence < closed || head.number == 1 || start != nil else {
             return
         }
-        (head.time, head.start, head.end) = (service.wallClock(), start ?? head.start, progress.position)
+        head.time = core.wallClock()
+        head.start = start ?? head.start
+        head.end = progress.position
         let statement = Array(head.text.utf8)
         let signature: [UInt8]
         do {
@@ -135,7 +142,7 @@ struct AuditAnchoring: Sendable {
         } catch {
             throw KMSError(.internalError, "an audit head cannot be signed", cause: error)
         }
-        try await service.writeOwnRecord(HeadStatement.action, in: name, effect: head.text, for: service.ownContext)
+        try await writeOwnRecord(HeadStatement.action, in: name, effect: head.text, for: core.ownContext)
         let anchor = AuditAnchor(
             replica: replica, publicKeys: key.publicKeys, previous: head.previous, statement: statement,
             signature: signature)
@@ -146,7 +153,7 @@ struct AuditAnchoring: Sendable {
 
     private mutating func proposePending(_ runtime: PlacementRuntime) async throws(KMSError) {
         guard let pending = series[runtime.name.rawValue]?.pending else { return }
-        try await service.maintain(runtime, by: .maintenance(.anchorAudit(pending.anchor)))
+        try await core.proposer.proposeOnce(.maintenance(.anchorAudit(pending.anchor)), at: runtime)
         accept(runtime.name.rawValue)
     }
 
@@ -160,20 +167,20 @@ extension HeadStatement {
     init?(_ anchor: AuditAnchor) { self.init(text: String(decoding: anchor.statement, as: UTF8.self)) }
 }
 
-extension KeyService {
+extension AuditAnchoring {
     /// Makes a record about the log itself durable.
     func writeOwnRecord(
         _ action: String, in placement: String, effect: String, for context: RequestContext
     ) async throws(KMSError) {
         var record = AuditRecord(
-            time: wallClock() * 1_000_000, action: action, decision: .allow, outcome: .done, node: node,
-            region: region.name)
-        (record.principal, record.source, record.door) = (context.principal, context.source, context.door)
-        (record.requestID, record.placement, record.effect) = (RequestContext.ownID("audit"), placement, effect)
-        do throws(AuditError) {
-            _ = try await audit.append([record])
-        } catch {
-            throw Self.kmsError(error)
-        }
+            time: core.wallClock() * 1_000_000, action: action, decision: .allow, outcome: .done, node: core.node,
+            region: core.region.name)
+        record.principal = context.principal
+        record.source = context.source
+        record.door = context.door
+        record.requestID = RequestContext.ownID("audit")
+        record.placement = placement
+        record.effect = effect
+        try await core.recorder.write([record])
     }
 }

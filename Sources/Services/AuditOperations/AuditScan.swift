@@ -1,26 +1,6 @@
 import Audit
-import Dispatch
 import KeyModel
-
-extension AuditArchive {
-    private static let queue = DispatchQueue(label: "audit-reader", qos: .utility)
-
-    /// Runs a short read on a thread that may block. One at a time, so that readers take one core at most from calls.
-    func perform<Value: Sendable>(
-        _ body: @escaping @Sendable (AuditArchive) throws -> Value
-    ) async throws(KMSError) -> Value {
-        let result = await withCheckedContinuation { continuation in
-            Self.queue.async { continuation.resume(returning: Result { try body(self) }) }
-        }
-        do {
-            return try result.get()
-        } catch let error as KMSError {
-            throw error
-        } catch {
-            throw KMSError(.internalError, "the audit files cannot be read", cause: error)
-        }
-    }
-}
+import ServiceCore
 
 /// Carries the positions of placements forward over the log, all in one pass, and checks the chain on the way.
 struct AuditScan: Sendable {
@@ -100,7 +80,10 @@ private struct ChainCheck {
     private(set) var head: AuditHead
     private var isBroken = false
 
-    init(_ start: AuditHead) { (self.start, head) = (start, start) }
+    init(_ start: AuditHead) {
+        self.start = start
+        head = start
+    }
 
     mutating func take(_ row: BorrowedRow) {
         guard !isBroken, row.sequence == head.sequence + 1 else { return }
@@ -128,7 +111,8 @@ private struct RecordOwners {
 
     init(moving: [String], among all: some Sequence<String>) {
         let indices = Dictionary(uniqueKeysWithValues: zip(moving, moving.indices))
-        (self.indices, known) = (indices, Set(all))
+        self.indices = indices
+        known = Set(all)
         first = known.min().flatMap { indices[$0] }
     }
 

@@ -1,6 +1,7 @@
 import Audit
 package import KeyModel
 import KeyReplication
+package import ServiceCore
 import Synchronization
 
 /// What came of one attempt to prune.
@@ -25,22 +26,22 @@ extension AuditService {
     package func prune(
         before cutoff: Int64, olderThan age: Int64? = nil, continues: Bool = false, in context: RequestContext
     ) async throws(KMSError) -> PruneResult {
-        try await service.audited(.pruneAudit, in: context) { [service] record in
-            try await self.authorizePrune(in: context, record: &record)
+        try await core.serve(.pruneAudit, in: context) { call in
+            try await self.admitToPrune(call: &call)
             let age = max(0, age ?? self.roundedAge(of: cutoff))
-            let undercut = service.placements.all.filter { age < $0.view.auditRetention.minimum }
+            let undercut = core.placements.all.filter { age < $0.view.auditRetention.minimum }
             if !continues { try await self.release(undercut, before: cutoff, olderThan: age, in: context) }
             var result = try await self.withAnchoring { anchoring throws(KMSError) in
                 try await anchoring.prune(before: cutoff, for: context)
             }
             if let removed = result.removed {
-                record.effect = "records \(removed.lowerBound) to \(removed.upperBound) pruned"
+                call.record.effect = "records \(removed.lowerBound) to \(removed.upperBound) pruned"
                 return result
             }
-            record.effect = "nothing pruned"
+            call.record.effect = "nothing pruned"
             _ = try await self.closeFile(begunBefore: cutoff)
             if let keeper = result.keeper, !keeper.isHeld { throw self.refusal(by: keeper, olderThan: age) }
-            if !undercut.isEmpty, let keeper = service.strictestKeeper(), keeper.keptFrom < cutoff {
+            if !undercut.isEmpty, let keeper = AuditKeeper.strictest(at: core), keeper.keptFrom < cutoff {
                 result.keeper = keeper
             }
             return result
@@ -51,7 +52,7 @@ extension AuditService {
     package func minimums(longerThan retention: Int64) -> [PlacementName: Int64] {
         var minimums: [PlacementName: Int64] = [:]
         if let former = formerKeeper.withLock({ $0?.keeper }) { minimums[former.placement] = former.minimum }
-        for runtime in service.placements.all { minimums[runtime.name] = runtime.view.auditRetention.minimum }
+        for runtime in core.placements.all { minimums[runtime.name] = runtime.view.auditRetention.minimum }
         return minimums.filter { $0.value > retention }
     }
 
@@ -60,7 +61,7 @@ extension AuditService {
         guard let retention = schedule.retention else { return }
         let pause = schedule.headInterval * Self.intervalsBetweenQuestions
         if let askedAt = formerKeeper.withLock({ $0?.askedAt }), ContinuousClock.now < askedAt + pause { return }
-        let result = try await anchoring.prune(before: service.wallClock() - retention, for: service.ownContext)
+        let result = try await anchoring.prune(before: core.wallClock() - retention, for: core.ownContext)
         if let keeper = result.keeper, !keeper.isHeld {
             formerKeeper.withLock { $0 = (keeper: keeper, askedAt: ContinuousClock.now) }
         } else {
@@ -68,16 +69,16 @@ extension AuditService {
         }
     }
 
-    private func authorizePrune(in context: RequestContext, record: inout AuditRecord) async throws(KMSError) {
-        try authorizeInFederation(.pruneAudit, in: context, record: &record)
-        for runtime in service.placements.all {
+    private func admitToPrune(call: inout Call) async throws(KMSError) {
+        try await core.admitToFederation(call: &call)
+        for runtime in core.placements.all {
             // The record stays the node's own unless a placement refuses.
-            var asked = record
-            asked.decision = .deny
+            var asked = call
+            asked.record.decision = .deny
             do throws(KMSError) {
-                _ = try await service.administered(runtime.name.rawValue, .pruneAudit, in: context, record: &asked)
+                _ = try await core.admitToPlacement(runtime.name.rawValue, call: &asked)
             } catch {
-                record = asked
+                call = asked
                 throw error
             }
         }
@@ -85,7 +86,7 @@ extension AuditService {
 
     /// The command line of 0.2 names no age, and knows only whole minutes.
     private func roundedAge(of cutoff: Int64) -> Int64 {
-        let age = service.wallClock() - min(max(cutoff, 0), Milliseconds.latest)
+        let age = core.wallClock() - min(max(cutoff, 0), Milliseconds.latest)
         return (age + Milliseconds.minute / 2) / Milliseconds.minute * Milliseconds.minute
     }
 
@@ -93,7 +94,7 @@ extension AuditService {
         let name = keeper.placement
         return KMSError(
             .invalidKeyState,
-            "the oldest audit file of node \(service.node) has records of placement \(name), which keeps them for "
+            "the oldest audit file of node \(core.node) has records of placement \(name), which keeps them for "
                 + "\(AuditRetention.text(keeper.minimum)) also at former holders: wait, or have `claviger audit prune "
                 + "\(name) --older-than \(AuditRetention.text(age))` approved first")
     }
@@ -144,13 +145,13 @@ extension AuditService {
     private func askApprovers(
         of runtime: PlacementRuntime, before cutoff: Int64, olderThan age: Int64, in context: RequestContext
     ) async throws(KMSError) {
-        try await service.audited(.pruneAudit, in: context) { [service] record in
-            _ = try await service.administered(runtime.name.rawValue, .pruneAudit, in: context, record: &record)
-            record.effect = "prune of records older than \(AuditRetention.text(age)), inside the minimum retention"
+        try await core.serve(.pruneAudit, in: context) { call in
+            _ = try await core.admitToPlacement(runtime.name.rawValue, call: &call)
+            call.record.effect = "prune of records older than \(AuditRetention.text(age)), inside the minimum retention"
             let key = Array("prune before \(cutoff)".utf8)
-            _ = try await service.propose(
-                .access(.releaseAudit(olderThan: age)), at: runtime,
-                idempotency: try service.idempotency(key, request: key), in: context, record: &record)
+            _ = try await core.proposer.propose(
+                .access(.releaseAudit(olderThan: age)), idempotency: try core.proposer.idempotency(key, request: key),
+                call: &call)
         }
     }
 }

@@ -1,6 +1,7 @@
 package import Audit
 package import KeyModel
 import KeyReplication
+package import ServiceCore
 import Synchronization
 
 /// Which records of a node's log a caller asks for.
@@ -40,68 +41,58 @@ extension AuditService {
     /// Every read is recorded, but for one that goes on where the caller's last one ended and finds nothing except
     /// records of reads and heads. Otherwise whoever follows the log would keep it growing.
     package func read(_ query: AuditQuery, in context: RequestContext) async throws(KMSError) -> AuditPage {
-        var record = service.record(.readAudit, in: context)
-        let result: Result<AuditPage, KMSError>
-        do throws(KMSError) {
-            let access = try authorize(query, in: context, record: &record)
+        let page = try await core.serve(.readAudit, in: context) { call in
+            let access = try await admit(query, call: &call)
             try query.filter.check()
-            let last = service.audit.statistics.sequence
+            let last = core.audit.statistics.sequence
             var page = try await archive.perform { try $0.page(for: query, last: last, visible: access.visible) }
             page.isPartial = access.isPartial
             // An export of a part says nothing about whether the placement's records are kept elsewhere.
             if !page.isPartial { exports.note(query, by: context.principal, hasRecords: !page.records.isEmpty) }
-            let isIdle = page.records.allSatisfy { [record.action, HeadStatement.action].contains($0.subject?.action) }
-            if isIdle, continuations.withLock({ $0.contains(query, of: context.principal) }) {
-                continuations.withLock { $0.note(page, for: query, of: context.principal) }
-                return page
-            }
-            record.effect = Self.effect(of: page, for: query)
-            record.bytesOut = UInt64(page.records.reduce(0) { $0 + $1.bytes.count })
-            result = .success(page)
-        } catch {
-            result = .failure(error)
+            let ownActions = [Action.readAudit.rawValue, HeadStatement.action]
+            let isIdle = page.records.allSatisfy { ownActions.contains($0.subject?.action ?? "") }
+            if isIdle, continuations.withLock({ $0.contains(query, of: context.principal) }) { call.omitRecord() }
+            call.record.effect = Self.effect(of: page, for: query)
+            call.record.bytesOut = UInt64(page.records.reduce(0) { $0 + $1.bytes.count })
+            return page
         }
-        service.close(&record, result.failure, in: context)
-        do throws(AuditError) {
-            _ = try await service.audit.append([record])
-        } catch {
-            throw KeyService.kmsError(error)
-        }
-        let page = try result.get()
         continuations.withLock { $0.note(page, for: query, of: context.principal) }
         return page
     }
 
     /// Returns which records the caller is shown, nil for all, and whether that is less than the query asks for.
-    private func authorize(
-        _ query: AuditQuery, in context: RequestContext, record: inout AuditRecord
-    ) throws(KMSError) -> (visible: AuditVisibility?, isPartial: Bool) {
+    private func admit(
+        _ query: AuditQuery, call: inout Call
+    ) async throws(KMSError) -> (visible: AuditVisibility?, isPartial: Bool) {
+        let context = call.context
         guard query.after >= 0, query.through >= 0 else {
             throw KMSError(.invalidRequest, "the numbers of records are not negative")
         }
         guard !query.placement.isEmpty else {
-            try authorizeInFederation(.readAudit, in: context, record: &record)
+            try await core.admitToFederation(call: &call)
             return (nil, false)
         }
         let name = try PlacementName(query.placement)
-        record.placement = name.rawValue
-        let runtime = try service.runtime(of: name)
+        let runtime = try await core.enter(.placement(name), call: &call)
         guard let placement = runtime.view.placement?.placement, runtime.view.damage == nil else {
-            throw KMSError(.stale, "node \(service.node) does not know the policies of placement \(name) now")
+            throw KMSError(.stale, "node \(core.node) does not know the policies of placement \(name) now")
         }
         let targets = Self.targets(tenants: query.filter.tenants, keys: query.filter.keyNames, at: runtime)
         for target in targets {
-            record.decision = .deny
-            try service.authorize(.readAudit, target, at: runtime, in: context, record: &record)
+            call.record.decision = .deny
+            try core.authorize(target, call: &call)
         }
         guard query.jurisdictions.allSatisfy(placement.allowedJurisdictions.contains) else {
-            (record.decision, record.effect) = (.deny, "to \(query.jurisdictions.joined(separator: ","))")
+            call.record.decision = .deny
+            call.record.effect = "to \(query.jurisdictions.joined(separator: ","))"
             let allowed = placement.allowedJurisdictions.joined(separator: ", ")
             throw KMSError(.sovereigntyViolation, "records of placement \(name) stay under \(allowed)")
         }
-        let visibility = service.visibility(.readAudit, at: runtime, in: context)
+        let visibility = core.access.visibility(of: runtime, by: .readAudit, to: context.principal)
         if visibility.isComplete { return (nil, false) }
-        let isPartial = targets.contains { service.isPartial(.readAudit, $0, at: runtime, in: context) }
+        let isPartial = targets.contains {
+            core.access.isPartial(.readAudit, on: $0, at: runtime, for: context.principal)
+        }
         return (AuditVisibility(visibility: visibility, view: runtime.view), isPartial)
     }
 
@@ -124,20 +115,21 @@ extension AuditService {
 }
 
 extension AuditArchive {
-    /// Bounds of a page: the rows that are looked at, and the bytes after which it ends.
-    private static let most = (rows: 2000, bytes: 512 * 1024)
+    /// The most rows that are looked at for a page.
+    private static let maximumRows = 2000
+    /// The bytes after which a page ends.
+    private static let pageBytes = 512 * 1024
 
     fileprivate func page(
         for query: AuditQuery, last: Int64, visible: AuditVisibility?
     ) throws(AuditError) -> AuditPage {
         let oldest = try oldest()
-        let (after, through) = (
-            max(query.after, oldest.start.sequence), query.through == 0 ? last : min(query.through, last)
-        )
+        let after = max(query.after, oldest.start.sequence)
+        let through = query.through == 0 ? last : min(query.through, last)
         var page = AuditPage(
             next: query.newestFirst ? after : max(after, through), log: oldest.log, first: oldest.start.sequence + 1,
             last: last)
-        let found = try rows(after: after, through: through, limit: Self.most.rows, newestFirst: query.newestFirst)
+        let found = try rows(after: after, through: through, limit: Self.maximumRows, newestFirst: query.newestFirst)
         var bytes = 0
         for (index, row) in found.enumerated() {
             // A damaged row goes out only where it is certain whose it is; a verifier misses it.
@@ -148,7 +140,7 @@ extension AuditArchive {
                 bytes += row.bytes.count
             }
             let isFull = query.limit > 0 && page.records.count == query.limit
-            guard isFull || bytes >= Self.most.bytes || index + 1 == Self.most.rows else { continue }
+            guard isFull || bytes >= Self.pageBytes || index + 1 == Self.maximumRows else { continue }
             page.next = query.newestFirst ? row.sequence - 1 : row.sequence
             page.hasMore = query.newestFirst ? page.next > after : page.next < through
             break
@@ -174,8 +166,11 @@ struct ReadContinuations {
 
     /// A hash with this process's own seed, so that long conditions are not kept.
     private func key(_ query: AuditQuery, _ principal: String) -> Int {
-        var (query, hasher) = (query, Hasher())
-        (query.after, query.through, query.limit) = (0, 0, 0)
+        var query = query
+        var hasher = Hasher()
+        query.after = 0
+        query.through = 0
+        query.limit = 0
         hasher.combine(query)
         hasher.combine(principal)
         return hasher.finalize()

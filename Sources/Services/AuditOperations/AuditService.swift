@@ -3,6 +3,7 @@ import Cluster
 package import KeyCrypto
 package import KeyModel
 import KeyReplication
+package import ServiceCore
 import Synchronization
 
 /// The use cases of a node's audit log: it is read, anchored in its placements, and pruned.
@@ -17,13 +18,15 @@ package final class AuditService: Sendable {
         package var retention: Int64?
 
         package init(headInterval: Duration, fileAge: Int64, retention: Int64?) {
-            (self.headInterval, self.fileAge, self.retention) = (headInterval, fileAge, retention)
+            self.headInterval = headInterval
+            self.fileAge = fileAge
+            self.retention = retention
         }
     }
 
     /// How far exporters have read.
     package let exports = ExportProgress()
-    let service: KeyService
+    let core: ServiceCore
     let archive: AuditArchive
     let continuations = Mutex(ReadContinuations())
     /// The placement that this node has left and that last kept a file from the schedule, with when it was asked.
@@ -32,22 +35,22 @@ package final class AuditService: Sendable {
     private let anchoring: Mutex<AuditAnchoring?>
     private let waitingSince = Mutex<Int64?>(nil)
 
-    package init(service: KeyService, directory: String, key: HybridSigningKey) {
-        self.service = service
+    package init(core: ServiceCore, directory: String, key: HybridSigningKey) {
+        self.core = core
         archive = AuditArchive(directory: directory)
-        anchoring = Mutex(AuditAnchoring(service: service, archive: archive, key: key))
+        anchoring = Mutex(AuditAnchoring(core: core, archive: archive, key: key))
     }
 
     /// How long the oldest record has waited that no head covers, as of the last try to anchor it.
     package var unanchoredMilliseconds: Int64 {
-        waitingSince.withLock { $0 }.map { max(0, service.wallClock() &- $0) } ?? 0
+        waitingSince.withLock { $0 }.map { max(0, core.wallClock() &- $0) } ?? 0
     }
 
     /// Anchors, closes and prunes until cancelled. What fails is observed, and tried again.
     package func run(_ schedule: Schedule, observe: @Sendable (KMSError) -> Void) async {
         while (try? await Task.sleep(for: schedule.headInterval)) != nil {
             do throws(KMSError) {
-                let open = try await closeFile(begunBefore: service.wallClock() - schedule.fileAge)
+                let open = try await closeFile(begunBefore: core.wallClock() - schedule.fileAge)
                 try await withAnchoring { anchoring throws(KMSError) in
                     try await anchoring.catchUp(until: .now + schedule.headInterval)
                     let lagging = anchoring.scan.lagging
@@ -71,15 +74,14 @@ package final class AuditService: Sendable {
     package func heads(
         of placement: String, fresh: Bool, in context: RequestContext
     ) async throws(KMSError) -> [(anchor: AuditAnchor, isHolder: Bool)] {
-        let request = AccessRequest(principal: context.principal, action: .readCluster, target: .cluster)
-        guard service.decide(request, by: service.directory.policies).isAllowed else {
+        guard core.access.allowsInFederation(.readCluster, to: context.principal) else {
             throw KMSError.denied(.readCluster, on: .cluster, to: context.principal)
         }
-        let runtime = try service.runtime(of: try PlacementName(placement))
+        let runtime = try core.runtime(of: try PlacementName(placement))
         if fresh {
-            try await service.audited(.readAudit, in: context) { record in
-                record.effect = "a fresh head"
-                _ = try await self.service.administered(placement, .readAudit, in: context, record: &record)
+            try await core.serve(.readAudit, in: context) { call in
+                call.record.effect = "a fresh head"
+                _ = try await core.admitToPlacement(placement, call: &call)
             }
             try await withAnchoring { anchoring throws(KMSError) in
                 try await anchoring.catchUp()
@@ -89,21 +91,13 @@ package final class AuditService: Sendable {
         return runtime.view.auditAnchors.map { ($0, runtime.view.holder($0.replica) != nil) }
     }
 
-    func authorizeInFederation(_ action: Action, in context: RequestContext, record: inout AuditRecord) throws(KMSError)
-    {
-        guard service.directory.state.cluster != nil else {
-            throw KMSError(.stale, "node \(service.node) has not joined the federation yet")
-        }
-        try service.authorize(action, .cluster, by: service.directory.policies, in: context, record: &record)
-    }
-
     /// Returns the number of the open file's first record.
     func closeFile(begunBefore cutoff: Int64) async throws(KMSError) -> Int64 {
         let (first, time) = try await archive.perform { archive in
             let first = try archive.firstOfOpenFile()
             return (first, try archive.row(first)?.record?.time)
         }
-        if let time, time / 1_000_000 < cutoff { service.audit.closeFile(beginningWith: first) }
+        if let time, time / 1_000_000 < cutoff { core.audit.closeFile(beginningWith: first) }
         return first
     }
 

@@ -1,6 +1,7 @@
 import Audit
 import KeyModel
 import KeyReplication
+import ServiceCore
 
 /// Which records of a placement a caller is shown who may not read all of them.
 struct AuditVisibility: Sendable {

@@ -1,3 +1,4 @@
+import ServiceCore
 import Synchronization
 
 /// How far exporters have come in this node's audit log, by the reads that it has answered since it started.

@@ -5,6 +5,7 @@ package import KeyModel
 import KeyReplication
 import Peering
 import Raft
+package import ServiceCore
 import Synchronization
 
 /// Scores the calls that this node has served, from their audit records, and flags principals for rate limits.
@@ -30,18 +31,18 @@ package final class AnomalyDetector: Sendable {
     }
 
     /// Records that wait; more are not scored, so that scoring never holds a call up.
-    private static let mostRecords = 32_768
+    private static let maximumRecords = 32_768
     private static let kinds = Dictionary(uniqueKeysWithValues: ActionGroup.use.actions.map { ($0.rawValue, $0.kind) })
 
-    private let service: KeyService
+    private let core: ServiceCore
     private let timing: AnomalyScorer.Timing
     private let observe: @Sendable (Event) -> Void
     private let watches = Mutex<[PlacementName: Watch]>([:])
     private let backlog = Mutex(Backlog())
     private let wakeUp = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
-    package init(service: KeyService, timing: AnomalyScorer.Timing, observe: @escaping @Sendable (Event) -> Void) {
-        self.service = service
+    package init(core: ServiceCore, timing: AnomalyScorer.Timing, observe: @escaping @Sendable (Event) -> Void) {
+        self.core = core
         self.timing = timing
         self.observe = observe
     }
@@ -56,14 +57,17 @@ package final class AnomalyDetector: Sendable {
 
     /// Works until cancelled. Without calls it does not wake.
     package func run() async {
-        service.audit.subscribe { [weak self] in self?.enqueue($0) }
+        core.audit.subscribe { [weak self] in self?.enqueue($0) }
         for await _ in wakeUp.stream {
             let batches = backlog.withLock { backlog in
-                defer { (backlog.batches, backlog.records) = ([], 0) }
+                defer {
+                    backlog.batches = []
+                    backlog.records = 0
+                }
                 return backlog.batches
             }
             for (name, uses) in uses(in: batches) {
-                guard let placement = try? PlacementName(name), let runtime = service.placements[placement] else {
+                guard let placement = try? PlacementName(name), let runtime = core.placements[placement] else {
                     continue
                 }
                 for event in score(uses, at: runtime) { act(on: event, at: runtime) }
@@ -76,7 +80,7 @@ package final class AnomalyDetector: Sendable {
     func noteServed(_ callers: [KeyUsage.Caller], in runtime: PlacementRuntime) {
         watch(runtime) { watch, now in
             for caller in callers {
-                watch.scorer.noteServed(caller.principal, here: caller.region == service.region.name, at: now)
+                watch.scorer.noteServed(caller.principal, here: caller.region == core.region.name, at: now)
             }
         }
     }
@@ -86,7 +90,7 @@ package final class AnomalyDetector: Sendable {
     /// All that the audit's commit thread does.
     private func enqueue(_ batch: [AuditRecord]) {
         let isFirst = backlog.withLock { backlog in
-            guard backlog.records < Self.mostRecords else {
+            guard backlog.records < Self.maximumRecords else {
                 backlog.skipped += UInt64(batch.count)
                 return false
             }
@@ -119,12 +123,14 @@ package final class AnomalyDetector: Sendable {
     }
 
     private func watch<Value: Sendable>(_ runtime: PlacementRuntime, _ body: (inout Watch, Int64) -> Value) -> Value {
-        let (view, own) = (runtime.view, service.cluster.replica.rawValue)
+        let view = runtime.view
+        let own = core.cluster.replica.rawValue
         let isHolderAway = view.holders.contains {
-            $0.replica != own && !service.cluster.network.isConnected(to: ReplicaID($0.replica))
+            $0.replica != own && !core.cluster.network.isConnected(to: ReplicaID($0.replica))
         }
         return watches.withLock { watches in
-            let (now, term) = (Self.now, runtime.status.term)
+            let now = Self.now
+            let term = runtime.status.term
             var watch =
                 watches.removeValue(forKey: runtime.name).flatMap { $0.group == runtime.group ? $0 : nil }
                 ?? Watch(group: runtime.group, term: term, scorer: AnomalyScorer(timing))
@@ -151,18 +157,20 @@ package final class AnomalyDetector: Sendable {
     private func act(on event: Event, at runtime: PlacementRuntime) {
         let verdict = event.verdict
         if let end = verdict.flaggedUntil {
-            runtime.limiter.withLock { $0.flag(event.principal, until: UInt64(end) * 1_000_000, now: monotonicNow()) }
+            runtime.flag(event.principal, until: UInt64(end) * 1_000_000)
         }
         guard verdict.beginsFlag || !verdict.raised.isEmpty else { return }
         observe(event)
         var record = AuditRecord(
-            time: service.wallClock() * 1_000_000, action: "anomaly", decision: .undecided, outcome: .done,
-            node: service.node, region: service.region.name)
-        (record.principal, record.placement, record.door) = (event.principal, runtime.name.rawValue, "node")
+            time: core.wallClock() * 1_000_000, action: "anomaly", decision: .undecided, outcome: .done,
+            node: core.node, region: core.region.name)
+        record.principal = event.principal
+        record.placement = runtime.name.rawValue
+        record.door = "node"
         record.effect = "\(verdict.flaggedUntil == nil ? "not flagged" : "flagged"), score \(verdict.score): "
         record.effect += verdict.signals.map(\.rawValue).joined(separator: ", ")
         // No reply waits for this record. A log that refuses it counts that, and raises its own alarm.
-        service.audit.append(batch: [record]) { _ in }
+        core.audit.append(batch: [record]) { _ in }
     }
 }
 

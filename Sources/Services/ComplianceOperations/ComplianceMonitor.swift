@@ -1,6 +1,7 @@
 package import Compliance
 package import KeyModel
 import KeyReplication
+package import ServiceCore
 import Synchronization
 
 /// Compares each placement of this node with what was declared, again and again.
@@ -13,19 +14,21 @@ package final class ComplianceMonitor: Sendable {
         package let examples: [String]
     }
 
-    /// Keys under one lock of the view, and such pages in one pass: a million keys take 200 passes or more.
-    private static let page = (keys: 250, count: 20)
+    /// The keys that are read under one lock of the view.
+    private static let keysInPage = 250
+    /// The most pages in one pass. A million keys take 200 passes or more.
+    private static let maximumPages = 20
     /// How long a pass reads keys, of all placements together. Those that got no turn come first in the next.
     private static let readingTime = Duration.milliseconds(30)
 
-    private let service: KeyService
+    private let core: ServiceCore
     private let anomalies: AnomalyDetector
     private let observe: @Sendable (Change) -> Void
     private let published = Mutex<[PlacementName: [Check: Int]]>([:])
 
     /// `anomalies` is told in which regions principals were served, since the usage rows are walked here anyway.
-    package init(service: KeyService, anomalies: AnomalyDetector, observe: @escaping @Sendable (Change) -> Void) {
-        self.service = service
+    package init(core: ServiceCore, anomalies: AnomalyDetector, observe: @escaping @Sendable (Change) -> Void) {
+        self.core = core
         self.anomalies = anomalies
         self.observe = observe
     }
@@ -52,7 +55,7 @@ package final class ComplianceMonitor: Sendable {
     }
 
     private func pass(_ watches: inout [PlacementName: Watch]) {
-        var present = service.placements.all.map { runtime in
+        var present = core.placements.all.map { runtime in
             if let watch = watches[runtime.name], watch.runtime === runtime { return watch }
             published.withLock { $0[runtime.name] = nil }
             return Watch(runtime: runtime)
@@ -72,7 +75,7 @@ package final class ComplianceMonitor: Sendable {
         guard let state = PlacementState(runtime.view), let age = runtime.age(now: monotonicNow()),
             age / 1_000_000 <= state.record.placement.maxStaleness
         else { return }
-        let now = service.wallClock()
+        let now = core.wallClock()
         if timeLeft > .zero {
             let start = ContinuousClock.now
             advance(&watch.walk, at: runtime, now: now, until: start + timeLeft)
@@ -114,8 +117,8 @@ package final class ComplianceMonitor: Sendable {
         _ walk: inout KeyWalk, at runtime: PlacementRuntime, now: Int64, until end: ContinuousClock.Instant
     ) {
         let view = runtime.view
-        for _ in 0..<Self.page.count {
-            let entries = view.keys(after: walk.cursor, limit: Self.page.keys)
+        for _ in 0..<Self.maximumPages {
+            let entries = view.keys(after: walk.cursor, limit: Self.keysInPage)
             var callers: [KeyUsage.Caller] = []
             for key in entries.lazy.map(\.key) {
                 let usage = view.usage(of: key.id)
@@ -127,7 +130,7 @@ package final class ComplianceMonitor: Sendable {
             }
             anomalies.noteServed(callers, in: runtime)
             walk.cursor = entries.last?.key.name
-            guard entries.count == Self.page.keys else {
+            guard entries.count == Self.keysInPage else {
                 walk = KeyWalk(complete: walk.partial)
                 return
             }
@@ -140,7 +143,11 @@ extension PlacementState {
     fileprivate init?(_ view: KeyView) {
         guard let record = view.placement, view.damage == nil else { return nil }
         self.init(record)
-        (holders, epochs, lifecycle) = (view.holders, view.openEpochs, view.lifecycle)
-        (backup, escrows, featureLevel) = (view.backupSettings, view.escrows, view.featureLevel)
+        holders = view.holders
+        epochs = view.openEpochs
+        lifecycle = view.lifecycle
+        backup = view.backupSettings
+        escrows = view.escrows
+        featureLevel = view.featureLevel
     }
 }

@@ -3,15 +3,19 @@ import Bytes
 package import Compliance
 package import KeyCrypto
 package import KeyModel
+package import KeyOperations
+package import ServiceCore
 
 /// Writes destruction receipts as documents, and signs them with the keys that sign reports.
 package struct ReceiptService: Sendable {
-    private let service: KeyService
+    private let core: ServiceCore
+    private let lifecycle: LifecycleService
     private let signingKey: HybridSigningKey
     private let clusterName: String
 
-    package init(service: KeyService, signingKey: HybridSigningKey, clusterName: String) {
-        self.service = service
+    package init(core: ServiceCore, lifecycle: LifecycleService, signingKey: HybridSigningKey, clusterName: String) {
+        self.core = core
+        self.lifecycle = lifecycle
         self.signingKey = signingKey
         self.clusterName = clusterName
     }
@@ -20,16 +24,16 @@ package struct ReceiptService: Sendable {
     package func document(
         for name: String, version: KeyVersionNumber?, as format: ReportFormat, in context: RequestContext
     ) async throws(KMSError) -> [UInt8] {
-        try await service.audited(.describeKey, in: context) { record in
-            let receipt = try await self.service.receipt(for: name, version: version, in: context, record: &record)
+        try await core.serve(.describeKey, in: context) { call in
+            let receipt = try await lifecycle.receipt(for: name, version: version, call: &call)
             let report = receipt.report(
-                cluster: Hexadecimal.encode(self.service.clusterID), clusterName: self.clusterName,
-                holder: self.service.node, requester: context.principal, now: self.service.wallClock())
+                cluster: Hexadecimal.encode(self.core.clusterID), clusterName: self.clusterName,
+                holder: self.core.node, requester: context.principal, now: self.core.wallClock())
             var bytes = try report.document(as: format)
             let digest = try ReportSignature.sign(&bytes, with: self.signingKey)
-            record.keyVersion = receipt.version.number.rawValue
-            record.effect = "signed receipt, SHA-256 \(Hexadecimal.encode(digest))"
-            record.bytesOut = UInt64(bytes.count)
+            call.record.keyVersion = receipt.version.number.rawValue
+            call.record.effect = "signed receipt, SHA-256 \(Hexadecimal.encode(digest))"
+            call.record.bytesOut = UInt64(bytes.count)
             return bytes
         }
     }

@@ -7,6 +7,7 @@ package import KeyCrypto
 package import KeyModel
 import KeyReplication
 import Raft
+package import ServiceCore
 import Synchronization
 import YAMLGuard
 
@@ -36,23 +37,23 @@ package final class ReportService: Sendable {
     }
 
     private static let pageSize = 512 * 1024
-    private static let mostJobs = 4
+    private static let maximumJobs = 4
     private static let patience = Duration.seconds(60)
 
-    private let service: KeyService
+    private let core: ServiceCore
     private let signingKey: HybridSigningKey
     private let clusterName: String
     private let jobs = Mutex<[[UInt8]: Job]>([:])
     /// One report at a time, and on no thread that serves calls: a large one takes seconds.
     private let queue = DispatchQueue(label: "claviger.reports", qos: .utility)
 
-    package init(service: KeyService, signingKey: HybridSigningKey, clusterName: String = "") {
-        self.service = service
+    package init(core: ServiceCore, signingKey: HybridSigningKey, clusterName: String = "") {
+        self.core = core
         self.signingKey = signingKey
         self.clusterName = clusterName
     }
 
-    package var node: String { service.node }
+    package var node: String { core.node }
 
     /// Begins a report on the state that a quorum confirms now, and returns its id. `policy` is the text of a file, or
     /// empty for the defaults.
@@ -60,13 +61,13 @@ package final class ReportService: Sendable {
         _ kind: Report.Kind, as format: ReportFormat, of placement: String, tenant: String, policy: String,
         in context: RequestContext
     ) async throws(KMSError) -> [UInt8] {
-        try await service.audited(.createReport, in: context) { record in
-            let runtime = try await self.service.confirmed(placement, in: context, record: &record)
+        try await core.serve(.createReport, in: context) { call in
+            let runtime = try await core.enterPlacement(placement, call: &call)
             let tenant = tenant.isEmpty ? nil : try TenantName(tenant)
             let target = AccessTarget(placement: runtime.name, tenant: tenant)
-            record.describe(target)
-            try self.service.authorize(.createReport, target, at: runtime, in: context, record: &record)
-            let visibility = self.service.visibility(.createReport, at: runtime, in: context)
+            call.record.describe(target)
+            try core.authorize(target, call: &call)
+            let visibility = core.access.visibility(of: runtime, by: .createReport, to: context.principal)
             // A right for some names or tags must not tell which tenants exist.
             if let tenant, visibility.shows(target), runtime.view.tenant(tenant) == nil {
                 throw KMSError(.keyNotFound, "placement \(runtime.name) has no tenant \(tenant)")
@@ -74,13 +75,14 @@ package final class ReportService: Sendable {
             let policy = try Self.policy(policy)
             let image = runtime.view.image()
             let source = try self.source(image, at: runtime, for: context.principal)
-            let id = try self.service.random(16)
+            let id = try core.randomBytes(16)
             try self.admit(id, Job(placement: runtime.name, principal: context.principal))
-            record.effect = "report \(Hexadecimal.encode(id)): \(kind.rawValue) at index \(source.logIndex)"
+            call.record.effect = "report \(Hexadecimal.encode(id)): \(kind.rawValue) at index \(source.logIndex)"
             self.queue.async {
                 self.make(id, as: format) {
                     var source = source
-                    (source.keys, source.usage) = (image.keys, image.usage)
+                    source.keys = image.keys
+                    source.usage = image.usage
                     if !visibility.isComplete { source.restrict(to: visibility, in: runtime.view) }
                     return source.report(kind, against: policy, tenant: tenant)
                 }
@@ -93,19 +95,20 @@ package final class ReportService: Sendable {
     package func read(
         _ id: [UInt8], of placement: String, from offset: UInt64, in context: RequestContext
     ) async throws(KMSError) -> ReportPage? {
-        try await service.audited(.createReport, in: context) { record in
-            let runtime = try await self.service.administered(placement, .createReport, in: context, record: &record)
+        try await core.serve(.createReport, in: context) { call in
+            let runtime = try await core.admitToPlacement(placement, call: &call)
             let end = ContinuousClock.now + min(.seconds(1), context.remaining / 2)
             while .now < end, try self.result(of: id, runtime.name, context.principal) == nil {
                 try await Task.sleep(for: .milliseconds(20))
             }
             let signed = try self.result(of: id, runtime.name, context.principal)
-            record.effect = "report \(Hexadecimal.encode(id)): "
-            record.effect += signed.map { "from byte \(offset), SHA-256 \(Hexadecimal.encode($0.digest))" } ?? "waiting"
+            call.record.effect = "report \(Hexadecimal.encode(id)): "
+            call.record.effect +=
+                signed.map { "from byte \(offset), SHA-256 \(Hexadecimal.encode($0.digest))" } ?? "waiting"
             guard let signed else { return nil }
             guard offset < signed.bytes.count else { throw KMSError(.invalidRequest, "the report ends before that") }
             let bytes = signed.bytes[Int(offset)...].prefix(Self.pageSize)
-            record.bytesOut = UInt64(bytes.count)
+            call.record.bytesOut = UInt64(bytes.count)
             if bytes.endIndex == signed.bytes.count { self.jobs.withLock { $0[id]?.isRead = true } }
             return ReportPage(bytes: bytes, size: signed.bytes.count, findingCount: signed.findingCount)
         }
@@ -115,10 +118,10 @@ package final class ReportService: Sendable {
     package func publicKeys(
         of placement: String, in context: RequestContext
     ) async throws(KMSError) -> (keys: [HolderKeys.Entry], missing: [String]) {
-        try await service.audited(.createReport, in: context) { record in
-            let view = try await self.service.administered(placement, .createReport, in: context, record: &record).view
-            record.effect = "public keys"
-            let own = self.service.cluster.replica.rawValue
+        try await core.serve(.createReport, in: context) { call in
+            let view = try await core.admitToPlacement(placement, call: &call).view
+            call.record.effect = "public keys"
+            let own = self.core.cluster.replica.rawValue
             let anchors = view.auditAnchors
             // A former holder's anchor stays, and its key must not verify the reports that it goes on to sign.
             let others = anchors.filter { $0.replica != own }.compactMap { anchor in
@@ -158,16 +161,24 @@ package final class ReportService: Sendable {
             throw KMSError(.noLeader, "placement \(runtime.name) is being set up")
         }
         var state = PlacementState(record)
-        (state.holders, state.epochs, state.lifecycle) = (image.holders, image.epochs.filter(\.isOpen), image.lifecycle)
-        (state.backup, state.escrows) = (image.backupSettings, image.escrows)
+        state.holders = image.holders
+        state.epochs = image.epochs.filter(\.isOpen)
+        state.lifecycle = image.lifecycle
+        state.backup = image.backupSettings
+        state.escrows = image.escrows
         state.featureLevel = runtime.view.featureLevel
-        var source = ReportSource(state, now: service.wallClock())
-        (source.tenants, source.policies) = (image.tenants, image.policies.policies)
-        (source.grants, source.limits) = (image.grants, image.limits.all)
-        (source.approvers, source.operators) = (image.approvers, service.directory.state.cluster?.operators ?? [])
-        (source.cluster, source.logIndex) = (Hexadecimal.encode(service.clusterID), image.position.index.rawValue)
-        (source.holder, source.requester) = (service.node, principal)
-        source.grantStatus = { [now = source.now, policies = image.policies, revoked = service.revocations] in
+        var source = ReportSource(state, now: core.wallClock())
+        source.tenants = image.tenants
+        source.policies = image.policies.policies
+        source.grants = image.grants
+        source.limits = image.limits.all
+        source.approvers = image.approvers
+        source.operators = core.directory.state.cluster?.operators ?? []
+        source.cluster = Hexadecimal.encode(core.clusterID)
+        source.logIndex = image.position.index.rawValue
+        source.holder = core.node
+        source.requester = principal
+        source.grantStatus = { [now = source.now, policies = image.policies, revoked = core.access.revocations] in
             $0.status(on: $1, at: now, policies: policies, revocations: revoked)
         }
         source.clusterName = clusterName
@@ -178,9 +189,9 @@ package final class ReportService: Sendable {
     private func admit(_ id: [UInt8], _ job: Job) throws(KMSError) {
         try jobs.withLock { jobs throws(KMSError) in
             let present = jobs.filter { $0.value.placement == job.placement }
-            if present.count >= Self.mostJobs {
+            if present.count >= Self.maximumJobs {
                 guard let read = present.filter(\.value.isRead).min(by: { $0.value.lastAsked < $1.value.lastAsked })
-                else { throw KMSError(.overloaded, "\(Self.mostJobs) reports of this placement are under way") }
+                else { throw KMSError(.overloaded, "\(Self.maximumJobs) reports of this placement are under way") }
                 jobs[read.key] = nil
             }
             jobs[id] = job
@@ -194,7 +205,7 @@ package final class ReportService: Sendable {
             var bytes = try report.document(as: format)
             let digest = try ReportSignature.sign(&bytes, with: signingKey)
             return Signed(bytes: bytes, digest: digest, findingCount: report.findingCount)
-        }.mapError { KMSError($0) }
+        }.mapError { KMSError(fromCrypto: $0) }
         jobs.withLock { $0[id]?.result = result }
     }
 

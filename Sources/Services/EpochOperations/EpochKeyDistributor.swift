@@ -5,6 +5,7 @@ package import KeyModel
 import KeyReplication
 package import Peering
 import Raft
+package import ServiceCore
 import Synchronization
 
 extension PeerService {
@@ -20,16 +21,16 @@ extension PeerService {
 /// and wraps its first byte only after a majority of them in two failure domains has returned durable receipts. A
 /// holder that lacks a key fetches it from another. The key itself is never in the log.
 package final class EpochKeyDistributor: Sendable {
-    private let service: KeyService
+    private let core: ServiceCore
     private let keys: NodeKeys
     private let network: any PeerNetwork
     private let observe: @Sendable (any Error, PlacementName) -> Void
 
     package init(
-        service: KeyService, keys: NodeKeys, network: any PeerNetwork,
+        core: ServiceCore, keys: NodeKeys, network: any PeerNetwork,
         observe: @escaping @Sendable (any Error, PlacementName) -> Void
     ) {
-        self.service = service
+        self.core = core
         self.keys = keys
         self.network = network
         self.observe = observe
@@ -45,23 +46,23 @@ package final class EpochKeyDistributor: Sendable {
 
     /// Works for all placements of this node until cancelled.
     package func run() async {
-        await service.controlEach(pause: .milliseconds(250)) { [self] runtime, _ in
+        await core.controlEach(pause: .milliseconds(250)) { [self] runtime, _ in
             { await self.maintain(runtime) }
         }
     }
 
     /// The placements with keys under an epoch key that this node lacks.
     package var sealedPlacements: [PlacementName] {
-        service.placements.all.filter { runtime in
+        core.placements.all.filter { runtime in
             runtime.view.openEpochs.contains { $0.tenantKeys > 0 && key(of: $0.number, in: runtime.name) == nil }
         }.map(\.name)
     }
 
-    private var own: UInt64 { service.cluster.replica.rawValue }
+    private var own: UInt64 { core.cluster.replica.rawValue }
 
     /// The key of an epoch; nil while this node does not have it.
     private func key(of epoch: EpochNumber, in placement: PlacementName) -> SharedSecret? {
-        service.materials.epochs.get(placement: placement.rawValue, epoch: epoch.rawValue)
+        core.materials.epochs.get(placement: placement.rawValue, epoch: epoch.rawValue)
     }
 
     /// Stores the key that the log announces, unless the epoch is over: nothing may follow its wipe.
@@ -69,8 +70,9 @@ package final class EpochKeyDistributor: Sendable {
     private func store(_ secret: borrowing SecretBytes, as number: EpochNumber, at runtime: PlacementRuntime) throws
         -> KeyCrypto.EpochReceipt
     {
-        let (store, name) = (service.materials.epochs, runtime.name.rawValue)
-        let value = try service.materials.hierarchy.checkValue(of: secret, placement: name, epoch: number.rawValue)
+        let store = core.materials.epochs
+        let name = runtime.name.rawValue
+        let value = try core.materials.hierarchy.checkValue(of: secret, placement: name, epoch: number.rawValue)
         return try runtime.whileHeld {
             guard let epoch = runtime.view.epoch(number), epoch.isNeeded else {
                 throw KMSError(.invalidKeyState, "epoch \(number) is not needed")
@@ -87,17 +89,17 @@ package final class EpochKeyDistributor: Sendable {
     }
 
     private func stored(at runtime: PlacementRuntime) -> [(epoch: EpochNumber, checkValue: [UInt8])] {
-        service.materials.epochs.list(of: runtime.name.rawValue)
+        core.materials.epochs.list(of: runtime.name.rawValue)
             .map { (EpochNumber($0.id.epoch), $0.checkValue) }
     }
 
     /// Tries each step that is due once.
     private func maintain(_ runtime: PlacementRuntime) async -> NextPass {
         // Without an epoch key no client can make a key in a placement that a restore has yet to close.
-        guard !service.founding.withLock({ $0.contains(runtime.group) }) else { return .soon }
+        guard !core.founding.contains(runtime.group) else { return .soon }
         do {
             try runtime.whileHeld {
-                try service.materials.epochs.reclaim {
+                try core.materials.epochs.reclaim {
                     $0.id.placement == runtime.name.rawValue
                         && $0.checkValue == runtime.view.epoch(EpochNumber($0.id.epoch))?.keyCheckValue
                 }
@@ -111,7 +113,7 @@ package final class EpochKeyDistributor: Sendable {
         while !Task.isCancelled, tried.count < 128, let stored = try? runtime.whileHeld({ stored(at: runtime) }) {
             let due = EpochStep.due(
                 in: runtime.view, replica: own, isLeader: runtime.status.isLeader, stored: stored,
-                now: service.wallClock())
+                now: core.wallClock())
             guard let step = due.first(where: { !tried.contains($0) }) else {
                 return tried.isEmpty ? nextTurnover(at: runtime) : .soon
             }
@@ -132,39 +134,42 @@ package final class EpochKeyDistributor: Sendable {
         guard runtime.status.isLeader, let since = view.epochStatus.current.flatMap(view.epoch)?.activatedAt else {
             return .settled
         }
-        let left = view.lifecycle.settings.epochPeriod &- (service.wallClock() &- since)
+        let left = view.lifecycle.settings.epochPeriod &- (core.wallClock() &- since)
         return left > 0 ? .after(.milliseconds(left)) : .settled
     }
 
     private func take(_ step: EpochStep, at runtime: PlacementRuntime) async throws {
         switch step {
         case .wipe(let number):
-            try service.materials.wipe(runtime.name, epoch: number)
-            try await service.auditedByItself(.manageEpochs, at: runtime) { $0.effect = "epoch key \(number) wiped" }
+            try core.materials.wipe(runtime.name, epoch: number)
+            try await core.serveOwnStep(.manageEpochs, at: runtime) { call in
+                call.record.effect = "epoch key \(number) wiped"
+            }
         case .fetch(let number): await fetch(number, at: runtime)
         case .begin(let number):
             // A leader that cannot store its keys would announce one epoch after the other.
-            try service.materials.epochs.probe()
-            let hierarchy = service.materials.hierarchy
+            try core.materials.epochs.probe()
+            let hierarchy = core.materials.hierarchy
             let secret = try hierarchy.generateKey()
             let value = try hierarchy.checkValue(of: secret, placement: runtime.name.rawValue, epoch: number.rawValue)
-            try await service.maintain(runtime, by: .beginEpoch(number, keyCheckValue: value))
+            try await core.proposer.proposeOnce(.beginEpoch(number, keyCheckValue: value), at: runtime)
             try store(secret, as: number, at: runtime)
         case .deliver(let number, let holder):
             guard let epoch = runtime.view.epoch(number) else { return }
             let digest = try receipt(epoch, of: holder.replica, at: runtime)
             if holder.replica != own, (try? await deliver(epoch, to: holder, at: runtime)) != digest { return }
-            try await service.maintain(runtime, by: .recordReceipt(number, replica: holder.replica, digest: digest))
+            try await core.proposer.proposeOnce(
+                .recordReceipt(number, replica: holder.replica, digest: digest), at: runtime)
         case .propose(let body):
-            if case .maintenance(.confirmRewrap) = body { try await service.materials.checkTenantKeys(at: runtime) }
-            try await service.maintain(runtime, by: body)
+            if case .maintenance(.confirmRewrap) = body { try await core.materials.checkTenantKeys(at: runtime) }
+            try await core.proposer.proposeOnce(body, at: runtime)
         }
     }
 
     private func receipt(_ epoch: Epoch, of replica: UInt64, at runtime: PlacementRuntime) throws(KMSError) -> [UInt8] {
         do {
             return try EpochReceipt.digest(
-                cluster: service.clusterID, placement: runtime.name.rawValue, epoch: epoch.number.rawValue,
+                cluster: core.clusterID, placement: runtime.name.rawValue, epoch: epoch.number.rawValue,
                 replica: replica, checkValue: epoch.keyCheckValue)
         } catch {
             throw KMSError(.internalError, "a receipt could not be made", cause: error)
@@ -184,21 +189,21 @@ package final class EpochKeyDistributor: Sendable {
     }
 
     private func check(region: String, mayHold runtime: PlacementRuntime) throws(KMSError) {
-        let state = service.directory.state
-        guard SovereigntyLocks.send.permits(region: region, of: runtime, in: state),
-            SovereigntyLocks.wrap.permits(region: region, of: runtime, in: state)
+        let state = core.directory.state
+        guard core.locks.permit(region: region, toHold: runtime, by: .send, in: state),
+            core.locks.permit(region: region, toHold: runtime, by: .wrap, in: state)
         else { throw KMSError(.sovereigntyViolation, "region \(region) is outside placement \(runtime.name)") }
     }
 
     private func delivery(_ epoch: EpochNumber, of name: PlacementName, from sender: UInt64, to holder: Holder)
         -> EpochDelivery
     {
-        let state = service.directory.state
+        let state = core.directory.state
         let identity = { (replica: UInt64) in
             state.node(replica: replica).map { Array("\($0.region)/\($0.name)".utf8) } ?? []
         }
         return EpochDelivery(
-            cluster: service.clusterID, placement: name.rawValue, epoch: epoch.rawValue, sender: sender,
+            cluster: core.clusterID, placement: name.rawValue, epoch: epoch.rawValue, sender: sender,
             receiver: holder.replica, receiverPublicKey: holder.sealingKey, senderCertificate: identity(sender),
             receiverCertificate: identity(holder.replica))
     }
@@ -219,10 +224,10 @@ package final class EpochKeyDistributor: Sendable {
         let number = EpochNumber(UInt32(truncatingIfNeeded: try reader.number()))
         let message = try reader.field(limit: 8192)
         try reader.finish()
-        guard let runtime = service.placements[name] else {
+        guard let runtime = core.placements[name] else {
             throw KMSError(.sovereigntyViolation, "this node does not hold placement \(name)")
         }
-        guard SovereigntyLocks.receive.permits(region: service.region.name, of: runtime, in: service.directory.state)
+        guard core.locks.permit(region: core.region.name, toHold: runtime, by: .receive, in: core.directory.state)
         else {
             throw KMSError(.sovereigntyViolation, "this node's region is outside placement \(name)")
         }
@@ -240,7 +245,7 @@ package final class EpochKeyDistributor: Sendable {
         let name = try PlacementName(try reader.text(limit: 64))
         let number = EpochNumber(UInt32(truncatingIfNeeded: try reader.number()))
         try reader.finish()
-        guard let runtime = service.placements[name] else {
+        guard let runtime = core.placements[name] else {
             throw KMSError(.sovereigntyViolation, "this node does not hold placement \(name)")
         }
         let holder = try check(peer, mayHold: runtime)

@@ -1,6 +1,7 @@
 import Audit
 package import KeyModel
 import KeyReplication
+package import ServiceCore
 
 /// Where the epochs of a placement stand.
 package struct TurnoverStatus: Sendable {
@@ -31,13 +32,18 @@ package struct TurnoverStatus: Sendable {
     }
 }
 
-extension KeyService {
+/// Shows and configures the turnover of a placement's epochs.
+package struct TurnoverService: Sendable {
+    let core: ServiceCore
+
+    package init(core: ServiceCore) { self.core = core }
+
     /// As a quorum confirms it.
     package func turnoverStatus(of placement: String, in context: RequestContext) async throws(KMSError)
         -> TurnoverStatus
     {
-        try await audited(.describeEpochs, in: context) { record in
-            TurnoverStatus(try await self.administered(placement, .describeEpochs, in: context, record: &record).view)
+        try await core.serve(.describeEpochs, in: context) { call in
+            TurnoverStatus(try await core.admitToPlacement(placement, call: &call).view)
         }
     }
 
@@ -46,7 +52,7 @@ extension KeyService {
         of placement: String, tenantKeys: Bool, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> TurnoverStatus {
         let effect = tenantKeys ? "turnover of epoch and tenant keys" : "turnover of the epoch"
-        return try await manageEpochs(of: placement, effect, idempotencyKey, context) { _ in
+        return try await manageEpochs(of: placement, effect: effect, idempotencyKey: idempotencyKey, in: context) { _ in
             .requestTurnover(tenantKeys: tenantKeys)
         }
     }
@@ -61,7 +67,8 @@ extension KeyService {
             auditRetention.map { "audit retention \($0) ms" },
         ]
         return try await manageEpochs(
-            of: placement, effect.compactMap { $0 }.joined(separator: ", "), idempotencyKey, context
+            of: placement, effect: effect.compactMap { $0 }.joined(separator: ", "), idempotencyKey: idempotencyKey,
+            in: context
         ) { view in
             // An older program could not read the entry, and would halt.
             if auditRetention != nil {
@@ -77,7 +84,8 @@ extension KeyService {
         of node: String, incarnation: UInt32, in placement: String, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> TurnoverStatus {
         let effect = "disk \(incarnation) of node \(node) attested as destroyed"
-        return try await manageEpochs(of: placement, effect, idempotencyKey, context) { view in
+        return try await manageEpochs(of: placement, effect: effect, idempotencyKey: idempotencyKey, in: context) {
+            view in
             let wipe = view.lifecycle.formerHolders.map(\.wipe).last {
                 $0.node == node && $0.incarnation == incarnation
             }
@@ -90,14 +98,14 @@ extension KeyService {
     }
 
     private func manageEpochs(
-        of placement: String, _ effect: String, _ idempotencyKey: [UInt8], _ context: RequestContext,
+        of placement: String, effect: String, idempotencyKey: [UInt8], in context: RequestContext,
         command: (KeyView) throws -> LifecycleCommand
     ) async throws(KMSError) -> TurnoverStatus {
-        try await audited(.manageEpochs, in: context) { record in
-            let runtime = try await self.administered(placement, .manageEpochs, in: context, record: &record)
-            record.effect = effect
-            _ = try await self.change(
-                .lifecycle(try command(runtime.view)), at: runtime, idempotencyKey, context, &record)
+        try await core.serve(.manageEpochs, in: context) { call in
+            let runtime = try await core.admitToPlacement(placement, call: &call)
+            call.record.effect = effect
+            try await core.proposer.propose(
+                .lifecycle(command(runtime.view)), idempotencyKey: idempotencyKey, call: &call)
             return TurnoverStatus(runtime.view)
         }
     }

@@ -2,6 +2,7 @@ import Audit
 import Cluster
 package import KeyModel
 import Raft
+package import ServiceCore
 
 extension FederationService {
     /// Readmits a node: fences the old incarnation and puts the next one into every group of the old. It comes with
@@ -9,9 +10,9 @@ extension FederationService {
     package func rejoin(
         _ name: String, keepingStores: Bool = false, in context: RequestContext
     ) async throws(KMSError) -> String {
-        try await service.audited(.manageNodes, in: context) { record in
-            try self.authorize(.manageNodes, in: context, record: &record)
-            _ = try? await self.service.cluster.barrier(DirectoryController.group, timeout: .seconds(2))
+        try await core.serve(.manageNodes, in: context) { call in
+            try await core.admitToFederation(call: &call)
+            _ = try? await self.core.cluster.barrier(GroupID.directory, timeout: .seconds(2))
             let present = try self.known(name)
             guard !self.isReachable(present) else {
                 throw KMSError(
@@ -23,14 +24,14 @@ extension FederationService {
             let store = keepingStores ? try self.fencedStore(of: present) : nil
             let node = try await self.renew(present, with: store, in: context)
             let disk = keepingStores ? "its stores" : "an empty disk"
-            record.effect = "node \(name) may come back with \(disk) as incarnation \(node.incarnation)"
-            return record.effect
+            call.record.effect = "node \(name) may come back with \(disk) as incarnation \(node.incarnation)"
+            return call.record.effect
         }
     }
 
     /// Fences the present incarnation of a node, and puts the next one into its groups. `store` is the id of a store
     /// that it keeps.
-    func renew(
+    package func renew(
         _ present: DirectoryNode, with store: [UInt8]? = nil, in context: RequestContext
     ) async throws(KMSError) -> DirectoryNode {
         let node = try await nextIncarnation(of: present, with: store, in: context)
@@ -49,10 +50,10 @@ extension FederationService {
             throw KMSError(
                 .invalidKeyState, "node \(node.name) is not fenced: start it, and it goes on with its stores")
         }
-        guard let store = service.cluster.peerDisks.formerStores(of: node).last else {
+        guard let store = core.cluster.peerDisks.formerStores(of: node).last else {
             throw KMSError(
                 .invalidKeyState,
-                "node \(service.node) has never met the disk of \(node.name): ask an older node "
+                "node \(core.node) has never met the disk of \(node.name): ask an older node "
                     + "with --endpoint and --only"
             )
         }
@@ -65,14 +66,14 @@ extension FederationService {
         of present: DirectoryNode, with store: [UInt8]?, in context: RequestContext
     ) async throws(KMSError) -> DirectoryNode {
         let isOffered = present.incarnation > 1 && !present.hasJoined
-        let isSameOffer = store.map { $0 == present.storeID } ?? !service.isReturningWithStores(present)
+        let isSameOffer = store.map { $0 == present.storeID } ?? !core.cluster.isReturningWithStores(present)
         if isOffered, isSameOffer { return present }
         guard present.incarnation < .max else {
             throw KMSError(.quotaExceeded, "node \(present.name) was replaced too often")
         }
         var node = present
         node.incarnation += 1
-        node.storeID = try service.randomBytes(16)
+        node.storeID = try core.randomBytes(16)
         if let store { node.storeID = store }
         node.sealingKey = []
         _ = try await controller.propose(.renewNode(node), principal: context.principal, deadline: context.deadline)
@@ -80,10 +81,10 @@ extension FederationService {
     }
 }
 
-extension KeyService {
+extension ClusterNode {
     /// Whether a fenced node may come back with the disk that it had, and has not registered yet.
-    func isReturningWithStores(_ node: DirectoryNode) -> Bool {
-        !node.hasJoined && node.incarnation > 1 && cluster.peerDisks.formerStores(of: node).contains(node.storeID)
+    package func isReturningWithStores(_ node: DirectoryNode) -> Bool {
+        !node.hasJoined && node.incarnation > 1 && peerDisks.formerStores(of: node).contains(node.storeID)
     }
 }
 

@@ -2,13 +2,14 @@ import Audit
 import Cluster
 package import KeyModel
 import Raft
+package import ServiceCore
 
 /// Whom a revocation would hit, as the connections of this node show.
 package struct RevocationReach: Sendable {
-    let isCaller: Bool
+    package let isCaller: Bool
     let isAuthority: Bool
     /// The names of the nodes that have a key or a SPIFFE id.
-    let nodes: @Sendable (String) -> [String]
+    package let nodes: @Sendable (String) -> [String]
 
     package init(isCaller: Bool, isAuthority: Bool, nodes: @escaping @Sendable (String) -> [String]) {
         self.isCaller = isCaller
@@ -32,7 +33,7 @@ package typealias RevocationReachOf = @Sendable (String) -> RevocationReach
 extension FederationService {
     /// The list as a quorum confirms it.
     package func revocations(in context: RequestContext) async throws(KMSError) -> [Revocation] {
-        try requireDirectory()
+        try core.requireDirectory()
         try authorizeRead(in: context)
         return try await confirmedRevocations(in: context)
     }
@@ -41,8 +42,8 @@ extension FederationService {
     package func revoke(
         _ subject: String, reason: String, reach: RevocationReach, in context: RequestContext
     ) async throws(KMSError) -> Bool {
-        try await service.audited(.manageNodes, in: context) { record in
-            let list = try await self.prepare("revoke", subject, reason: reason, in: context, record: &record)
+        try await core.serve(.manageNodes, in: context) { call in
+            let list = try await self.prepare("revoke", subject, reason: reason, call: &call)
             try reach.requireRevocable()
             if list.contains(subject) { return false }
             if !reach.nodes(subject).isEmpty {
@@ -59,9 +60,9 @@ extension FederationService {
     package func rehearseRevocations(
         of subjects: [String], reach: @escaping RevocationReachOf, in context: RequestContext
     ) async throws(KMSError) {
-        try await service.audited(.manageNodes, in: context) { record in
-            try self.authorize(.manageNodes, in: context, record: &record)
-            record.effect = "rehearsal"
+        try await core.serve(.manageNodes, in: context) { call in
+            try await core.admitToFederation(call: &call)
+            call.record.effect = "rehearsal"
             _ = try await self.confirmedRevocations(in: context)
             guard let cluster = self.directory.cluster else { throw KMSError(Refusal(.federationNotStarted)) }
             try FeatureLevel.require(FeatureLevel.reconfiguration, inForce: cluster.featureLevel)
@@ -81,8 +82,8 @@ extension FederationService {
 
     /// Takes a key or a name off the list. Returns whether it was there.
     package func unrevoke(_ subject: String, in context: RequestContext) async throws(KMSError) -> Bool {
-        try await service.audited(.manageNodes, in: context) { record in
-            guard try await self.prepare("unrevoke", subject, in: context, record: &record).contains(subject) else {
+        try await core.serve(.manageNodes, in: context) { call in
+            guard try await self.prepare("unrevoke", subject, call: &call).contains(subject) else {
                 return false
             }
             _ = try await self.controller.propose(
@@ -93,14 +94,14 @@ extension FederationService {
 
     /// The subjects on the list, for a caller who may change it.
     private func prepare(
-        _ verb: String, _ subject: String, reason: String = "", in context: RequestContext, record: inout AuditRecord
+        _ verb: String, _ subject: String, reason: String = "", call: inout Call
     ) async throws(KMSError) -> [String] {
-        try authorize(.manageNodes, in: context, record: &record)
+        try await core.admitToFederation(call: &call)
         try Revocation.check(subject: subject, reason: reason)
         // A redo reads these two words, so the reason stands apart.
-        record.effect = "\(verb) \(subject)"
-        if !reason.isEmpty { record.details = [AuditDetail("reason", text: reason)] }
-        let list = try await confirmedRevocations(in: context)
+        call.record.effect = "\(verb) \(subject)"
+        if !reason.isEmpty { call.record.details = [AuditDetail("reason", text: reason)] }
+        let list = try await confirmedRevocations(in: call.context)
         // An older program would halt at the command.
         try FeatureLevel.require(FeatureLevel.reconfiguration, inForce: directory.cluster?.featureLevel ?? 0)
         return list.map(\.subject)
@@ -108,16 +109,16 @@ extension FederationService {
 
     private func confirmedRevocations(in context: RequestContext) async throws(KMSError) -> [Revocation] {
         do throws(ClusterError) {
-            _ = try await service.cluster.barrier(
-                DirectoryController.group, timeout: min(.seconds(2), context.remaining))
+            _ = try await core.cluster.barrier(
+                GroupID.directory, timeout: min(.seconds(2), context.remaining))
         } catch {
-            throw KeyService.kmsError(error, wasProposed: false)
+            throw KMSError(error, wasProposed: false)
         }
         return directory.cluster?.revocations ?? []
     }
 
     /// A directory without a quorum could never take the entry off again.
-    func requireQuorum(without refused: [String]) async throws(KMSError) {
+    package func requireQuorum(without refused: [String]) async throws(KMSError) {
         let voters = await members().voters
         let left = voters.compactMap { directory.node($0) }.filter { isReachable($0) && !refused.contains($0.name) }
         guard left.count > voters.count / 2 else {

@@ -2,6 +2,7 @@ import Audit
 import Cluster
 package import KeyModel
 import Raft
+package import ServiceCore
 
 /// What an upgrade found and did.
 package struct ClusterUpgrade: Sendable {
@@ -14,13 +15,13 @@ extension FederationService {
     /// Switches on what the programs of all nodes know. Refused while one does not know more than is in force, or does
     /// not answer.
     package func upgrade(isRehearsal: Bool, in context: RequestContext) async throws(KMSError) -> ClusterUpgrade {
-        try await service.audited(.manageNodes, in: context) { record in
-            try self.authorize(.manageNodes, in: context, record: &record)
-            _ = try? await self.service.cluster.barrier(DirectoryController.group, timeout: .seconds(2))
+        try await core.serve(.manageNodes, in: context) { call in
+            try await core.admitToFederation(call: &call)
+            _ = try? await self.core.cluster.barrier(GroupID.directory, timeout: .seconds(2))
             let former = self.directory.cluster?.featureLevel ?? FeatureLevel.first
             let survey = await self.surveyPrograms()
             let found = ClusterUpgrade(formerLevel: former, level: max(former, survey.commonLevel), survey: survey)
-            record.effect = isRehearsal ? "rehearsal" : "feature level \(former) to \(found.level)"
+            call.record.effect = isRehearsal ? "rehearsal" : "feature level \(former) to \(found.level)"
             guard !isRehearsal else { return found }
             try Self.check(survey, above: former)
             if found.level > former { try await self.raise(to: found.level, in: context) }
@@ -49,13 +50,14 @@ extension FederationService {
         return await members().numbers.allSatisfy { state.node($0) != nil }
     }
 
-    func members() async -> TopologySteps.Members {
-        let status = await service.cluster.statuses().first { $0.group == DirectoryController.group }
+    /// The members of the directory's group, as this node's replica has them.
+    package func members() async -> TopologySteps.Members {
+        let status = await core.cluster.statuses().first { $0.group == GroupID.directory }
         return TopologySteps.Members(of: status?.membership ?? Membership())
     }
 
     private func surveyPrograms() async -> ProgramSurvey {
-        await ProgramSurvey.take(of: directory.nodes, own: service.cluster.replica.rawValue, on: network)
+        await ProgramSurvey.take(of: directory.nodes, own: core.cluster.replica.rawValue, on: network)
     }
 
     private func raise(to level: UInt32, in context: RequestContext) async throws(KMSError) {

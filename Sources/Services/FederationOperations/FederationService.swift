@@ -5,11 +5,12 @@ package import KeyModel
 import KeyReplication
 package import Peering
 import Raft
+package import ServiceCore
 
 /// The use cases of the cluster itself: what it is, what it should be, who leads, who leaves and who comes back.
 package final class FederationService: Sendable {
-    package let service: KeyService
-    let controller: DirectoryController
+    package let core: ServiceCore
+    package let controller: DirectoryController
     let network: any PeerNetwork
     private let hints: LeaderHints
     private let startDrain: @Sendable () -> Void
@@ -17,10 +18,10 @@ package final class FederationService: Sendable {
     package let isolation: NodeIsolation
 
     package init(
-        service: KeyService, controller: DirectoryController, network: any PeerNetwork, hints: LeaderHints,
+        core: ServiceCore, controller: DirectoryController, network: any PeerNetwork, hints: LeaderHints,
         startDrain: @escaping @Sendable () -> Void, isolation: NodeIsolation
     ) {
-        self.service = service
+        self.core = core
         self.controller = controller
         self.network = network
         self.hints = hints
@@ -29,14 +30,14 @@ package final class FederationService: Sendable {
         ProgramSurvey.serve(on: network)
     }
 
-    package var directory: DirectoryState { service.directory.state }
+    package var directory: DirectoryState { core.directory.state }
 
     /// Why this node is fenced; nil while it is in service.
-    package var fence: String? { service.cluster.fence }
+    package var fence: String? { core.cluster.fence }
 
     /// Whether a node is this one or connected to it.
     package func isReachable(_ node: DirectoryNode) -> Bool {
-        node.name == service.node || network.isConnected(to: ReplicaID(node.replica))
+        node.name == core.node || network.isConnected(to: ReplicaID(node.replica))
     }
 
     // MARK: What is
@@ -44,10 +45,10 @@ package final class FederationService: Sendable {
     /// The groups that this node holds, as they are now.
     package func groups() async -> [GroupCondition] {
         let state = directory
-        return await service.cluster.statuses().map { status in
+        return await core.cluster.statuses().map { status in
             let placement =
                 state.group(status.group.rawValue)?.placement.rawValue
-                ?? (status.group == DirectoryController.group ? "" : "?")
+                ?? (status.group == GroupID.directory ? "" : "?")
             let matches = status.matches
             let replicas = (status.membership.voters + status.membership.learners).map { replica in
                 GroupCondition.Member(
@@ -55,7 +56,7 @@ package final class FederationService: Sendable {
                     isVoter: status.membership.voters.contains(replica),
                     match: matches.first { $0.replica == replica }?.match.rawValue ?? 0)
             }
-            let freshness = service.cluster.freshness(of: status.group)
+            let freshness = core.cluster.freshness(of: status.group)
             // A fenced replica's last word on its leader may be of an abandoned history.
             let hasLeader = status.leader != .none && !status.isFenced
             return GroupCondition(
@@ -71,7 +72,7 @@ package final class FederationService: Sendable {
 
     private func featureLevel(of group: UInt64, in state: DirectoryState) -> UInt32 {
         guard let name = state.group(group)?.placement else { return state.cluster?.featureLevel ?? 0 }
-        return service.placements[name]?.view.featureLevel ?? 0
+        return core.placements[name]?.view.featureLevel ?? 0
     }
 
     /// The leader of a group that this node does not hold, as its holders say; empty when nobody has said.
@@ -94,10 +95,20 @@ package final class FederationService: Sendable {
         return former + wanted.filter { group.isSettled || voters.contains($0) && !former.contains($0) }
     }
 
+    /// The incarnation of this node's disk.
+    package var incarnation: UInt16 { core.cluster.replica.incarnation }
+
+    /// How many restores a replica's history has. Nil for the directory, and if the rows have moved on since.
+    package func generation(of group: GroupCondition) -> UInt64? {
+        guard let name = try? PlacementName(group.placement), let view = core.placements[name]?.view else { return nil }
+        let generation = view.placement?.generation
+        return view.position.index.rawValue <= group.applied ? generation : nil
+    }
+
     /// Epoch keys in this node's own store, by placement.
     package func heldEpochs() -> [(placement: String, epochs: [UInt32])] {
         var result: [(placement: String, epochs: [UInt32])] = []
-        for listing in service.materials.epochs.list() {
+        for listing in core.materials.epochs.list() {
             if let place = result.firstIndex(where: { $0.placement == listing.id.placement }) {
                 result[place].epochs.append(listing.id.epoch)
             } else {
@@ -105,13 +116,6 @@ package final class FederationService: Sendable {
             }
         }
         return result
-    }
-
-    /// A node that has not joined yet, or was turned away, sends callers to the others.
-    package func requireDirectory() throws(KMSError) {
-        guard directory.cluster != nil else {
-            throw KMSError(.stale, "node \(service.node) has not joined the federation yet")
-        }
     }
 
     /// Every client needs the cluster's id, regions, nodes and placements: whoever has a certificate may read them.
@@ -127,10 +131,7 @@ package final class FederationService: Sendable {
 
     /// Whether no policy of the directory keeps the caller from what nodes and groups are doing.
     package func mayReadCluster(_ context: RequestContext) -> Bool {
-        service.decide(
-            AccessRequest(principal: context.principal, action: .readCluster, target: .cluster),
-            by: service.directory.policies
-        ).isAllowed
+        core.access.allowsInFederation(.readCluster, to: context.principal)
     }
 
     // MARK: Leading, leaving, coming back
@@ -139,43 +140,43 @@ package final class FederationService: Sendable {
     package func transferLeadership(of group: UInt64, to node: String, in context: RequestContext)
         async throws(KMSError)
     {
-        try await service.audited(.transferLeadership, in: context) { record in
-            try self.authorize(.transferLeadership, in: context, record: &record)
+        try await core.serve(.transferLeadership, in: context) { call in
+            try await core.admitToFederation(call: &call)
             let target = try node.isEmpty ? nil : self.known(node).replica
-            record.effect = "group \(group) to \(node.isEmpty ? "any other voter" : "node \(node)")"
+            call.record.effect = "group \(group) to \(node.isEmpty ? "any other voter" : "node \(node)")"
             do throws(ClusterError) {
-                try await self.service.cluster.transferLeadership(of: GroupID(group), to: target.map { ReplicaID($0) })
+                try await self.core.cluster.transferLeadership(of: GroupID(group), to: target.map { ReplicaID($0) })
             } catch {
-                throw KeyService.kmsError(error, wasProposed: false)
+                throw KMSError(error, wasProposed: false)
             }
         }
     }
 
     /// Hands this node's leaderships over and lets it finish; only the node itself can be asked.
     package func drain(_ node: String, in context: RequestContext) async throws(KMSError) {
-        try await service.audited(.manageNodes, in: context) { record in
-            try self.authorize(.manageNodes, in: context, record: &record)
+        try await core.serve(.manageNodes, in: context) { call in
+            try await core.admitToFederation(call: &call)
             try self.requireSelf(node)
-            record.effect = "node \(node) drains"
+            call.record.effect = "node \(node) drains"
             self.startDrain()
         }
     }
 
     private func requireSelf(_ node: String) throws(KMSError) {
-        guard node == service.node else {
-            throw KMSError(.invalidRequest, "ask node \(node) itself; this is \(service.node)")
+        guard node == core.node else {
+            throw KMSError(.invalidRequest, "ask node \(node) itself; this is \(core.node)")
         }
     }
 
     /// Takes this node out of service for so many seconds, 0: back into it; only the node itself can be asked.
     package func isolate(_ node: String, seconds: UInt32, in context: RequestContext) async throws(KMSError) {
-        try await service.audited(.manageNodes, in: context) { record in
-            try self.authorize(.manageNodes, in: context, record: &record)
+        try await core.serve(.manageNodes, in: context) { call in
+            try await core.admitToFederation(call: &call)
             try self.requireSelf(node)
             guard seconds <= NodeIsolation.longestSeconds else {
                 throw KMSError(.invalidRequest, "a node is isolated for at most \(NodeIsolation.longestSeconds) s")
             }
-            record.effect = seconds == 0 ? "back in service" : "out of service for \(seconds) s"
+            call.record.effect = seconds == 0 ? "back in service" : "out of service for \(seconds) s"
             if seconds == 0 {
                 self.isolation.end()
             } else {
@@ -189,10 +190,6 @@ package final class FederationService: Sendable {
         return node
     }
 
-    func authorize(_ action: Action, in context: RequestContext, record: inout AuditRecord) throws(KMSError) {
-        try requireDirectory()
-        try service.authorize(action, .cluster, by: service.directory.policies, in: context, record: &record)
-    }
 }
 
 /// One group as a node sees it.

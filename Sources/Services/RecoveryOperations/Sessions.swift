@@ -1,4 +1,5 @@
 import KeyModel
+import ServiceCore
 import Synchronization
 
 /// Work that spans several calls of one caller to one node. It is in memory only: who finds it gone begins again.
@@ -10,7 +11,7 @@ final class Sessions<Value: Sendable>: Sendable {
     }
 
     /// Each may hold a copy of a placement.
-    private static var most: Int { 4 }
+    private static var maximumCount: Int { 4 }
     private static var idleLimit: Duration { .seconds(300) }
 
     private let entries = Mutex<[[UInt8]: Entry]>([:])
@@ -18,7 +19,7 @@ final class Sessions<Value: Sendable>: Sendable {
     /// Where there are too many the one that has waited longest ends: its caller has most likely gone.
     func open(_ value: Value, as id: [UInt8], for context: RequestContext) {
         entries.withLock { entries in
-            if entries.count >= Self.most, let oldest = entries.min(by: { $0.value.usedAt < $1.value.usedAt }) {
+            if entries.count >= Self.maximumCount, let oldest = entries.min(by: { $0.value.usedAt < $1.value.usedAt }) {
                 entries[oldest.key] = nil
             }
             entries[id] = Entry(principal: context.principal, value: value)

@@ -1,5 +1,5 @@
+import AccessOperations
 import Files
-import NodeEndpoints
 import TestSupport
 import Testing
 import Topology

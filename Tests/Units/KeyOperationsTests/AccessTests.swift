@@ -1,11 +1,13 @@
+import AccessOperations
 import Audit
 import Cluster
+import FederationOperations
 import Foundation
 import Identity
 import KeyModel
-import KeyOperations
 import KeyReplication
 import Raft
+import ServiceCore
 import TestSupport
 import Testing
 
@@ -28,7 +30,7 @@ extension Operations {
         ) async throws {
             let statement = PolicyStatement(
                 id: "s", effect: effect, principals: [try PrincipalPattern(parsing: principal)], actions: actions)
-            _ = try await node.keys.putPolicy(
+            _ = try await node.policies.putPolicy(
                 Policy(name: effect.rawValue, statements: [statement]), placement: placement, idempotencyKey: [],
                 in: node.context(Federation.operatorID))
         }
@@ -38,7 +40,7 @@ extension Operations {
                 try await upgrade(federation)
                 let leader = try #require(federation.leader)
                 let (approver, leadersKey) = (ApproverKey(), ApproverKey())
-                _ = try await leader.keys.setApprovers(
+                _ = try await leader.approvals.setApprovers(
                     [Approver(principal: "spiffe://claviger.local/bob", publicKey: approver.publicKey)], required: 1,
                     placement: "eu", idempotencyKey: [], in: leader.context(Federation.operatorID))
                 let views = try federation.holders.map { try #require($0.runtime).view }
@@ -103,20 +105,20 @@ extension Operations {
                         principal: till, actions: [.encrypt],
                         context: purpose.map { [ContextEntry(key: "purpose", value: $0)] } ?? [],
                         isContextExact: isExact, expiresAt: now + 600_000)
-                    let grant = try await node.keys.createGrant(asked, on: key, idempotencyKey: [], in: admin()).value
+                    let grant = try await node.grants.createGrant(asked, on: key, idempotencyKey: [], in: admin()).value
                     #expect(await encrypt() == (isCovered ? nil : .permissionDenied))
                     #expect(try node.records().contains { $0.rules == [grant.rule] } == isCovered)
-                    _ = try await node.keys.revokeGrant(grant.id, on: key, idempotencyKey: [], in: admin())
+                    _ = try await node.grants.revokeGrant(grant.id, on: key, idempotencyKey: [], in: admin())
                     #expect(await encrypt() == .permissionDenied)
                 }
                 let asked = Grant(principal: till, actions: [.encrypt, .generateDataKey], expiresAt: now + 600_000)
-                let grant = try await node.keys.createGrant(asked, on: key, idempotencyKey: [], in: admin()).value
+                let grant = try await node.grants.createGrant(asked, on: key, idempotencyKey: [], in: admin()).value
                 let request = AccessRequest(principal: till, action: .encrypt, target: .cluster)
                 let ends = [-1, 0].map { grant.mismatch(with: request, at: grant.expiresAt + $0, policies: .init([])) }
                 #expect(ends == [nil, "end date"])
                 _ = try await federation.makeKey("eu/acme/other")
                 let verdict = {
-                    try await node.keys.explain($0, $1, key: $2, entries: [], in: admin()).decision.verdict
+                    try await node.policies.explain($0, $1, key: $2, entries: [], in: admin()).decision.verdict
                 }
                 #expect(try await verdict(till, .generateDataKey, key) == .allowed)
                 #expect(try await verdict(till, .decrypt, key) == .notAllowed)
@@ -134,7 +136,7 @@ extension Operations {
                 let node = federation.nodes[0]
                 let grant = { (action: Action, issuer: String) in
                     await refusal {
-                        try await node.keys.createGrant(
+                        try await node.grants.createGrant(
                             Grant(principal: till, actions: [action], expiresAt: now + 600_000),
                             on: Federation.keyName, idempotencyKey: [], in: node.context(issuer))
                     }?.code
@@ -150,7 +152,7 @@ extension Operations {
                 try await federation.allow([.action(.createGrant)])
                 #expect(await refusal { try await node.encrypt([1], as: till) }?.code == .permissionDenied)
                 try await put(.forbid, [.action(.putPolicy)], for: till, at: node)
-                let told = try await node.keys.explain(
+                let told = try await node.policies.explain(
                     till, .createGrant, key: Federation.keyName, entries: [], in: node.context(Federation.operatorID))
                 #expect(told.decision.verdict == .forbidden)
             }
@@ -172,7 +174,7 @@ extension Operations {
                         #expect(error?.code == .invalidKeyState)
                     }
                     let error = await refusal {
-                        try await node.keys.setLimit(
+                        try await node.limits.setLimit(
                             RateLimit(scope: .key, subject: "", rate: 1, burst: 1), placement: "eu", idempotencyKey: [],
                             in: node.context(Federation.operatorID))
                     }

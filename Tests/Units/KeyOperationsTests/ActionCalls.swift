@@ -1,10 +1,17 @@
+import AccessOperations
 import Audit
+import AuditOperations
 import Backup
 import Compliance
+import ComplianceOperations
+import EpochOperations
+import FederationOperations
 import KeyCrypto
 import KeyModel
 import KeyOperations
 import KeyReplication
+import RecoveryOperations
+import ServiceCore
 import Topology
 
 /// The real calls of every action, made at one node. Most are built to fail after their authorization, so that they
@@ -68,14 +75,14 @@ struct ActionCalls: Sendable {
     init(_ node: FederationNode) throws {
         self.node = node
         let key = try HybridSigningKey(seed: SecretBytes(count: 32) { $0.copyBytes(from: repeatElement(1, count: 32)) })
-        audit = AuditService(service: node.keys, directory: node.auditDirectory, key: key)
-        reports = ReportService(service: node.keys, signingKey: key)
+        audit = AuditService(core: node.core, directory: node.auditDirectory, key: key)
+        reports = ReportService(core: node.core, signingKey: key)
         federation = FederationService(
-            service: node.keys, controller: node.directoryController, network: node.network,
-            hints: LeaderHints(service: node.keys, network: node.network), startDrain: {},
+            core: node.core, controller: node.directoryController, network: node.network,
+            hints: LeaderHints(core: node.core, network: node.network), startDrain: {},
             isolation: NodeIsolation(handOver: { true }, takeUp: {}))
         backups = BackupService(
-            service: node.keys, federation: FederationBackup(federation: federation, file: try Self.topology()))
+            core: node.core, federation: FederationBackup(federation: federation, file: try Self.topology()))
         let seal = try DevFileSeal(path: node.secrets + "/dev-seal.key", isProduction: false)
         restores = RestoreService(federation: federation, keys: try NodeKeys(directory: node.secrets, seal: seal))
         recovery = RecoveryService(federation: federation)
@@ -181,7 +188,7 @@ struct ActionCalls: Sendable {
             return [Row(level: .key, bringsTags: true, call: call)]
         case .importKey:
             let call = Self.done {
-                try await keys.importKey(
+                try await node.imports.importKey(
                     $0.key + "-new", as: KeySpecification(.aes256), tags: $0.tags, wrapped: [],
                     under: KeyReference("us/a/b"), expiresAt: nil, idempotencyKey: [], in: $1)
             }
@@ -189,17 +196,21 @@ struct ActionCalls: Sendable {
         case .describeKey:
             return [
                 Row(level: .key, call: Self.done { try await keys.describeKey($0.key, confirmed: false, in: $1) }),
-                Row(level: .tenant, call: Self.done { try await keys.rotation(of: $0.name(at: .tenant), in: $1) }),
+                Row(
+                    level: .tenant,
+                    call: Self.done { try await node.lifecycle.rotation(of: $0.name(at: .tenant), in: $1) }),
             ]
         case .generateRandom:
             return [Level.placement, .tenant, .key].map { level in
-                let call = Self.done { try await keys.generateRandom(length: 1, scope: $0.name(at: level), in: $1) }
+                let call = Self.done {
+                    try await node.crypto.generateRandom(length: 1, scope: $0.name(at: level), in: $1)
+                }
                 return Row(level: level, call: call)
             }
         default:
             return [Level.tenant, .key].map { level in
                 let call = Self.done {
-                    try await keys.setRotation(nil, of: $0.name(at: level), idempotencyKey: [], in: $1)
+                    try await node.lifecycle.setRotation(nil, of: $0.name(at: level), idempotencyKey: [], in: $1)
                 }
                 return Row(level: level, parts: .covered, call: call)
             }
@@ -213,8 +224,9 @@ struct ActionCalls: Sendable {
             case .listKeys:
                 return try await keys.listKeys(prefix: "eu/\(tenant)", after: nil, limit: 9, in: context).keys
                     .map(\.name.description)
-            case .listGrants: return try await keys.grants(on: "eu/\(tenant)", in: context).entries.map { "\($0.key)" }
-            case .listLimits: return try await keys.limits(of: "eu", in: context).limits.map(\.subject)
+            case .listGrants:
+                return try await node.grants.grants(on: "eu/\(tenant)", in: context).entries.map { "\($0.key)" }
+            case .listLimits: return try await node.limits.limits(of: "eu", in: context).limits.map(\.subject)
             case .readAudit: return try await search(tenant: tenant, in: context).map(\.resource)
             default: return try await report(.keys, tenant: tenant, in: context).split(separator: "\"").map(String.init)
             }
@@ -227,7 +239,7 @@ struct ActionCalls: Sendable {
             rows.append(Row(level: .tenant, parts: .filtered, call: Self.done { try await list($0.tenant, $1) }))
         }
         if action == .listGrants {
-            rows.append(Row(level: .key, call: Self.done { try await keys.grants(on: $0.key, in: $1) }))
+            rows.append(Row(level: .key, call: Self.done { try await node.grants.grants(on: $0.key, in: $1) }))
         }
         if action == .readAudit { rows.append(Row(level: .federation, call: whole(action, of: ""))) }
         return rows
@@ -252,9 +264,9 @@ struct ActionCalls: Sendable {
         case (.setLimit, _):
             let name = level == .key ? subject.key : level == .tenant ? subject.tenant : ""
             let limit = RateLimit(scope: level == .key ? .key : .tenant, subject: name, rate: 0, burst: 0)
-            return try await keys.setLimit(limit, placement: "eu", idempotencyKey: [], in: context)
+            return try await node.limits.setLimit(limit, placement: "eu", idempotencyKey: [], in: context)
         case (.explainPolicy, _):
-            return try await keys.explain(
+            return try await node.policies.explain(
                 Federation.workload, .readAudit, key: subject.name(at: level), entries: [], in: context)
         case (_, .placement):
             return try await restores.begin(manifest, shares: [[0]], options: Self.rehearsal, in: context)
@@ -276,35 +288,38 @@ struct ActionCalls: Sendable {
         switch action {
         case .encrypt: return try await node.encrypt([1], under: key.name, as: context.principal)
         case .decrypt: return try await node.decrypt(subject.ciphertext, as: context.principal)
-        case .sign: return try await keys.sign(signed, key: key, in: context)
-        case .verify: return try await keys.verify(signature: [], of: signed, key: key, in: context)
-        case .generateMac: return try await keys.mac([1], key: key, in: context)
-        case .verifyMac: return try await keys.verify(mac: [], of: [1], key: key, in: context)
-        case .deriveSharedSecret: return try await keys.agree(with: [], key: key, in: context)
-        case .encapsulate: return try await keys.encapsulate(key, in: context)
-        case .decapsulate: return try await keys.decapsulate([], key: key, in: context)
-        case .getPublicKey: return try await keys.publicKey(key, in: context)
+        case .sign: return try await node.crypto.sign(signed, key: key, in: context)
+        case .verify: return try await node.crypto.verify(signature: [], of: signed, key: key, in: context)
+        case .generateMac: return try await node.crypto.mac([1], key: key, in: context)
+        case .verifyMac: return try await node.crypto.verify(mac: [], of: [1], key: key, in: context)
+        case .deriveSharedSecret: return try await node.crypto.agree(with: [], key: key, in: context)
+        case .encapsulate: return try await node.crypto.encapsulate(key, in: context)
+        case .decapsulate: return try await node.crypto.decapsulate([], key: key, in: context)
+        case .getPublicKey: return try await node.crypto.publicKey(key, in: context)
         case .generateDataKey, .generateDataKeyWithoutPlaintext:
-            return try await keys.dataKey(length: 32, withPlaintext: action == .generateDataKey, key: key, in: context)
+            return try await node.crypto.dataKey(
+                length: 32, withPlaintext: action == .generateDataKey, key: key, in: context)
         case .generateDataKeyPair, .generateDataKeyPairWithoutPlaintext:
             let withPlaintext = action == .generateDataKeyPair
-            return try await keys.dataKeyPair(.ed25519, withPlaintext: withPlaintext, key: key, in: context)
-        case .reEncryptFrom: return try await keys.reEncrypt(opened, from: "", to: .init(Self.sharedKey), in: context)
+            return try await node.crypto.dataKeyPair(.ed25519, withPlaintext: withPlaintext, key: key, in: context)
+        case .reEncryptFrom:
+            return try await node.crypto.reEncrypt(opened, from: "", to: .init(Self.sharedKey), in: context)
         case .reEncryptTo:
-            return try await keys.reEncrypt(.init(ciphertext: [], context: []), from: "", to: key, in: context)
-        case .asymmetricEncrypt: return try await keys.asymmetricEncrypt([1], hash: "", key: key, in: context)
-        case .asymmetricDecrypt: return try await keys.asymmetricDecrypt([1], hash: "", key: key, in: context)
-        default: return try await keys.exportKey(key, to: [], idempotencyKey: [], in: context)
+            return try await node.crypto.reEncrypt(.init(ciphertext: [], context: []), from: "", to: key, in: context)
+        case .asymmetricEncrypt: return try await node.crypto.asymmetricEncrypt([1], hash: "", key: key, in: context)
+        case .asymmetricDecrypt: return try await node.crypto.asymmetricDecrypt([1], hash: "", key: key, in: context)
+        default: return try await node.exports.exportKey(key, to: [], idempotencyKey: [], in: context)
         }
     }
 
     private func manage(_ action: Action, _ key: String, in context: RequestContext) async throws -> Any {
         func change(_ change: LifecycleCommand.StateChange) async throws -> Any {
-            try await keys.changeState(
+            try await node.lifecycle.changeState(
                 of: key, version: nil, change, expected: Self.stale, idempotencyKey: [], in: context)
         }
         switch action {
-        case .rotateKey: return try await keys.rotateKey(key, expected: Self.stale, idempotencyKey: [], in: context)
+        case .rotateKey:
+            return try await node.rotations.rotateKey(key, expected: Self.stale, idempotencyKey: [], in: context)
         case .disableKey, .enableKey:
             return try await node.setEnabled(action == .enableKey, key: key, expected: Self.stale, in: context)
         case .tagKey: return try await keys.setTags([], key: key, expected: Self.stale, idempotencyKey: [], in: context)
@@ -314,12 +329,12 @@ struct ActionCalls: Sendable {
         case .cancelDestruction: return try await change(.cancelDestruction)
         case .destroyKey: return try await change(.destroy(evenIfUsed: true))
         case .setKeyFloor:
-            return try await keys.setFloor(.first, of: key, isDryRun: true, idempotencyKey: [], in: context)
-        case .getKeyUsage: return try await keys.usage(of: key, in: context)
+            return try await node.lifecycle.setFloor(.first, of: key, isDryRun: true, idempotencyKey: [], in: context)
+        case .getKeyUsage: return try await node.lifecycle.usage(of: key, in: context)
         case .createGrant:
             let ended = Grant(principal: Federation.workload, actions: [.encrypt], expiresAt: 1)
-            return try await keys.createGrant(ended, on: key, idempotencyKey: [], in: context)
-        default: return try await keys.revokeGrant("?", on: key, idempotencyKey: [], in: context)
+            return try await node.grants.createGrant(ended, on: key, idempotencyKey: [], in: context)
+        default: return try await node.grants.revokeGrant("?", on: key, idempotencyKey: [], in: context)
         }
     }
 
@@ -327,8 +342,8 @@ struct ActionCalls: Sendable {
         switch action {
         case .putPolicy:
             let empty = Policy(name: "empty", statements: [])
-            return try await keys.putPolicy(empty, placement: name, idempotencyKey: [], in: context)
-        case .getPolicy: return try await keys.policies(of: name, in: context)
+            return try await node.policies.putPolicy(empty, placement: name, idempotencyKey: [], in: context)
+        case .getPolicy: return try await node.policies.policies(of: name, in: context)
         case .recoverPlacement: return try await recovery.recover(RecoveryRequest(placement: name), in: context)
         case .pruneAudit: return try await audit.prune(before: 0, in: context)
         case .readAudit:
@@ -336,17 +351,18 @@ struct ActionCalls: Sendable {
             query.through = 1
             return try await audit.read(query, in: context)
         case .manageEpochs:
-            return try await keys.attestWipe(of: "none", incarnation: 1, in: name, idempotencyKey: [], in: context)
-        case .describeEpochs: return try await keys.turnoverStatus(of: name, in: context)
-        case .setApprovers: return try await keys.adoptRule(of: name, idempotencyKey: [], in: context)
+            return try await node.turnover.attestWipe(
+                of: "none", incarnation: 1, in: name, idempotencyKey: [], in: context)
+        case .describeEpochs: return try await node.turnover.turnoverStatus(of: name, in: context)
+        case .setApprovers: return try await node.approvals.adoptRule(of: name, idempotencyKey: [], in: context)
         case .approve:
             let vote = ApprovalVote(publicKey: [], approves: true, signature: [])
-            return try await keys.vote(vote, on: [], placement: name, idempotencyKey: [], in: context)
-        case .listApprovals: return try await keys.approvals(of: name, in: context)
+            return try await node.approvals.vote(vote, on: [], placement: name, idempotencyKey: [], in: context)
+        case .listApprovals: return try await node.approvals.approvals(of: name, in: context)
         case .manageBackups:
-            return try await keys.setCustodians([], required: 9, of: name, idempotencyKey: [], in: context)
+            return try await node.custodians.setCustodians([], required: 9, of: name, idempotencyKey: [], in: context)
         case .createBackup: return try await backups.begin(name, to: "", shares: "", manifestFormat: 1, in: context)
-        case .describeBackups: return try await keys.backupStatus(of: name, in: context)
+        case .describeBackups: return try await node.custodians.backupStatus(of: name, in: context)
         case .applyTopology: return try await federation.apply(topology: "", isRehearsal: true, in: context)
         case .readCluster: return try await federation.revocations(in: context)
         case .manageNodes: return try await federation.drain("none", in: context)

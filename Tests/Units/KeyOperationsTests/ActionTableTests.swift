@@ -1,8 +1,11 @@
+import AccessOperations
 import Audit
+import FederationOperations
 import Foundation
 import KeyModel
 import KeyOperations
 import KeyReplication
+import ServiceCore
 import TestSupport
 import Testing
 
@@ -96,7 +99,7 @@ extension Operations {
                 let parts = [principal, action.rawValue, "policy explain"]
                 #expect(isCalled || parts.allSatisfy(error.message.contains), "\(error)")
             }
-            let told = try await node.keys.explain(
+            let told = try await node.policies.explain(
                 principal, action, key: name, entries: entries, tags: row.bringsTags ? subject.tags : [],
                 in: node.context(Federation.operatorID))
             let decides = selector.decides(row, effect, isBank: subject.tenant == "bank")
@@ -151,7 +154,7 @@ extension Operations {
         private static func put(_ statements: [PolicyStatement], in placement: String, at node: FederationNode)
             async throws
         {
-            _ = try await node.keys.putPolicy(
+            _ = try await node.policies.putPolicy(
                 Policy(name: "cells", statements: statements), placement: placement, idempotencyKey: [],
                 in: node.context(Federation.operatorID))
         }
@@ -174,9 +177,9 @@ extension Operations {
                 let admin = node.context(Federation.operatorID)
                 let end = Int64(Date().timeIntervalSince1970 * 1000) + 3_600_000
                 let grant = Grant(principal: Federation.workload, actions: [.encrypt], expiresAt: end)
-                _ = try await node.keys.createGrant(grant, on: key, idempotencyKey: [], in: admin)
+                _ = try await node.grants.createGrant(grant, on: key, idempotencyKey: [], in: admin)
                 let limit = RateLimit(scope: .key, subject: key, rate: 1_000_000, burst: 1_000_000)
-                _ = try await node.keys.setLimit(limit, placement: "eu", idempotencyKey: [], in: admin)
+                _ = try await node.limits.setLimit(limit, placement: "eu", idempotencyKey: [], in: admin)
                 let ciphertext = try await node.encrypt([1], under: key).ciphertext
                 subjects.append(ActionCalls.Subject(tenant: tenant, key: key, tags: tags, ciphertext: ciphertext))
             }

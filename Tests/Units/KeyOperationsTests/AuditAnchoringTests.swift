@@ -1,13 +1,17 @@
+import AccessOperations
 import Audit
+import AuditOperations
 import Cluster
 import Compliance
+import ComplianceOperations
+import FederationOperations
 import Identity
 import KeyCrypto
 import KeyModel
-import KeyOperations
 import KeyReplication
 import Raft
 import SQLite
+import ServiceCore
 import Synchronization
 import TestSupport
 import Testing
@@ -22,7 +26,7 @@ private struct Anchoring {
         let seed = UInt8(node.replica.node)
         self.node = node
         key = try HybridSigningKey(seed: SecretBytes(count: 32) { $0.copyBytes(from: repeatElement(seed, count: 32)) })
-        service = AuditService(service: node.keys, directory: node.auditDirectory, key: key)
+        service = AuditService(core: node.core, directory: node.auditDirectory, key: key)
     }
 
     var archive: AuditArchive { AuditArchive(directory: node.auditDirectory) }
@@ -114,7 +118,7 @@ extension Operations {
             try await upgraded { federation in
                 let holders = try federation.holders.map(Anchoring.init)
                 for holder in holders { try await holder.head() }
-                let reports = ReportService(service: holders[0].node.keys, signingKey: holders[0].key)
+                let reports = ReportService(core: holders[0].node.core, signingKey: holders[0].key)
                 func nodes() async throws -> [String] {
                     try await reports.publicKeys(of: "eu", in: holders[0].context).keys.map(\.node).sorted()
                 }
@@ -147,7 +151,7 @@ extension Operations {
             try await upgraded { federation in
                 let holder = try Anchoring(federation.nodes[0])
                 let approver = Approver(principal: "spiffe://claviger.local/bob", publicKey: ApproverKey().publicKey)
-                _ = try await holder.node.keys.setApprovers(
+                _ = try await holder.node.approvals.setApprovers(
                     [approver], required: 1, placement: "eu", idempotencyKey: [], in: holder.context)
                 // A call's record closes the file, and gives it today's date.
                 holder.node.audit.closeFile(beginningWith: 1)

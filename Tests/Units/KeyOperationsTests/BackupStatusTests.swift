@@ -1,5 +1,5 @@
 import KeyModel
-import KeyOperations
+import RecoveryOperations
 import Testing
 
 @Suite("Which shares a placement needs")

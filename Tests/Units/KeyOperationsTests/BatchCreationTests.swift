@@ -1,7 +1,9 @@
 import Audit
+import FederationOperations
 import KeyModel
 import KeyOperations
 import KeyReplication
+import ServiceCore
 import TestSupport
 import Testing
 

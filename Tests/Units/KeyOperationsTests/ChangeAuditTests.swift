@@ -1,9 +1,10 @@
 import Audit
 import Cluster
+import FederationOperations
 import KeyModel
-import KeyOperations
 import KeyReplication
 import Raft
+import ServiceCore
 import TestSupport
 import Testing
 

@@ -1,4 +1,6 @@
 import Compliance
+import ComplianceOperations
+import FederationOperations
 import KeyModel
 import KeyOperations
 import KeyReplication
@@ -14,14 +16,14 @@ extension Operations {
                 _ = try await federation.nodes[0].directoryController.propose(.raiseFeatureLevel(FeatureLevel.highest))
                 let node = try #require(federation.followers.first)
                 try await eventually("the key has a rotation policy") {
-                    _ = try await node.keys.setRotation(
+                    _ = try await node.lifecycle.setRotation(
                         RotationPolicy(age: UInt64(3 * Milliseconds.day)), of: Federation.keyName, idempotencyKey: [],
                         in: node.context())
                     return true
                 }
                 let told = Mutex<[String]>([])
-                let anomalies = AnomalyDetector(service: node.keys, timing: .init()) { _ in }
-                let monitor = ComplianceMonitor(service: node.keys, anomalies: anomalies) { change in
+                let anomalies = AnomalyDetector(core: node.core, timing: .init()) { _ in }
+                let monitor = ComplianceMonitor(core: node.core, anomalies: anomalies) { change in
                     told.withLock { $0.append("\(change.check) \(change.count)") }
                 }
                 let running = Task { await monitor.run(every: .milliseconds(10)) }

@@ -1,10 +1,12 @@
 import Cluster
+import EpochOperations
 import KeyCrypto
 import KeyModel
 import KeyOperations
 import KeyReplication
 import Peering
 import Raft
+import ServiceCore
 import TestSupport
 import Testing
 
@@ -104,7 +106,7 @@ extension Operations {
             of epoch: UInt32, from sender: FederationNode, to receiver: FederationNode, holder: Holder
         ) async -> String? {
             do {
-                let state = sender.keys.directory.state
+                let state = sender.core.directory.state
                 let certificate = { (replica: UInt64) in
                     state.node(replica: replica).map { Array("\($0.region)/\($0.name)".utf8) } ?? []
                 }

@@ -1,4 +1,4 @@
-import KeyOperations
+import AuditOperations
 import Testing
 
 @Suite struct ExportProgressTests {

@@ -1,6 +1,6 @@
 import KeyCrypto
 import KeyModel
-import KeyOperations
+import ServiceCore
 import Synchronization
 import Testing
 

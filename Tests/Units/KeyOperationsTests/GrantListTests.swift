@@ -1,7 +1,9 @@
+import AccessOperations
+import FederationOperations
 import Foundation
 import KeyModel
-import KeyOperations
 import KeyReplication
+import ServiceCore
 import Synchronization
 import TestSupport
 import Testing
@@ -26,10 +28,10 @@ extension Operations {
                 let all: [ActionSelector] = [.group(.use), .group(.manage), .action(.createGrant)]
                 try await federation.allow(all)
                 let asked = Grant(principal: Self.till, actions: [.encrypt, .decrypt], expiresAt: Self.now + 600_000)
-                _ = try await node.keys.createGrant(
+                _ = try await node.grants.createGrant(
                     asked, on: Federation.keyName, idempotencyKey: [], in: node.context())
                 func expect(_ status: String, works: Bool) async throws {
-                    let page = try await node.keys.grants(on: "eu", in: node.context(Federation.operatorID))
+                    let page = try await node.grants.grants(on: "eu", in: node.context(Federation.operatorID))
                     #expect(page.entries.map(\.status.description) == [status])
                     #expect(await (refusal { try await node.encrypt([1], as: Self.till) } == nil) == works, "\(status)")
                 }
@@ -65,19 +67,19 @@ extension Operations {
                             let grant = Grant(
                                 principal: "\(Self.till)\(number)", actions: [.encrypt], expiresAt: Self.now + 600_000)
                             group.addTask {
-                                _ = try await node.keys.createGrant(grant, on: name, idempotencyKey: [], in: admin())
+                                _ = try await node.grants.createGrant(grant, on: name, idempotencyKey: [], in: admin())
                             }
                         }
                         try await group.waitForAll()
                     }
                 }
-                let first = try await node.keys.grants(on: "eu", in: admin())
+                let first = try await node.grants.grants(on: "eu", in: admin())
                 let next = try #require(first.next)
-                let second = try await node.keys.grants(on: "eu", after: next, in: admin())
+                let second = try await node.grants.grants(on: "eu", after: next, in: admin())
                 let ids = (first.entries + second.entries).map(\.grant.id)
                 #expect(second.next == nil && ids.count == 165 && Set(ids).count == 165)
-                #expect(try await node.keys.grants(on: "eu/b", in: admin()).entries.count == 55)
-                #expect(try await node.keys.grants(on: "eu", issuer: Self.till, in: admin()).entries.isEmpty)
+                #expect(try await node.grants.grants(on: "eu/b", in: admin()).entries.count == 55)
+                #expect(try await node.grants.grants(on: "eu", issuer: Self.till, in: admin()).entries.isEmpty)
             }
         }
     }

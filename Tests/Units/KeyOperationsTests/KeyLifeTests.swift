@@ -1,3 +1,4 @@
+import AccessOperations
 import Audit
 import Cluster
 import Foundation
@@ -6,6 +7,7 @@ import KeyModel
 import KeyOperations
 import KeyReplication
 import Raft
+import ServiceCore
 import TestSupport
 import Testing
 
@@ -150,7 +152,7 @@ extension Operations {
             try await Federation.runWithKey { federation in
                 let sealed = try await federation.nodes[0].encrypt([1])
                 try await eventually("the outsider knows the group") {
-                    !federation.outsider.keys.directory.state.groups(of: federation.eu).isEmpty
+                    !federation.outsider.core.directory.state.groups(of: federation.eu).isEmpty
                 }
                 for error in [
                     await refusal { try await federation.outsider.decrypt(sealed.ciphertext) },
@@ -180,13 +182,14 @@ extension Operations {
                 },
                 await refusal { try await keys.describeKey(name, confirmed: true, in: context(Federation.workload)) },
                 await refusal {
-                    try await keys.rotateKey(name, expected: 0, idempotencyKey: [], in: context(Federation.workload))
+                    try await node.rotations.rotateKey(
+                        name, expected: 0, idempotencyKey: [], in: context(Federation.workload))
                 },
                 await refusal {
                     try await keys.setEnabled(false, key: name, idempotencyKey: [], in: context(Federation.workload))
                 },
                 await refusal {
-                    try await keys.explain(
+                    try await node.policies.explain(
                         Federation.workload, .encrypt, key: name, entries: [], in: context(Federation.operatorID))
                 },
             ]
@@ -281,7 +284,7 @@ extension Operations {
             try await Federation.runWithKey { federation in
                 let node = federation.nodes[0]
                 let sealed = try await node.encrypt([1])
-                let materials = node.keys.materials
+                let materials = node.core.materials
                 #expect(materials.wipeIdle(now: monotonicNow()) == 0)
                 #expect(materials.wipeIdle(now: monotonicNow() + 601_000_000_000) == 1)
                 #expect(try await node.decrypt(sealed.ciphertext).plaintext == [1])
@@ -296,9 +299,9 @@ extension Operations {
                 let runtime = try #require(node.runtime)
                 let future = ConsistencyToken(
                     group: runtime.group.rawValue, index: runtime.status.commit.rawValue + 1_000_000)
-                #expect(!node.keys.isCurrent(future))
+                #expect(!node.core.hasApplied(future))
                 let waiting = await refusal {
-                    try await node.keys.waitUntilCurrent(node.context(token: future, within: .milliseconds(50)))
+                    try await node.core.waitForToken(of: node.context(token: future, within: .milliseconds(50)))
                 }
                 #expect(waiting?.code == .stale)
                 // The same rows behind a status that was never published: as after a restart without a quorum.
@@ -318,14 +321,14 @@ extension Operations {
             try await Federation.run { federation in
                 try await federation.allow([.group(.use)])
                 let node = federation.nodes[0]
-                let stored = try await node.keys.policy(
+                let stored = try await node.policies.policy(
                     named: "shop", of: "eu", in: node.context(Federation.operatorID))
                 #expect(stored.version == 1 && stored.statements.map(\.id) == ["all"])
                 let other = federation.nodes[1]
-                let elsewhere = try await other.keys.policy(
+                let elsewhere = try await other.policies.policy(
                     named: "shop", of: "eu", in: other.context(Federation.operatorID))
                 #expect(elsewhere.document == "# What a test needs.\n")
-                let told = try await node.keys.explain(
+                let told = try await node.policies.explain(
                     Federation.workload, .encrypt, key: "eu/acme/orders", entries: [],
                     in: node.context(Federation.operatorID))
                 #expect(told.decision.isAllowed && told.decision.statements == ["shop/all"])
@@ -336,13 +339,13 @@ extension Operations {
                     (Federation.workload, .manageNodes, "", nil),
                     (Federation.workload, .readCluster, "eu/acme/orders", "certificate"),
                 ] {
-                    let (decision, _, _) = try await node.keys.explain(
+                    let (decision, _, _) = try await node.policies.explain(
                         principal, action, key: key, entries: [], in: node.context(Federation.operatorID))
                     #expect(decision.statements.first == reason, "\(action)")
                     #expect(decision.isAllowed == (reason != nil), "\(action)")
                 }
                 #expect(
-                    await refusal { try await node.keys.policies(of: "eu", in: node.context()) }?.code
+                    await refusal { try await node.policies.policies(of: "eu", in: node.context()) }?.code
                         == .permissionDenied)
             }
         }

@@ -1,9 +1,13 @@
+import AccessOperations
 import Audit
+import EpochOperations
+import FederationOperations
 import Foundation
 import KeyCrypto
 import KeyModel
 import KeyOperations
 import KeyReplication
+import ServiceCore
 import Synchronization
 import TestSupport
 import Testing
@@ -29,7 +33,7 @@ extension Operations {
         private func change(
             _ change: LifecycleCommand.StateChange, _ version: UInt32? = nil, at node: FederationNode
         ) async throws {
-            _ = try await node.keys.changeState(
+            _ = try await node.lifecycle.changeState(
                 of: name, version: version.map { KeyVersionNumber($0) }, change, idempotencyKey: [], in: node.context())
         }
 
@@ -96,9 +100,9 @@ extension Operations {
                 node.clocks.wall.store(2 * KeyUsage.recent, ordering: .relaxed)
                 #expect(await refusal { try await change(schedule, at: node) }?.code == .invalidKeyState)
                 node.clocks.wall.store(0, ordering: .relaxed)
-                let usage = try await node.keys.usage(of: name, in: node.context()).usage
+                let usage = try await node.lifecycle.usage(of: name, in: node.context()).usage
                 #expect(
-                    usage.callers.map { [$0.principal, $0.region] } == [[Federation.workload, other.keys.region.name]])
+                    usage.callers.map { [$0.principal, $0.region] } == [[Federation.workload, other.core.region.name]])
                 #expect(usage.totals == [.init(version: .first, uses: 3, bytes: 6)])
 
                 for _ in 0..<2 { _ = try await node.rotateKey() }
@@ -109,7 +113,7 @@ extension Operations {
                     await refusal { try await change(.destroy(evenIfUsed: false), 3, at: node) }?.code
                         == .invalidKeyState)
                 #expect(await refusal { try await change(schedule, 2, at: node) }?.code == .invalidKeyState)
-                #expect(try await node.keys.usage(of: name, in: node.context()).silent == [other.name])
+                #expect(try await node.lifecycle.usage(of: name, in: node.context()).silent == [other.name])
             }
         }
 
@@ -120,7 +124,7 @@ extension Operations {
             try await run { federation, node in
                 let subject = policy.uses > 0 ? "eu/acme" : name
                 try await federation.follow(
-                    node.keys.setRotation(policy, of: subject, idempotencyKey: [], in: node.context()).token)
+                    node.lifecycle.setRotation(policy, of: subject, idempotencyKey: [], in: node.context()).token)
                 federation.followers[1].clocks.wall.store(Int64(policy.age) * 2, ordering: .relaxed)
                 for turn in 0..<5 { _ = try await federation.holders[turn % 3].encrypt([1, 2]) }
                 try await Task.sleep(for: .milliseconds(300))
@@ -154,7 +158,8 @@ extension Operations {
                 }
                 func rotate(_ subject: String, hours: UInt64) async throws {
                     let policy = RotationPolicy(age: hours * UInt64(Milliseconds.hour))
-                    _ = try await node.keys.setRotation(policy, of: subject, idempotencyKey: [], in: node.context())
+                    _ = try await node.lifecycle.setRotation(
+                        policy, of: subject, idempotencyKey: [], in: node.context())
                 }
                 try await rotate("eu/few", hours: 3)
                 for each in federation.holders { each.clocks.wall.store(2 * Milliseconds.hour, ordering: .relaxed) }
@@ -184,7 +189,7 @@ extension Operations {
                 }
 
                 #expect(node.runtime?.view.usage(of: used)?.callers.count == 1)
-                _ = try await node.keys.requestTurnover(
+                _ = try await node.turnover.requestTurnover(
                     of: "eu", tenantKeys: true, idempotencyKey: [], in: node.context())
                 try await untilOnlyEpoch(2, in: federation)
                 #expect(node.runtime?.view.tenants.allSatisfy { $0.keys.map(\.number.rawValue) == [2] } == true)
@@ -199,13 +204,13 @@ extension Operations {
                     id: "no", effect: .forbid, principals: [try PrincipalPattern(parsing: Federation.workload)],
                     actions: [.group(.destroy), .action(.rotateKey)],
                     keys: KeySelector(name: try NamePattern(parsing: "orders")))
-                _ = try await node.keys.putPolicy(
+                _ = try await node.policies.putPolicy(
                     Policy(name: "no", statements: [forbid]), placement: "eu", idempotencyKey: [], in: node.context())
                 #expect(
                     await refusal { try await change(.destroy(evenIfUsed: true), at: node) }?.code == .permissionDenied)
                 try await change(.cancelDestruction, at: node)
                 let refused = await refusal {
-                    try await node.keys.setRotation(
+                    try await node.lifecycle.setRotation(
                         .init(uses: 1), of: "eu/acme", idempotencyKey: [], in: node.context())
                 }
                 #expect(refused?.code == .permissionDenied)
@@ -221,7 +226,7 @@ extension Operations {
                 for (floor, isDryRun, hit, opens) in [
                     (2, true, [1], true), (2, false, [1], false), (1, false, [], true),
                 ] {
-                    let answer = try await node.keys.setFloor(
+                    let answer = try await node.lifecycle.setFloor(
                         KeyVersionNumber(UInt32(floor)), of: name, isDryRun: isDryRun, idempotencyKey: [],
                         in: node.context())
                     #expect(answer.survey.usage.callers.map { Int($0.version.rawValue) } == hit)
@@ -241,7 +246,7 @@ extension Operations {
                         made.append(
                             try await Task {
                                 _ = try await writer.createKey(key, idempotencyKey: Array(key.utf8))
-                                _ = try await writer.keys.rotateKey(
+                                _ = try await writer.rotations.rotateKey(
                                     key, expected: 1, idempotencyKey: [], in: writer.context())
                                 return try await writer.encrypt([7], under: key).ciphertext
                             }.value)
@@ -250,7 +255,7 @@ extension Operations {
                 }
                 defer { writes.cancel() }
                 for epoch in 2...3 as ClosedRange<UInt32> {
-                    _ = try await node.keys.requestTurnover(
+                    _ = try await node.turnover.requestTurnover(
                         of: "eu", tenantKeys: true, idempotencyKey: [], in: node.context())
                     try await untilOnlyEpoch(epoch, in: federation)
                 }
@@ -267,9 +272,9 @@ extension Operations {
             try await run { federation, node in
                 let ciphertext = try await node.encrypt([1]).ciphertext
                 for each in federation.holders {
-                    _ = try each.epochs.put(try each.keys.materials.hierarchy.generateKey(), placement: "eu", epoch: 2)
+                    _ = try each.epochs.put(try each.core.materials.hierarchy.generateKey(), placement: "eu", epoch: 2)
                 }
-                _ = try await node.keys.requestTurnover(
+                _ = try await node.turnover.requestTurnover(
                     of: "eu", tenantKeys: false, idempotencyKey: [], in: node.context())
                 try await untilOnlyEpoch(2, in: federation)
                 for each in federation.holders { #expect(try await each.decrypt(ciphertext).plaintext == [1]) }

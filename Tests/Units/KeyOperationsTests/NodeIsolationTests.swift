@@ -1,5 +1,5 @@
 import KeyModel
-import KeyOperations
+import ServiceCore
 import Synchronization
 import TestSupport
 import Testing

@@ -1,7 +1,10 @@
+import AccessOperations
 import Cluster
+import FederationOperations
 import KeyModel
 import KeyOperations
 import KeyReplication
+import ServiceCore
 import TestSupport
 import Testing
 
@@ -22,7 +25,7 @@ extension Operations {
         }
 
         private static func put(_ policy: Policy, _ placement: String = "eu", at node: FederationNode) async throws {
-            _ = try await node.keys.putPolicy(
+            _ = try await node.policies.putPolicy(
                 policy, placement: placement, idempotencyKey: [], in: node.context(Federation.operatorID))
         }
 
@@ -122,7 +125,7 @@ extension Operations {
                     _ name: String, as principal: String, expected: UInt64 = 0, key: [UInt8] = []
                 ) async -> KMSError? {
                     await refusal {
-                        try await node.keys.deletePolicy(
+                        try await node.policies.deletePolicy(
                             named: name, placement: "eu", expected: expected, idempotencyKey: key,
                             in: node.context(principal))
                     }
@@ -143,13 +146,13 @@ extension Operations {
             try await Federation.run { federation in
                 let node = federation.nodes[0]
                 let deputy = try Self.policy("d", .allow, "spiffe://claviger.local/deputy", [.group(.admin)])
-                let written = try await node.keys.putPolicy(
+                let written = try await node.policies.putPolicy(
                     deputy, placement: "eu", idempotencyKey: [], in: node.context(Federation.operatorID))
                 try await federation.follow(written.token)
                 let late = federation.followers.first { $0.name != node.name }
                 let follower = try #require(late)
                 await federation.slow(follower, by: .milliseconds(50))
-                _ = try await node.keys.deletePolicy(
+                _ = try await node.policies.deletePolicy(
                     named: "d", placement: "eu", expected: 0, idempotencyKey: [],
                     in: node.context(Federation.operatorID))
                 let forbidding = try Self.policy("f", .forbid, Federation.operatorID, [.group(.admin)])
@@ -173,7 +176,7 @@ extension Operations {
             policy.document = "# \"All\" that\nis read.\n"
             let released = Released.Policy(
                 name: policy.name, version: policy.version, statements: policy.statements, document: policy.document)
-            #expect(KeyService.request(toPut: policy) == "policy\0\(released)")
+            #expect(PolicyService.request(toPut: policy) == "policy\0\(released)")
         }
 
         @Test("The federation's own policies wait for the upgrade, and then decide")
@@ -183,10 +186,10 @@ extension Operations {
                 let policy = try Self.policy("x", .allow, Federation.workload, [.action(.putPolicy)])
                 #expect(await refusal { try await Self.put(policy, "", at: node) }?.code == .invalidKeyState)
                 _ = try await node.directoryController.propose(.raiseFeatureLevel(2))
-                let workload = { try await node.keys.policies(of: "", in: node.context(Federation.workload)) }
+                let workload = { try await node.policies.policies(of: "", in: node.context(Federation.workload)) }
                 #expect(await refusal(workload)?.code == .permissionDenied)
                 try await Self.put(policy, "", at: node)
-                let written = try await node.keys.putPolicy(
+                let written = try await node.policies.putPolicy(
                     try Self.policy("y", .allow, Federation.workload, [.group(.read)]), placement: "",
                     idempotencyKey: [], in: node.context(Federation.workload))
                 #expect(written.value.version == 1 && written.value.changedAt > 0)

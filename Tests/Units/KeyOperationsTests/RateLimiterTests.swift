@@ -1,5 +1,5 @@
 import KeyModel
-import KeyOperations
+import ServiceCore
 import Testing
 
 struct RateLimiterTests {

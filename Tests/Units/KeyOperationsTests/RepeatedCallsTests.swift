@@ -1,6 +1,7 @@
 import Audit
 import KeyModel
 import KeyOperations
+import ServiceCore
 import TestSupport
 import Testing
 
@@ -137,7 +138,7 @@ extension Operations {
                 #expect(await refusal { try await look() }?.code == .auditUnavailable)
                 node.auditBreaks.set(false)
                 try await eventually("the audit log is well again") { !node.audit.isDegraded }
-                let recorder = Task { await node.keys.recordRepeats() }
+                let recorder = Task { await node.core.recorder.recordRepeats() }
                 recorder.cancel()
                 await recorder.value
                 let effects = try node.records().filter { $0.action == "describeKey" }.map(\.effect)

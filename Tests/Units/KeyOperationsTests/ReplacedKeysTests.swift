@@ -1,9 +1,9 @@
 import Cluster
 import KeyCrypto
 import KeyModel
-import KeyOperations
 import KeyReplication
 import Raft
+import ServiceCore
 import Testing
 
 extension Operations {
@@ -46,7 +46,7 @@ extension Operations {
                 let runtime = PlacementRuntime(
                     name: federation.eu, group: GroupID(2), view: group.view,
                     status: PublishedGroupStatus(group: GroupID(2)))
-                let warm = node.keys.materials
+                let warm = node.core.materials
                 for _ in 0..<2 {
                     let (key, secret) = try restore(into: group, at: runtime, by: warm)
                     for materials in [warm, try KeyUnwrapper(cluster: Federation.cluster, epochs: node.epochs)] {

@@ -5,6 +5,7 @@ import KeyModel
 import KeyOperations
 import KeyReplication
 import Raft
+import ServiceCore
 import Synchronization
 import TestSupport
 import Testing
@@ -200,8 +201,8 @@ extension Operations {
             let name = try KeyName(parsing: Federation.keyName)
             let runtime = try #require(node.runtime)
             let key = try #require(runtime.view.key(named: name)?.key)
-            let wrapped = try KeyWrapper(node.keys.materials, at: runtime).wrap(
-                SharedSecret(try node.keys.materials.hierarchy.generateKey()), as: KeyVersionNumber(number), of: key.id,
+            let wrapped = try KeyWrapper(node.core.materials, at: runtime).wrap(
+                SharedSecret(try node.core.materials.hierarchy.generateKey()), as: KeyVersionNumber(number), of: key.id,
                 tenant: key.tenant, under: .first)
             return try await propose(.rotateKey(name, expected: key.generation, wrapped: wrapped), at: node)
         }

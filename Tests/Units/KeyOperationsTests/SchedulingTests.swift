@@ -1,7 +1,10 @@
+import AccessOperations
+import FederationOperations
 import KeyModel
 import KeyOperations
 import KeyReplication
 import Raft
+import ServiceCore
 import Synchronization
 import TestSupport
 import Testing
@@ -105,7 +108,7 @@ extension Federation {
                     id: "read", effect: .allow, principals: [try PrincipalPattern(parsing: Self.operatorID)],
                     actions: [.group(.read)])
             ])
-        _ = try await nodes[0].keys.putPolicy(
+        _ = try await nodes[0].policies.putPolicy(
             policy, placement: "eu", idempotencyKey: [], in: nodes[0].context(Self.operatorID))
     }
 }

@@ -1,10 +1,13 @@
 import Cluster
+import EpochOperations
+import FederationOperations
 import KeyCrypto
 import KeyModel
 import KeyOperations
 import KeyReplication
 import Peering
 import Raft
+import ServiceCore
 import Storage
 import TestSupport
 import Testing
@@ -16,13 +19,13 @@ extension Operations {
     /// outsider's store.
     @Suite("Five locks, each alone enough")
     struct FiveLocks {
-        static func allBut(_ lock: SovereigntyLocks) -> Set<SovereigntyLocks> {
-            Set(SovereigntyLocks.allCases.filter { $0 != lock })
+        static func allBut(_ lock: SovereigntyLock) -> Set<SovereigntyLock> {
+            Set(SovereigntyLock.allCases.filter { $0 != lock })
         }
 
         @Test("With all five open the placement's rows and epoch key do reach the outsider")
         func control() async throws {
-            try await Federation.run(opening: Set(SovereigntyLocks.allCases)) { federation in
+            try await Federation.run(opening: Set(SovereigntyLock.allCases)) { federation in
                 let sealed = try await prepare(federation, plantsKey: false, isCompacted: true)
                 try await federation.move(to: federation.nodes)
                 try await eventually("the outsider opens what the placement sealed") {
@@ -46,7 +49,7 @@ extension Operations {
                 }
                 #expect(second?.code == .sovereigntyViolation)
                 for node in federation.nodes {
-                    #expect(node.keys.directory.state.groups(of: federation.eu).flatMap(\.replicas).count == 3)
+                    #expect(node.core.directory.state.groups(of: federation.eu).flatMap(\.replicas).count == 3)
                 }
                 #expect(await refusal { try await federation.outsider.decrypt(sealed) }?.code == .sovereigntyViolation)
                 // Even with the rows and the key in its memory it takes and gives no plaintext.
@@ -64,7 +67,7 @@ extension Operations {
                 try await federation.move(to: federation.nodes)
                 try await eventually("the outsider has made its replica") { federation.outsider.runtime != nil }
                 let outsider = federation.outsider
-                let state = outsider.keys.directory.state
+                let state = outsider.core.directory.state
                 let sealingKey = try #require(state.node(replica: outsider.replica.rawValue)?.sealingKey)
                 let holder = Holder(
                     replica: outsider.replica.rawValue, node: outsider.name, region: "us-east", jurisdictions: ["US"],

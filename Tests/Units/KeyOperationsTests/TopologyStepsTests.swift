@@ -1,7 +1,7 @@
 import Addressing
+import FederationOperations
 import Foundation
 import KeyModel
-import KeyOperations
 import Peering
 import Raft
 import Testing

@@ -1,8 +1,10 @@
 import Audit
+import FederationOperations
 import KeyModel
 import KeyOperations
 import KeyReplication
 import Raft
+import ServiceCore
 import TestSupport
 import Testing
 
@@ -21,7 +23,7 @@ extension Operations {
                 let ciphertext = try await leaver.encrypt([7]).ciphertext
                 try await federation.move(to: federation.followers)
                 try await eventually("the wipe is confirmed") {
-                    leaver.keys.directory.state.group(2)?.departure(of: leaver.replica.node)?.state == .wiped
+                    leaver.core.directory.state.group(2)?.departure(of: leaver.replica.node)?.state == .wiped
                 }
                 #expect(!leaver.hasEpochKey && leaver.runtime == nil)
                 #expect(try leaver.records().contains { $0.placement == "eu" && $0.principal == "node/\(leaver.name)" })
@@ -38,7 +40,7 @@ extension Operations {
                 try await upgrade(federation)
                 try await federation.outsider.directoryController.propose(.removePlacement(federation.eu, group: 2))
                 for node in federation.holders {
-                    try await eventually("the order has come") { node.keys.directory.state.group(2)?.replicas == [] }
+                    try await eventually("the order has come") { node.core.directory.state.group(2)?.replicas == [] }
                     #expect(await refusal { try await node.placementController.reconcile() }?.code == .invalidKeyState)
                     #expect(node.hasEpochKey)
                     #expect(await refusal { try await node.encrypt([7]) } == nil)

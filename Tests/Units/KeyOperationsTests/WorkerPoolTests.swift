@@ -1,6 +1,6 @@
 import Dispatch
 import KeyModel
-import KeyOperations
+import ServiceCore
 import Synchronization
 import TestSupport
 import Testing

@@ -1,12 +1,15 @@
 import Audit
 import ClientAPI
 import Cluster
+import Foundation
+import FoundationEssentials
 import KeyModel
 import KeyOperations
 import KeyReplication
 import NIOCore
 import NodeEndpoints
 import Raft
+import ServiceCore
 import Storage
 import SwiftProtobuf
 import Telemetry
@@ -15,9 +18,7 @@ import Testing
 import UnaryGRPC
 
 #if canImport(FoundationEssentials)
-import FoundationEssentials
 #else
-import Foundation
 #endif
 
 @Suite(.serialized, .timeLimit(.minutes(3))) struct CryptoHandlerTests {
@@ -130,16 +131,16 @@ import Foundation
 
     @Test func `what is not found is looked for again once a quorum was asked, and leaves one record`() async throws {
         let eu = try PlacementName("eu")
-        let present = try #require(node.keys.placements[eu])
+        let present = try #require(node.core.placements[eu])
         // The rows before the key was made, behind a group in which no quorum answers.
-        let behind = await node.keys.cluster.inspect(GroupID(2)) { store in
+        let behind = await node.core.cluster.inspect(GroupID(2)) { store in
             let view = KeyView()
             if let table = try? store.table(of: GroupID(2)) { view.load(table, at: .zero) }
             return view
         }
         let silent = GroupSpecification(
-            group: GroupID(3), membership: Membership(voters: [node.keys.cluster.replica, ReplicaID(node: 9)]))
-        _ = try await node.keys.cluster.createGroup(silent, machine: KeyReplica(view: KeyView()))
+            group: GroupID(3), membership: Membership(voters: [node.core.cluster.replica, ReplicaID(node: 9)]))
+        _ = try await node.core.cluster.createGroup(silent, machine: KeyReplica(view: KeyView()))
         _ = try await node.keys.createKey(
             "eu/acme/late", algorithm: .aes256, tags: [], idempotencyKey: [], in: node.context(TestNode.workload))
         let lagging = PlacementRuntime(name: eu, group: GroupID(3), view: behind, status: present.status)
@@ -147,11 +148,11 @@ import Foundation
         // The node waits a second for the quorum. A round in which the rows come back later shows nothing.
         try await eventually("the rows are back while the node waits") {
             before = try node.recordCount()
-            node.keys.placements.insert(lagging)
+            node.core.placements.insert(lagging)
             let start = ContinuousClock.now
             async let sealed = client.encrypt(encryption([1], key: "eu/acme/late"))
             try await Task.sleep(for: .milliseconds(300))
-            node.keys.placements.insert(present)
+            node.core.placements.insert(present)
             let isInTime = ContinuousClock.now - start < .milliseconds(900)
             let answer = try? await sealed
             if isInTime { #expect(answer?.keyVersion == 1) }

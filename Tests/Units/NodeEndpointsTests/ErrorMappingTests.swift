@@ -1,7 +1,7 @@
 import ClientAPI
 import KeyModel
-import KeyOperations
 import NodeEndpoints
+import ServiceCore
 import Testing
 import UnaryGRPC
 

@@ -1,5 +1,6 @@
-import KeyOperations
 import NodeEndpoints
+import ServiceCore
+import Serving
 import Testing
 
 struct FairQueueTests {
@@ -90,7 +91,7 @@ struct FairWindowsTests {
     @Test mutating func `held bytes are bounded, and full queues keep no light tenant out`() {
         calls()
         for flow in (10..<14).map(Flow.tenant) {
-            #expect([request(5, of: flow, bytes: Windows.mostBytesOfFlow), request(1, of: flow)] == [4, nil])
+            #expect([request(5, of: flow, bytes: Windows.maximumBytesOfFlow), request(1, of: flow)] == [4, nil])
         }
         #expect([request(5), request(1, of: Self.quiet)] == [nil, 1])
         _ = finish(4, of: .tenant(10))

@@ -5,6 +5,7 @@ import KeyModel
 import KeyOperations
 import KeyReplication
 import NodeEndpoints
+import ServiceCore
 import SwiftProtobuf
 import Testing
 import UnaryGRPC
@@ -76,14 +77,14 @@ import UnaryGRPC
         node.disk.fill(true)
         let status = await failure { try await create((0..<600).map { item("eu/acme/k\($0)") }) }
         #expect(status?.metadata[ErrorMetadata.code] == "auditUnavailable")
-        #expect(node.keys.placements.all.first?.view.key(named: try KeyName(parsing: "eu/acme/k599")) == nil)
+        #expect(node.core.placements.all.first?.view.key(named: try KeyName(parsing: "eu/acme/k599")) == nil)
     }
 
     @Test func `a key is written as its generated message says it`() async throws {
         try await node.raiseFeatureLevel()
         let (name, context) = ("eu/acme/orders", node.context(TestNode.workload))
-        for _ in 0..<2 { _ = try await node.keys.rotateKey(name, expected: 0, idempotencyKey: [], in: context) }
-        _ = try await node.keys.setRotation(
+        for _ in 0..<2 { _ = try await node.rotations.rotateKey(name, expected: 0, idempotencyKey: [], in: context) }
+        _ = try await node.lifecycle.setRotation(
             RotationPolicy(age: 90 * 86_400_000, uses: 1 << 40, bytes: .max), of: name, idempotencyKey: [], in: context)
         // Lengths of one, two and three bytes; the last request is too long for the event loop.
         for (count, length) in [(1, 0), (2, 200), (50, 256)] {

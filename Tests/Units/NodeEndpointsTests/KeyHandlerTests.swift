@@ -1,6 +1,6 @@
+import AccessOperations
 import ClientAPI
 import KeyModel
-import KeyOperations
 import KeyReplication
 import NodeEndpoints
 import Testing
@@ -41,7 +41,7 @@ import UnaryGRPC
             try await client.call("PutPolicy", Self.request(Self.misspelt), as: Claviger_V1_PolicyResponse.self)
         }
         #expect(status?.code == .invalidArgument && status?.message.contains(Self.sentence) == true)
-        let found = try await node.keys.policies(of: "eu", in: node.context(TestNode.operatorID))
+        let found = try await node.policies.policies(of: "eu", in: node.context(TestNode.operatorID))
         #expect(found.map(\.name) == ["shop"])
     }
 
@@ -62,7 +62,7 @@ import UnaryGRPC
         let meant = try PolicyDocument.parse(
             Self.misspelt.replacing("    keys: {tenants: acme}", with: ""), name: "till")
         let policy = Policy(name: "till", statements: meant.statements, document: Self.misspelt)
-        _ = try await node.keys.putPolicy(
+        _ = try await node.policies.putPolicy(
             policy, placement: "eu", idempotencyKey: [], in: node.context(TestNode.operatorID))
 
         var request = Claviger_V1_GetPolicyRequest()
@@ -72,7 +72,7 @@ import UnaryGRPC
         #expect(found.document == Self.misspelt)
         #expect(found.warnings == ["\(Self.sentence); the policy was stored without it"])
 
-        let (decision, _, _) = try await node.keys.explain(
+        let (decision, _, _) = try await node.policies.explain(
             "spiffe://claviger.local/workload/till", .encrypt, key: "eu/bank/orders", entries: [],
             in: node.context(TestNode.operatorID))
         #expect(decision.isAllowed)

@@ -1,9 +1,11 @@
+import AccessOperations
 import Audit
 import ClientAPI
 import FoundationEssentials
 import KeyModel
 import KeyOperations
 import NIOCore
+import ServiceCore
 import SwiftProtobuf
 import Telemetry
 import TestSupport
@@ -59,7 +61,7 @@ import UnaryGRPC
 
     @Test func `a limit counts the items of authorized callers once, and its refusals are audited`() async throws {
         try await node.raiseFeatureLevel()
-        _ = try await node.keys.setLimit(
+        _ = try await node.limits.setLimit(
             RateLimit(scope: .tenant, subject: "acme", rate: 1, burst: 30), placement: "eu", idempotencyKey: [],
             in: node.context(TestNode.operatorID))
         #expect(try await batch(50, by: stranger).allSatisfy { $0.status.reason == "permissionDenied" })
@@ -69,7 +71,7 @@ import UnaryGRPC
         #expect(refused > 20)
         let records = try AuditReader.tail(directory: node.auditDirectory, limit: 100).map(\.record)
         #expect(records.count { $0.effect == "refused by the tenant's limit of 1 calls a second" } == refused)
-        #expect(node.keys.placements.all.first?.throttled == [.tenant: UInt64(refused)])
+        #expect(node.core.placements.all.first?.throttled == [.tenant: UInt64(refused)])
         for use in [dataKey, random, { await failure { try await client.encrypt(request()) } }] {
             // A token may have come in the meantime.
             let status = try #require(await [use(), use(), use()].compactMap { $0 }.first)
@@ -134,13 +136,13 @@ import UnaryGRPC
     }
 
     @Test func `a ciphertext counts for the tenant of its key, from the cache too`() async throws {
-        let (keys, lane) = (node.keys, try node.keys.makeLane())
+        let lane = try node.crypto.makeLane()
         for key in [Self.busy, Self.quiet, Self.busy, Self.quiet] {
             let sealed = try await client.encrypt(request(key)).ciphertext
             let flows = [0, 8, 20, sealed.count].map { count in
-                sealed.prefix(count).withUnsafeBytes { keys.flow(ofCiphertext: $0, on: lane) }
+                sealed.prefix(count).withUnsafeBytes { node.crypto.flow(ofCiphertext: $0, on: lane) }
             }
-            #expect(flows == [nil, nil, nil, keys.flow(ofKey: key)])
+            #expect(flows == [nil, nil, nil, Flow(ofKey: key)])
         }
     }
 

@@ -1,6 +1,9 @@
+import AccessOperations
 import Audit
 import ClientAPI
 import Cluster
+import EpochOperations
+import FederationOperations
 import Foundation
 import KeyCrypto
 import KeyModel
@@ -12,6 +15,8 @@ import NIOPosix
 import NodeEndpoints
 import Peering
 import Raft
+import ServiceCore
+import Serving
 import Storage
 import SwiftProtobuf
 import Synchronization
@@ -26,9 +31,18 @@ final class TestNode: Sendable {
     static let nodeID = "spiffe://claviger.local/region/eu-west/node/node-1"
     static let operatorID = "spiffe://claviger.local/operator/ann"
     static let workload = "spiffe://claviger.local/workload/shop"
+
     static let methods = ["Encrypt", "Decrypt", "EncryptBatch", "DecryptBatch"]
 
-    let keys: KeyService
+    let core: ServiceCore
+    let services: KeyServices
+    let runner: CallRunner
+    var keys: KeyService { services.keys }
+    var crypto: CryptoService { services.crypto }
+    var rotations: RotationService { services.rotations }
+    var lifecycle: LifecycleService { services.lifecycle }
+    var policies: PolicyService { PolicyService(core: core) }
+    var limits: LimitService { LimitService(core: core) }
     let registry = MetricsRegistry()
     let auditDirectory: String
     let disk: BreakingDisk
@@ -43,13 +57,15 @@ final class TestNode: Sendable {
     private let tasks = Mutex<[Task<Void, Never>]>([])
 
     /// A node with key `eu/acme/orders`, which `workload` may use.
-    static func started() async throws -> TestNode {
-        let node = try TestNode()
+    static func started(
+        isolation: NodeIsolation = NodeIsolation(handOver: { true }, takeUp: {}), handlers: [any NativeHandler] = []
+    ) async throws -> TestNode {
+        let node = try TestNode(isolation: isolation, handlers: handlers)
         try await node.start()
         return node
     }
 
-    private init() throws {
+    private init(isolation: NodeIsolation, handlers: [any NativeHandler]) throws {
         folder = try TemporaryFolder()
         let directory = folder.path
         auditDirectory = directory + "/audit"
@@ -85,7 +101,7 @@ final class TestNode: Sendable {
         audit = try AuditLog(configuration)
         let wallClock: @Sendable () -> Int64 = { Int64(Date().timeIntervalSince1970 * 1000) }
         let view = DirectoryView()
-        keys = KeyService(
+        core = ServiceCore(
             node: "node-1", region: region, clusterID: clusterID, cluster: cluster, placements: PlacementTable(),
             directory: view, materials: try KeyUnwrapper(cluster: clusterID, epochs: epochs), audit: audit,
             random: { count in (0..<count).map { _ in UInt8.random(in: .min ... .max) } }, wallClock: wallClock)
@@ -97,17 +113,25 @@ final class TestNode: Sendable {
                 cluster: cluster, view: view,
                 start: .init(clusterID: clusterID, regions: [region], operators: [Self.operatorID], node: entry),
                 wallClock: wallClock, observe: { _ in }),
-            PlacementController(service: keys, observe: { _ in }),
-            EpochKeyDistributor(service: keys, keys: nodeKeys, network: network, observe: { _, _ in })
+            PlacementController(core: core, observe: { _ in }),
+            EpochKeyDistributor(core: core, keys: nodeKeys, network: network, observe: { _, _ in })
         )
-        let operations = OperationMetrics(Self.methods + KeyHandler.operations, in: registry, service: keys)
-        let scheduler = FairScheduler(service: keys, metrics: registry, factor: 1)
-        server = UnaryServer(
-            services: [
-                CryptoHandler(service: keys, scheduler: scheduler, metrics: operations),
-                FairOperations(service: keys, scheduler: scheduler, metrics: operations),
-                KeyDispatcher(service: keys, metrics: operations),
-            ], group: MultiThreadedEventLoopGroup.singleton)
+        services = KeyServices(core: core)
+        let fence = NodeFence(node: "node-1", cluster: cluster, directory: view)
+        runner = CallRunner(core: core, fence: fence, isolation: isolation, metrics: registry, windowFactor: 1)
+        server = Self.server(of: services, core: core, runner: runner, handlers: handlers)
+    }
+
+    private static func server(
+        of services: KeyServices, core: ServiceCore, runner: CallRunner, handlers: [any NativeHandler]
+    ) -> UnaryServer {
+        let own: [any NativeHandler] = [
+            OperationsHandler(service: services.crypto, imports: services.imports, exports: services.exports),
+            KeyHandler(keys: services.keys, rotations: services.rotations, policies: PolicyService(core: core)),
+        ]
+        var served: [any UnaryService] = [CryptoHandler(service: services.crypto, core: core, runner: runner)]
+        for handler in own + handlers { served.append(NativeService(handler, runner: runner)) }
+        return UnaryServer(services: served, group: MultiThreadedEventLoopGroup.singleton)
     }
 
     private func start() async throws {
@@ -115,8 +139,8 @@ final class TestNode: Sendable {
         try await network.start(delegate: cluster)
         let membership = Membership(voters: [cluster.replica])
         _ = try await cluster.createGroup(
-            GroupSpecification(group: DirectoryController.group, membership: membership),
-            machine: DirectoryReplica(view: keys.directory))
+            GroupSpecification(group: GroupID.directory, membership: membership),
+            machine: DirectoryReplica(view: core.directory))
         let (directory, placements, epochs) = controllers
         tasks.withLock {
             $0 = [Task { await directory.run() }, Task { await placements.run() }, Task { await epochs.run() }]
@@ -128,7 +152,7 @@ final class TestNode: Sendable {
         _ = try await directory.propose(
             .putGroup(DirectoryGroup(id: 2, placement: eu, replicas: [cluster.replica.rawValue])))
         try await eventually("the placement is ready") {
-            let runtime = self.keys.placements[eu]
+            let runtime = self.core.placements[eu]
             return runtime?.view.epochStatus.current != nil && runtime?.age(now: monotonicNow()) != nil
         }
         let policy = Policy(
@@ -138,7 +162,7 @@ final class TestNode: Sendable {
                     id: "all", effect: .allow, principals: [try PrincipalPattern(parsing: Self.workload)],
                     actions: [.group(.use), .group(.manage)])
             ])
-        _ = try await keys.putPolicy(policy, placement: "eu", idempotencyKey: [], in: context(Self.operatorID))
+        _ = try await policies.putPolicy(policy, placement: "eu", idempotencyKey: [], in: context(Self.operatorID))
         _ = try await keys.createKey(
             "eu/acme/orders", algorithm: .aes256, tags: [], idempotencyKey: [], in: context(Self.workload))
         let address = try await server.listen(host: "127.0.0.1", port: 0, credentials: try authority.issue(Self.nodeID))
@@ -179,7 +203,7 @@ final class TestNode: Sendable {
     func raiseFeatureLevel() async throws {
         _ = try await controllers.0.propose(.raiseFeatureLevel(FeatureLevel.highest))
         try await eventually("the placement has the level") {
-            self.keys.placements.all.first?.view.featureLevel == FeatureLevel.highest
+            self.core.placements.all.first?.view.featureLevel == FeatureLevel.highest
         }
     }
 

@@ -1,34 +1,28 @@
 import ClientAPI
+package import FederationOperations
 import Identity
-import KeyModel
-package import KeyOperations
+package import KeyModel
 package import NIOCore
+package import Serving
 import SwiftProtobuf
 package import UnaryGRPC
 
 /// Serves calls about certificates: what this node shows and trusts, and the list of revoked ones.
-package struct CertificateHandler: AsyncUnaryService {
+package struct CertificateHandler: NativeHandler {
     package let methods = CertificateMethod.allCases.map(\.path)
-    package static var operations: [String] { CertificateMethod.allCases.map(\.rawValue) }
 
     private let federation: FederationService
     private let admission: CertificateAdmission
-    private let metrics: OperationMetrics
 
-    package init(federation: FederationService, admission: CertificateAdmission, metrics: OperationMetrics) {
+    package init(federation: FederationService, admission: CertificateAdmission) {
         self.federation = federation
         self.admission = admission
-        self.metrics = metrics
     }
 
-    package func handle(_ call: UnaryCall) async throws -> ByteBuffer {
+    package func exemptions(of method: String) -> ServedOperation.Exemptions { .drill }
+
+    package func answer(_ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
         let method = CertificateMethod.allCases[call.methodIndex]
-        return try await metrics.recording(method.rawValue, of: call) { () throws(KMSError) in
-            try await answer(method, call)
-        }
-    }
-
-    private func answer(_ method: CertificateMethod, _ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
         let context = try call.context()
         switch method {
         case .revoke:
@@ -48,7 +42,11 @@ package struct CertificateHandler: AsyncUnaryService {
         case .listRevocations:
             var reply = Claviger_V1_ListRevocationsResponse()
             reply.entries = try await federation.revocations(in: context).map { entry in
-                .with { ($0.subject, $0.reason, $0.revoked) = (entry.subject, entry.reason, entry.revokedAt) }
+                .with {
+                    $0.subject = entry.subject
+                    $0.reason = entry.reason
+                    $0.revoked = entry.revokedAt
+                }
             }
             return try encode(reply)
         case .status:

@@ -1,6 +1,7 @@
 import ClientAPI
 package import KeyModel
-import KeyOperations
+import ServiceCore
+import Serving
 package import UnaryGRPC
 
 extension KMSError {
@@ -13,6 +14,21 @@ extension KMSError {
         }
         if let throttled = cause as? Throttled { metadata[ErrorMetadata.retryAfter] = "\(throttled.waitMilliseconds)" }
         return GRPCStatus(code.grpcCode, message, metadata: metadata)
+    }
+}
+
+extension CallFailure {
+    /// A status that says that the call has not run lets clients go on to another node.
+    var grpcStatus: GRPCStatus {
+        switch self {
+        case .error(let error): return error.grpcStatus
+        case .drill: return GRPCStatus(.unavailable, "this node is out of service for a drill", wasProcessed: false)
+        case .tooManyCalls: return GRPCStatus(.resourceExhausted, "too many calls at a time", wasProcessed: false)
+        case .fenced(let error):
+            var status = error.grpcStatus
+            status.wasProcessed = false
+            return status
+        }
     }
 }
 

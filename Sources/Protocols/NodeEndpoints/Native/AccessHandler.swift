@@ -1,30 +1,29 @@
+package import AccessOperations
 import ClientAPI
 import FoundationEssentials
-import KeyModel
-package import KeyOperations
+package import KeyModel
 package import NIOCore
+import ServiceCore
 import SwiftProtobuf
 package import UnaryGRPC
 
-/// Serves approvals, grants and limits, with one task per call.
-package struct AccessHandler: AsyncUnaryService {
+/// Serves approvals, grants and limits.
+package struct AccessHandler: NativeHandler {
     package let methods = AccessMethod.allCases.map(\.path)
-    private let service: KeyService
-    private let metrics: OperationMetrics
+    private let approvals: ApprovalService
+    private let grants: GrantService
+    private let limits: LimitService
 
-    package init(service: KeyService, metrics: OperationMetrics) {
-        self.service = service
-        self.metrics = metrics
+    package init(approvals: ApprovalService, grants: GrantService, limits: LimitService) {
+        self.approvals = approvals
+        self.grants = grants
+        self.limits = limits
     }
 
-    package static var operations: [String] { AccessMethod.allCases.map(\.rawValue) }
-
-    package func handle(_ call: UnaryCall) async throws -> ByteBuffer {
+    package func answer(_ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
         let method = AccessMethod.allCases[call.methodIndex]
-        return try await metrics.recording(method.rawValue, of: call) { () throws(KMSError) in
-            let reply = try await answer(method, call, in: call.context())
-            return try encode(reply)
-        }
+        let reply = try await answer(method, call, in: call.context())
+        return try encode(reply)
     }
 
     private func answer(
@@ -33,7 +32,7 @@ package struct AccessHandler: AsyncUnaryService {
         switch method {
         case .setApprovers:
             let request: Claviger_V1_SetApproversRequest = try decode(call)
-            return try await service.setApprovers(
+            return try await approvals.setApprovers(
                 request.approvers.map { Approver(principal: $0.principal, publicKey: Array($0.publicKey)) },
                 required: request.threshold, placement: request.placement,
                 idempotencyKey: Array(request.idempotencyKey), in: context
@@ -41,32 +40,32 @@ package struct AccessHandler: AsyncUnaryService {
         case .listApprovals:
             let request: Claviger_V1_ListApprovalsRequest = try decode(call)
             let id = request.id.isEmpty ? nil : Array(request.id)
-            return try await service.approvals(of: request.placement, id: id, in: context).reply(withTexts: id != nil)
+            return try await approvals.approvals(of: request.placement, id: id, in: context).reply(withTexts: id != nil)
         case .vote:
             let request: Claviger_V1_VoteRequest = try decode(call)
             let vote = ApprovalVote(
                 publicKey: Array(request.publicKey), approves: request.approves, signature: Array(request.signature))
-            return try await service.vote(
+            return try await approvals.vote(
                 vote, on: Array(request.id), placement: request.placement,
                 idempotencyKey: Array(request.idempotencyKey), in: context
             ).reply(withTexts: false)
         case .adoptRule:
             let request: Claviger_V1_AdoptRuleRequest = try decode(call)
-            return try await service.adoptRule(
+            return try await approvals.adoptRule(
                 of: request.placement, idempotencyKey: Array(request.idempotencyKey), in: context
             ).reply
         case .createGrant: return try await createGrant(decode(call), in: context)
         case .listGrants: return try await listGrants(decode(call), in: context)
         case .revokeGrant:
             let request: Claviger_V1_RevokeGrantRequest = try decode(call)
-            return try await service.revokeGrant(
+            return try await grants.revokeGrant(
                 request.id, on: request.key, idempotencyKey: Array(request.idempotencyKey), in: context
             ).reply
         case .setLimit, .removeLimit:
             return try await changeLimit(decode(call), removing: method == .removeLimit, in: context).reply
         case .listLimits:
             let request: Claviger_V1_ListLimitsRequest = try decode(call)
-            let list = try await service.limits(of: request.placement, in: context)
+            let list = try await limits.limits(of: request.placement, in: context)
             var reply = Claviger_V1_ListLimitsResponse()
             reply.limits = list.limits.map(\.message)
             reply.partial = list.isPartial
@@ -91,7 +90,7 @@ package struct AccessHandler: AsyncUnaryService {
         guard after != nil || request.pageToken.isEmpty else {
             throw KMSError(.invalidRequest, "the page token is not one that ListGrants gave")
         }
-        let page = try await service.grants(on: request.key, issuer: request.issuer, after: after, in: context)
+        let page = try await grants.grants(on: request.key, issuer: request.issuer, after: after, in: context)
         var reply = Claviger_V1_GrantsResponse()
         reply.grants = page.entries.map { entry in
             var row = entry.grant.message
@@ -114,23 +113,27 @@ package struct AccessHandler: AsyncUnaryService {
         let grant = Grant(
             principal: asked.principal, actions: actions, context: asked.context.map(ContextEntry.init),
             isContextExact: asked.contextExact, expiresAt: asked.expires)
-        let written = try await service.createGrant(
+        let written = try await grants.createGrant(
             grant, on: request.key, idempotencyKey: Array(request.idempotencyKey), in: context)
-        return .with { ($0.grants, $0.consistencyToken) = ([written.value.message], .init(written.token.encoded)) }
+        return .with {
+            $0.grants = [written.value.message]
+            $0.consistencyToken = .init(written.token.encoded)
+        }
     }
 
     private func changeLimit(
         _ request: Claviger_V1_LimitRequest, removing: Bool, in context: RequestContext
     ) async throws(KMSError) -> ConsistencyToken {
-        let (limit, key) = (request.limit, Array(request.idempotencyKey))
+        let limit = request.limit
+        let key = Array(request.idempotencyKey)
         guard let scope = RateLimit.Scope(rawValue: limit.scope) else {
             throw KMSError(.invalidRequest, "the scope of a limit is principal, tenant, key or flagged")
         }
         if removing {
-            return try await service.removeLimit(
+            return try await limits.removeLimit(
                 scope, subject: limit.subject, placement: request.placement, idempotencyKey: key, in: context)
         }
-        return try await service.setLimit(
+        return try await limits.setLimit(
             RateLimit(scope: scope, subject: limit.subject, rate: limit.rate, burst: limit.burst),
             placement: request.placement, idempotencyKey: key, in: context)
     }
@@ -144,14 +147,22 @@ extension Approvals {
     fileprivate func reply(withTexts: Bool) -> Claviger_V1_ApprovalsResponse {
         var reply = Claviger_V1_ApprovalsResponse()
         reply.approvers = approvers.members.map { member in
-            .with { ($0.principal, $0.publicKey) = (member.principal, .init(member.publicKey)) }
+            .with {
+                $0.principal = member.principal
+                $0.publicKey = .init(member.publicKey)
+            }
         }
-        (reply.threshold, reply.version, reply.ruleHeldBack) = (approvers.required, approvers.version, isRuleHeldBack)
+        reply.threshold = approvers.required
+        reply.version = approvers.version
+        reply.ruleHeldBack = isRuleHeldBack
         reply.requests = requests.map { request in
             var row = Claviger_V1_Approval()
-            (row.id, row.summary, row.requester) = (.init(request.id), request.summary, request.requester)
+            row.id = .init(request.id)
+            row.summary = request.summary
+            row.requester = request.requester
             if withTexts { row.text = request.text }
-            (row.state, row.expires) = (request.state(under: approvers).rawValue, request.expiresAt)
+            row.state = request.state(under: approvers).rawValue
+            row.expires = request.expiresAt
             row.approvedBy = request.voters(approving: true, among: approvers)
             row.rejectedBy = request.voters(approving: false, among: approvers)
             return row
@@ -163,15 +174,25 @@ extension Approvals {
 extension Grant {
     fileprivate var message: Claviger_V1_Grant {
         var row = Claviger_V1_Grant()
-        (row.id, row.principal, row.actions) = (id, principal, actions.map(\.rawValue))
+        row.id = id
+        row.principal = principal
+        row.actions = actions.map(\.rawValue)
         for entry in context { row.context[entry.key] = entry.value }
-        (row.contextExact, row.expires, row.issuer, row.delegated) = (isContextExact, expiresAt, issuer, isDelegated)
+        row.contextExact = isContextExact
+        row.expires = expiresAt
+        row.issuer = issuer
+        row.delegated = isDelegated
         return row
     }
 }
 
 extension RateLimit {
     fileprivate var message: Claviger_V1_Limit {
-        .with { ($0.scope, $0.subject, $0.rate, $0.burst) = (scope.rawValue, subject, rate, burst) }
+        .with {
+            $0.scope = scope.rawValue
+            $0.subject = subject
+            $0.rate = rate
+            $0.burst = burst
+        }
     }
 }

@@ -1,43 +1,41 @@
 import AuditFormats
+package import AuditOperations
 import ClientAPI
 import FoundationEssentials
-import KeyModel
-package import KeyOperations
+package import KeyModel
 package import NIOCore
+package import Serving
 import SwiftProtobuf
 package import UnaryGRPC
 
 /// Serves calls about this node's audit log.
-package struct AuditHandler: AsyncUnaryService {
+package struct AuditHandler: NativeHandler {
     package let methods = AuditMethod.allCases.map(\.path)
-    package static var operations: [String] { AuditMethod.allCases.map(\.rawValue) }
 
     private let service: AuditService
     private let node: String
-    private let metrics: OperationMetrics
 
-    package init(service: AuditService, node: String, metrics: OperationMetrics) {
+    package init(service: AuditService, node: String) {
         self.service = service
         self.node = node
-        self.metrics = metrics
     }
 
-    package func handle(_ call: UnaryCall) async throws -> ByteBuffer {
+    package func exemptions(of method: String) -> ServedOperation.Exemptions { .drill }
+
+    package func answer(_ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
         let method = AuditMethod.allCases[call.methodIndex]
-        return try await metrics.recording(method.rawValue, of: call) { () throws(KMSError) in
-            try await answer(method, call)
-        }
-    }
-
-    private func answer(_ method: AuditMethod, _ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
         let context = try call.context()
         switch method {
         case .read:
             let page = try await service.read(AuditQuery(try decode(call)), in: context)
             var reply = Claviger_V1_ReadAuditResponse()
             reply.records = page.records.map { Data($0.bytes) }
-            (reply.next, reply.truncated, reply.node) = (page.next, page.hasMore, node)
-            (reply.log, reply.first, reply.last) = (Data(page.log), page.first, page.last)
+            reply.next = page.next
+            reply.truncated = page.hasMore
+            reply.node = node
+            reply.log = Data(page.log)
+            reply.first = page.first
+            reply.last = page.last
             reply.partial = page.isPartial
             return try encode(reply)
         case .heads:
@@ -46,8 +44,11 @@ package struct AuditHandler: AsyncUnaryService {
             for (anchor, isHolder) in try await service.heads(of: request.placement, fresh: request.fresh, in: context)
             {
                 var head = Claviger_V1_AuditHeadsResponse.Head()
-                (head.replica, head.publicKeys, head.isHolder) = (anchor.replica, Data(anchor.publicKeys), isHolder)
-                (head.statement, head.signature) = (Data(anchor.statement), Data(anchor.signature))
+                head.replica = anchor.replica
+                head.publicKeys = Data(anchor.publicKeys)
+                head.isHolder = isHolder
+                head.statement = Data(anchor.statement)
+                head.signature = Data(anchor.signature)
                 reply.heads.append(head)
             }
             return try encode(reply)
@@ -69,12 +70,22 @@ package struct AuditHandler: AsyncUnaryService {
 extension AuditQuery {
     fileprivate init(_ request: Claviger_V1_ReadAuditRequest) {
         self.init()
-        (placement, after, through) = (request.placement, request.after, request.through)
-        (newestFirst, limit, jurisdictions) = (request.newestFirst, Int(request.limit), request.jurisdictions)
+        placement = request.placement
+        after = request.after
+        through = request.through
+        newestFirst = request.newestFirst
+        limit = Int(request.limit)
+        jurisdictions = request.jurisdictions
         let wanted = request.conditions
-        (filter.since, filter.until, filter.omitsHeads) = (wanted.since, wanted.until, wanted.omitsHeads)
-        (filter.action, filter.principal, filter.outcome) = (wanted.action, wanted.principal, wanted.outcome)
-        (filter.tenant, filter.keyName, filter.requestID) = (wanted.tenant, wanted.keyName, wanted.requestID)
+        filter.since = wanted.since
+        filter.until = wanted.until
+        filter.omitsHeads = wanted.omitsHeads
+        filter.action = wanted.action
+        filter.principal = wanted.principal
+        filter.outcome = wanted.outcome
+        filter.tenant = wanted.tenant
+        filter.keyName = wanted.keyName
+        filter.requestID = wanted.requestID
         filter.anyOf = [
             .action: wanted.actions, .principal: wanted.principals, .tenant: wanted.tenants, .key: wanted.keyNames,
             .outcome: wanted.outcomes, .requestID: wanted.requestIds,

@@ -1,32 +1,33 @@
 import Bytes
 import ClientAPI
 import FoundationEssentials
-import KeyModel
-package import KeyOperations
+package import KeyModel
 package import NIOCore
+package import RecoveryOperations
+import ServiceCore
+package import Serving
 import SwiftProtobuf
 package import UnaryGRPC
 
-/// Serves backups and their settings, with one task per call.
-package struct BackupHandler: AsyncUnaryService {
+/// Serves backups and their settings.
+package struct BackupHandler: NativeHandler {
     package let methods = BackupMethod.allCases.map(\.path)
-    private let service: KeyService
     private let backups: BackupService
-    private let metrics: OperationMetrics
+    private let custodians: CustodianService
+    private let node: String
 
-    package init(service: KeyService, backups: BackupService, metrics: OperationMetrics) {
-        self.service = service
+    package init(backups: BackupService, custodians: CustodianService, node: String) {
         self.backups = backups
-        self.metrics = metrics
+        self.custodians = custodians
+        self.node = node
     }
 
-    package static var operations: [String] { BackupMethod.allCases.map(\.name) }
+    package func makeLimit() -> ConcurrencyLimit { ConcurrencyLimit(total: 16) }
+    package func exemptions(of method: String) -> ServedOperation.Exemptions { .drill }
 
-    package func handle(_ call: UnaryCall) async throws -> ByteBuffer {
+    package func answer(_ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
         let method = BackupMethod.allCases[call.methodIndex]
-        return try await metrics.recording(method.name, of: call) { () throws(KMSError) in
-            try encode(await answer(method, call, in: call.context()))
-        }
+        return try encode(await answer(method, call, in: call.context()))
     }
 
     private func answer(
@@ -38,15 +39,17 @@ package struct BackupHandler: AsyncUnaryService {
             return try await settings(method, decode(call), in: context).message
         case .describeBackupRetention:
             let request: Claviger_V1_BackupSettingsRequest = try decode(call)
-            return try await service.backupRetention(of: request.placement, in: context).message
+            return try await custodians.backupRetention(of: request.placement, in: context).message
         case .beginBackup:
             let request: Claviger_V1_BeginBackupRequest = try decode(call)
             let plan = try await backups.begin(
                 request.placement, to: request.location, shares: request.sharesLocation,
                 manifestFormat: Int(request.manifestFormat), in: context)
             return Claviger_V1_BackupSession.with {
-                ($0.session, $0.node) = (Data(plan.session), service.node)
-                ($0.manifest, $0.shares) = (Data(plan.manifest), plan.shares.map { Data($0) })
+                $0.session = Data(plan.session)
+                $0.node = node
+                $0.manifest = Data(plan.manifest)
+                $0.shares = plan.shares.map { Data($0) }
             }
         case .readChunk:
             let request: Claviger_V1_ChunkRequest = try decode(call)
@@ -62,29 +65,30 @@ package struct BackupHandler: AsyncUnaryService {
     private func settings(
         _ method: BackupMethod, _ request: Claviger_V1_BackupSettingsRequest, in context: RequestContext
     ) async throws(KMSError) -> BackupStatus {
-        let (placement, key) = (request.placement, Array(request.idempotencyKey))
+        let placement = request.placement
+        let key = Array(request.idempotencyKey)
         switch method {
         case .setCustodians:
-            let custodians = request.custodians.map {
+            let named = request.custodians.map {
                 Custodian(principal: $0.principal, publicKey: Array($0.publicKey))
             }
-            return try await service.setCustodians(
-                custodians, required: request.threshold, of: placement, idempotencyKey: key, in: context)
+            return try await custodians.setCustodians(
+                named, required: request.threshold, of: placement, idempotencyKey: key, in: context)
         case .setDestination:
-            return try await service.setDestination(
+            return try await custodians.setDestination(
                 request.location, jurisdictions: request.jurisdictions, of: placement, idempotencyKey: key, in: context)
         case .confirmShareWipe:
-            return try await service.confirmShareWipe(
+            return try await custodians.confirmShareWipe(
                 of: Array(request.checkValue), by: request.custodian.isEmpty ? nil : request.custodian, of: placement,
                 idempotencyKey: key, in: context)
         case .reportShares:
-            return try await service.reportShares(
+            return try await custodians.reportShares(
                 present: request.presentShares.map { Array($0) }, missing: request.missingShares.map { Array($0) },
                 of: placement, idempotencyKey: key, in: context)
         case .declareBackupInterval:
-            return try await service.declareBackupInterval(
+            return try await custodians.declareBackupInterval(
                 request.intervalMs, of: placement, idempotencyKey: key, in: context)
-        default: return try await service.backupStatus(of: placement, in: context)
+        default: return try await custodians.backupStatus(of: placement, in: context)
         }
     }
 }
@@ -93,15 +97,21 @@ extension BackupStatus {
     fileprivate var message: Claviger_V1_BackupSettings {
         var message = Claviger_V1_BackupSettings()
         message.custodians = settings.custodians.map { custodian in
-            .with { ($0.principal, $0.publicKey) = (custodian.principal, Data(custodian.publicKey)) }
+            .with {
+                $0.principal = custodian.principal
+                $0.publicKey = Data(custodian.publicKey)
+            }
         }
         message.destinations = settings.destinations.map { place in
             .with {
-                ($0.location, $0.jurisdictions) = (place.location, place.jurisdictions)
-                ($0.signedBy, $0.signed) = (place.signedBy, place.signedAt)
+                $0.location = place.location
+                $0.jurisdictions = place.jurisdictions
+                $0.signedBy = place.signedBy
+                $0.signed = place.signedAt
             }
         }
-        (message.threshold, message.intervalMs) = (settings.required, settings.interval)
+        message.threshold = settings.required
+        message.intervalMs = settings.interval
         message.lastBackup = settings.lastBackupAt
         message.isOrderedByHistory = newest != nil
         message.escrows = escrows.prefix(1000).map(entry(of:))

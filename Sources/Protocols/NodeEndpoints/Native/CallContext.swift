@@ -1,6 +1,7 @@
-import KeyModel
-import KeyOperations
+package import KeyModel
 import NIOCore
+package import ServiceCore
+import Serving
 import Synchronization
 import UnaryGRPC
 
@@ -27,4 +28,16 @@ extension UnaryCall {
         trail?.note(context)
         return context
     }
+}
+
+extension UnaryCall: IncomingCall {
+    package var principal: String? { peer.identity }
+    package var connectionNumber: UInt64 { peer.number }
+    package var requestBytes: Int { message.readableBytes }
+
+    package var knownHistory: (lineage: UInt64, incarnation: UInt32)? {
+        knownIncarnation.map { (lineage: $0.lineage, incarnation: $0.number) }
+    }
+
+    package func callerContext() throws(KMSError) -> RequestContext { try context() }
 }

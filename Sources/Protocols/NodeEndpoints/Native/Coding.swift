@@ -4,6 +4,7 @@ import FoundationEssentials
 import KeyModel
 import KeyOperations
 import NIOCore
+import ServiceCore
 import SwiftProtobuf
 import Telemetry
 import UnaryGRPC
@@ -23,10 +24,6 @@ func encode(_ message: some Message) throws(KMSError) -> ByteBuffer {
     } catch {
         throw KMSError(.internalError, "the reply cannot be encoded", cause: error)
     }
-}
-
-extension Result {
-    var error: Failure? { if case .failure(let error) = self { error } else { nil } }
 }
 
 extension [Claviger_V1_ContextEntry] {
@@ -73,7 +70,8 @@ extension KeyModel.Key {
         message.floor = floor.rawValue
         if let rotation {
             message.rotation.ageMilliseconds = Int64(clamping: rotation.age)
-            (message.rotation.uses, message.rotation.bytes) = (rotation.uses, rotation.bytes)
+            message.rotation.uses = rotation.uses
+            message.rotation.bytes = rotation.bytes
         }
         return message
     }
@@ -103,8 +101,14 @@ extension Claviger_V1_Host {
     init(_ state: HostState) {
         self.init()
         clock = Telemetry.Timestamp.now().nanoseconds / 1_000_000
-        if let disk = state.store { (store.freeBytes, store.totalBytes) = (disk.free, disk.total) }
-        if let disk = state.audit { (audit.freeBytes, audit.totalBytes) = (disk.free, disk.total) }
+        if let disk = state.store {
+            store.freeBytes = disk.free
+            store.totalBytes = disk.total
+        }
+        if let disk = state.audit {
+            audit.freeBytes = disk.free
+            audit.totalBytes = disk.total
+        }
         isAuditBesideStore = state.isAuditBesideStore
         if let limit = state.descriptorLimit { descriptorLimit = limit }
         if let count = state.openDescriptors { openDescriptors = count }

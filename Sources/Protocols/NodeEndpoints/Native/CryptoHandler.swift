@@ -1,8 +1,11 @@
 import ClientAPI
+import DequeModule
 import FoundationEssentials
 import KeyModel
 package import KeyOperations
 import NIOCore
+package import ServiceCore
+package import Serving
 package import UnaryGRPC
 
 /// Serves Encrypt and Decrypt, alone and in batches, on the connection's event loop, without a task or a hop between
@@ -19,14 +22,18 @@ package final class CryptoHandler: UnaryService {
         case decryptBatch = "DecryptBatch"
     }
 
-    private let service: KeyService
-    private let scheduler: FairScheduler
-    private let metrics: OperationMetrics
+    private let service: CryptoService
+    private let core: ServiceCore
+    private let runner: CallRunner
+    /// In the order of `methods`.
+    private let operations: [ServedOperation]
+    private var scheduler: FairScheduler { runner.scheduler }
 
-    package init(service: KeyService, scheduler: FairScheduler, metrics: OperationMetrics) {
+    package init(service: CryptoService, core: ServiceCore, runner: CallRunner) {
         self.service = service
-        self.scheduler = scheduler
-        self.metrics = metrics
+        self.core = core
+        self.runner = runner
+        operations = Method.allCases.map { runner.operation(named: $0.rawValue) }
     }
 
     // MARK: Per event loop
@@ -57,7 +64,7 @@ package final class CryptoHandler: UnaryService {
             let tick = state.tick
             state.tick = Tick()
             if tick.batch.isEmpty { return release(tick, nil) }
-            service.commit(tick.batch) { self.release(tick, $0) }
+            core.recorder.write(tick.batch.records) { self.release(tick, $0) }
         }
     }
 
@@ -83,7 +90,7 @@ package final class CryptoHandler: UnaryService {
         var context: RequestContext
         var results: [Result<Item.Reply, KMSError>] = []
         /// The items that found no key, and are repeated after a quorum was asked.
-        var doubts: [(index: Int, placement: PlacementName)] = []
+        var retries: Deque<(index: Int, placement: PlacementName)> = []
 
         init(_ call: UnaryCall, _ method: Method, _ items: [Item], _ context: RequestContext) {
             self.call = call
@@ -94,6 +101,9 @@ package final class CryptoHandler: UnaryService {
     }
 
     package func handle(_ call: UnaryCall) {
+        if let refusal = runner.refusal(of: call, as: operations[call.methodIndex]) {
+            return call.fail(refusal.grpcStatus)
+        }
         let method = Method.allCases[call.methodIndex]
         do throws(KMSError) {
             switch method {
@@ -111,18 +121,19 @@ package final class CryptoHandler: UnaryService {
                 serve(Job(call, method, request.items, try call.context(token: request.consistencyToken)))
             }
         } catch {
-            fail(call, method, error, in: nil)
+            fail(call, with: error, in: nil)
         }
     }
 
     /// Submits the job now, or after what the caller has seen is applied here.
     private func serve<Item>(_ job: Job<Item>) {
         guard (1...Self.batchLimit).contains(job.items.count) else {
-            return fail(job, KMSError(.invalidRequest, "a batch has 1 to \(Self.batchLimit) items"))
+            let error = KMSError(.invalidRequest, "a batch has 1 to \(Self.batchLimit) items")
+            return fail(job.call, with: error, in: job.context)
         }
-        if service.isCurrent(job.context.token) { return submit(job) }
-        submit(job) { [service] context throws(KMSError) in
-            try await service.waitUntilCurrent(context)
+        if core.hasApplied(job.context.token) { return submit(job) }
+        submit(job) { [core] context throws(KMSError) in
+            try await core.waitForToken(of: context)
             return context
         }
     }
@@ -132,7 +143,7 @@ package final class CryptoHandler: UnaryService {
         _ job: Job<Item>, after wait: @escaping @Sendable (RequestContext) async throws(KMSError) -> RequestContext
     ) {
         let bound = NIOLoopBound(job, eventLoop: job.call.eventLoop)
-        Task { [call = job.call, method = job.method, context = job.context] in
+        Task { [call = job.call, context = job.context] in
             do throws(KMSError) {
                 let context = try await wait(context)
                 call.eventLoop.execute {
@@ -140,7 +151,7 @@ package final class CryptoHandler: UnaryService {
                     self.submit(bound.value)
                 }
             } catch {
-                self.fail(call, method, error, in: context)
+                self.fail(call, with: error, in: context)
             }
         }
     }
@@ -148,25 +159,25 @@ package final class CryptoHandler: UnaryService {
     /// A batch counts for the tenant of its first item.
     private func submit<Item>(_ job: Job<Item>) {
         let bound = NIOLoopBound(job, eventLoop: job.call.eventLoop)
-        let count = job.doubts.isEmpty ? job.items.count : job.doubts.count
+        let count = job.retries.isEmpty ? job.items.count : job.retries.count
         let tenant = (try? state(of: job.call.loop).crypto.get()).flatMap { job.items[0].flow(in: service, on: $0) }
-        scheduler.submit(job.call, tenant: tenant, items: count) {
-            self.run(bound.value, $0, count: $1)
-        } fail: {
-            self.shed(bound.value, $0)
+        scheduler.submit(job.call, tenant: tenant, items: count) { error in
+            self.shed(bound.value, with: error)
+        } run: { ticket, count in
+            self.run(bound.value, ticket: ticket, count: count)
         }
     }
 
     /// A call that has not begun gets no record, since that is the work which is being shed. Where items have records,
     /// another one says that their results never left.
-    private func shed<Item>(_ job: Job<Item>, _ error: KMSError) {
-        let recorded = job.results.count - job.doubts.count
+    private func shed<Item>(_ job: Job<Item>, with error: KMSError) {
+        let recorded = job.results.count - job.retries.count
         guard recorded > 0 else { return job.call.fail(error.grpcStatus) }
         let effect = "\(job.method.rawValue) refused after \(recorded) items, whose results were not sent"
-        fail(job.call, job.method, error, in: job.context, effect: effect)
+        fail(job.call, with: error, in: job.context, effect: effect)
     }
 
-    private func run<Item>(_ job: Job<Item>, _ ticket: FairScheduler.Ticket, count: Int) {
+    private func run<Item>(_ job: Job<Item>, ticket: FairScheduler.Ticket, count: Int) {
         let state = state(of: job.call.loop)
         state.tick.admitted[ticket.flow, default: 0] += count
         job.call.loop.scheduleTick()
@@ -174,27 +185,27 @@ package final class CryptoHandler: UnaryService {
         let crypto: CryptoLane
         switch state.crypto {
         case .success(let lane): crypto = lane
-        case .failure(let error): return fail(job, error)
+        case .failure(let error): return fail(job.call, with: error, in: job.context)
         }
-        let isRepeat = job.results.count == job.items.count
+        let isRetry = job.results.count == job.items.count
         for _ in 0..<count {
-            let index = isRepeat ? job.doubts.removeFirst().index : job.results.count
+            let index = isRetry ? job.retries.removeFirst().index : job.results.count
             let audited = job.items[index].run(by: service, in: job.context, on: crypto)
             if index == 0 { scheduler.learn(ticket, isAllowed: audited.isAllowed) }
-            if isRepeat {
+            if isRetry {
                 job.results[index] = state.tick.batch.take(audited)
-            } else if let placement = audited.unconfirmed {
-                job.doubts.append((index, placement))
+            } else if let placement = audited.placementToConfirm {
+                job.retries.append((index, placement))
                 job.results.append(audited.result)
             } else {
                 job.results.append(state.tick.batch.take(audited))
             }
         }
         let isThrough = job.results.count == job.items.count
-        state.tick.replies.append((job.call, isThrough && job.doubts.isEmpty ? reply(to: job) : nil))
-        guard isThrough, !isRepeat, !job.doubts.isEmpty else { return }
-        let placements = Set(job.doubts.map(\.placement)).sorted()
-        submit(job) { [service] in await service.confirm(placements, in: $0) }
+        state.tick.replies.append((job.call, isThrough && job.retries.isEmpty ? reply(to: job) : nil))
+        guard isThrough, !isRetry, !job.retries.isEmpty else { return }
+        let placements = Set(job.retries.map(\.placement)).sorted()
+        submit(job) { [core] in await core.tryQuorumRead(of: placements, in: $0) }
     }
 
     private func reply<Item>(to job: Job<Item>) -> Result<ByteBuffer, KMSError> {
@@ -207,22 +218,14 @@ package final class CryptoHandler: UnaryService {
                         for result in job.results { writer.message(1) { $0.item(result) } }
                     })
             }
-        metrics.record(job.method.rawValue, reply.error, since: job.context.receivedAt)
+        operations[job.call.methodIndex].count(reply.failure, since: job.context.receivedAt)
         return reply
     }
 
-    private func fail<Item>(_ job: Job<Item>, _ error: KMSError) {
-        fail(job.call, job.method, error, in: job.context)
-    }
-
     /// Fails a whole call, when the audit log has that.
-    private func fail(
-        _ call: UnaryCall, _ method: Method, _ error: KMSError, in context: RequestContext?, effect: String? = nil
-    ) {
-        let started = context?.receivedAt ?? monotonicNow()
-        service.record(error, of: call, in: context, effect: effect) { [metrics] error in
-            metrics.record(method.rawValue, error, since: started)
-            call.fail(error.grpcStatus)
+    private func fail(_ call: UnaryCall, with error: KMSError, in context: RequestContext?, effect: String? = nil) {
+        runner.fail(call, as: operations[call.methodIndex], with: error, in: context, effect: effect) {
+            call.fail($0.grpcStatus)
         }
     }
 }
@@ -233,16 +236,18 @@ package final class CryptoHandler: UnaryService {
 private protocol CryptoItem: Sendable {
     associatedtype Reply: ProtobufWritable
 
-    func flow(in service: KeyService, on lane: CryptoLane) -> Flow?
-    func run(by service: KeyService, in context: RequestContext, on lane: CryptoLane) -> AuditedResult<Reply>
+    func flow(in service: CryptoService, on lane: CryptoLane) -> Flow?
+    func run(by service: CryptoService, in context: RequestContext, on lane: CryptoLane) -> AuditedResult<Reply>
 }
 
 extension Claviger_V1_EncryptRequest: CryptoItem {
     fileprivate typealias Reply = EncryptReply
 
-    fileprivate func flow(in service: KeyService, on lane: CryptoLane) -> Flow? { service.flow(ofKey: key) }
+    fileprivate func flow(in service: CryptoService, on lane: CryptoLane) -> Flow? { Flow(ofKey: key) }
 
-    fileprivate func run(by service: KeyService, in call: RequestContext, on lane: CryptoLane) -> AuditedResult<Reply> {
+    fileprivate func run(by service: CryptoService, in call: RequestContext, on lane: CryptoLane) -> AuditedResult<
+        Reply
+    > {
         let asked = EncryptRequest(key: key, version: keyVersion, plaintext: Array(plaintext), context: context.pairs)
         return service.encrypt(asked, in: call, on: lane)
     }
@@ -251,11 +256,13 @@ extension Claviger_V1_EncryptRequest: CryptoItem {
 extension Claviger_V1_DecryptRequest: CryptoItem {
     fileprivate typealias Reply = DecryptReply
 
-    fileprivate func flow(in service: KeyService, on lane: CryptoLane) -> Flow? {
+    fileprivate func flow(in service: CryptoService, on lane: CryptoLane) -> Flow? {
         ciphertext.withUnsafeBytes { service.flow(ofCiphertext: $0, on: lane) }
     }
 
-    fileprivate func run(by service: KeyService, in call: RequestContext, on lane: CryptoLane) -> AuditedResult<Reply> {
+    fileprivate func run(by service: CryptoService, in call: RequestContext, on lane: CryptoLane) -> AuditedResult<
+        Reply
+    > {
         let asked = DecryptRequest(
             ciphertext: Array(ciphertext), context: context.pairs, allowsCompromised: allowCompromised,
             expectedKey: key)

@@ -1,14 +1,17 @@
+import AccessOperations
 import Addressing
 import Bytes
 import ClientAPI
+package import FederationOperations
 package import Files
-import KeyModel
-package import KeyOperations
+package import KeyModel
 package import NIOCore
+package import ServiceCore
+package import Serving
 package import UnaryGRPC
 
 /// Serves calls about the federation: its state, its topology, and what this node holds.
-package struct FederationHandler: AsyncUnaryService {
+package struct FederationHandler: NativeHandler {
     private enum Method: String, CaseIterable {
         case describe = "Describe"
         case applyTopology = "ApplyTopology"
@@ -23,10 +26,9 @@ package struct FederationHandler: AsyncUnaryService {
     }
 
     package let methods = Method.allCases.map { "/claviger.v1.FederationService/\($0.rawValue)" }
-    package static var operations: [String] { Method.allCases.map(\.rawValue) }
 
     private let federation: FederationService
-    private let metrics: OperationMetrics
+
     private let version: String
     private let startedAt: Int64
     private let isDraining: @Sendable () -> Bool
@@ -36,13 +38,13 @@ package struct FederationHandler: AsyncUnaryService {
 
     /// - Parameter certificateEnds: when the node's certificate runs out, in milliseconds since 1970.
     package init(
-        federation: FederationService, metrics: OperationMetrics, version: String, startedAt: Int64,
+        federation: FederationService, version: String, startedAt: Int64,
         isDraining: @escaping @Sendable () -> Bool, certificateEnds: @escaping @Sendable () -> Int64 = { 0 },
         host: @escaping @Sendable () -> HostState = { HostState() },
         health: @escaping @Sendable (RequestContext, [GroupCondition]) -> HealthReport? = { _, _ in nil }
     ) {
         self.federation = federation
-        self.metrics = metrics
+
         self.version = version
         self.startedAt = startedAt
         self.isDraining = isDraining
@@ -51,21 +53,19 @@ package struct FederationHandler: AsyncUnaryService {
         self.health = health
     }
 
-    package func handle(_ call: UnaryCall) async throws -> ByteBuffer {
-        let method = Method.allCases[call.methodIndex]
-        return try await metrics.recording(method.rawValue, of: call) { () throws(KMSError) in
-            try await answer(method, call)
-        }
+    package func exemptions(of method: String) -> ServedOperation.Exemptions {
+        [FederationMethod.nodeStatus, FederationMethod.inventory].contains(method) ? [.drill, .fence] : .drill
     }
 
-    private func answer(_ method: Method, _ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
+    package func answer(_ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
+        let method = Method.allCases[call.methodIndex]
         switch method {
         case .describe:
             let request: Claviger_V1_DescribeFederationRequest = try decode(call)
             let context = try call.context(token: request.consistencyToken)
             try federation.authenticate(context)
-            try await federation.service.waitUntilCurrent(context)
-            try federation.requireDirectory()
+            try await federation.core.waitForToken(of: context)
+            try federation.core.requireDirectory()
             return try encode(await describe(withGroups: federation.mayReadCluster(context)))
         case .applyTopology: return try encode(await apply(call))
         case .removeNode:
@@ -108,7 +108,7 @@ package struct FederationHandler: AsyncUnaryService {
         let groups = await federation.groups()
         var reply = Claviger_V1_DescribeFederationResponse()
         reply.clusterID = Hexadecimal.encode(state.cluster?.cluster ?? [])
-        reply.answeredBy = federation.service.node
+        reply.answeredBy = federation.core.node
         reply.lineage = state.cluster?.lineage ?? 0
         reply.regions = state.regions.map { region in
             var message = Claviger_V1_Region()
@@ -140,9 +140,9 @@ package struct FederationHandler: AsyncUnaryService {
                 let former = { (wanted: Departure.State) in
                     group.departures.filter { $0.state == wanted }.compactMap { state.node($0.node)?.name }
                 }
-                (message.wiping, message.wiped, message.abandoned) = (
-                    former(.released), former(.wiped), former(.abandoned)
-                )
+                message.wiping = former(.released)
+                message.wiped = former(.wiped)
+                message.abandoned = former(.abandoned)
                 message.leader = groups.first { $0.id == group.id }?.leader ?? federation.foreignLeader(of: group.id)
             }
             return message
@@ -185,10 +185,10 @@ package struct FederationHandler: AsyncUnaryService {
 
     private func inventory() async -> Claviger_V1_InventoryResponse {
         var reply = Claviger_V1_InventoryResponse()
-        reply.node = federation.service.node
-        reply.certifiedRegion = federation.service.region.name
+        reply.node = federation.core.node
+        reply.certifiedRegion = federation.core.region.name
         reply.groups = await federation.groups().map(\.message)
-        reply.placements = federation.service.placements.all.map(\.name.rawValue)
+        reply.placements = federation.core.placements.all.map(\.name.rawValue)
         reply.epochs = federation.heldEpochs().map { held in
             var message = Claviger_V1_HeldEpoch()
             message.placement = held.placement
@@ -200,8 +200,8 @@ package struct FederationHandler: AsyncUnaryService {
 
     private func status(in context: RequestContext) async -> Claviger_V1_NodeStatusResponse {
         var reply = Claviger_V1_NodeStatusResponse()
-        reply.node = federation.service.node
-        reply.region = federation.service.region.name
+        reply.node = federation.core.node
+        reply.region = federation.core.region.name
         reply.version = version
         reply.isDraining = isDraining()
         reply.isolatedSeconds = federation.isolation.remainingSeconds
@@ -210,11 +210,11 @@ package struct FederationHandler: AsyncUnaryService {
         reply.highestFeatureLevel = FeatureLevel.highest
         reply.certificateEnds = certificateEnds()
         reply.host = Claviger_V1_Host(host())
-        reply.incarnation = UInt32(federation.service.incarnation)
+        reply.incarnation = UInt32(federation.incarnation)
         let groups = await federation.groups()
         reply.groups = groups.map { group in
             var message = group.message
-            if let generation = federation.service.generation(of: group) { message.generation = generation }
+            if let generation = federation.generation(of: group) { message.generation = generation }
             return message
         }
         if let report = health(context, groups) { reply.health = report.message }

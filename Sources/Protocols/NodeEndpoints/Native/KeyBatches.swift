@@ -2,22 +2,21 @@ import ClientAPI
 import KeyModel
 import KeyOperations
 import NIOCore
+import ServiceCore
+import Serving
 import Synchronization
 import UnaryGRPC
 
 /// Serves CreateKeys. Few batches run at a time, so that the logs have room for the writes of other callers.
 final class KeyBatches: Sendable {
-    private static let mostOfCaller = 8
-    private static let most = 16
     /// Failures that another holder may not have, or that name the holders.
-    private static let ofNode: Set<KMSError.Code> = [
+    private static let failuresOfNode: Set<KMSError.Code> = [
         .stale, .sealed, .noLeader, .overloaded, .auditUnavailable, .outcomeUnknown, .deadlineExceeded,
         .sovereigntyViolation,
     ]
 
     private let service: KeyService
-    /// The principal of each batch under way.
-    private let callers = Mutex<[String]>([])
+    private let limit = ConcurrencyLimit(total: 16, perOwner: 8)
 
     init(service: KeyService) { self.service = service }
 
@@ -27,12 +26,13 @@ final class KeyBatches: Sendable {
         guard (1...Claviger_V1_CreateKeysRequest.mostItems).contains(request.items.count) else {
             throw KMSError(.invalidRequest, "a batch has 1 to \(Claviger_V1_CreateKeysRequest.mostItems) items")
         }
-        guard begin(context.principal) else { throw KMSError(.overloaded, "too many batches of keys are under way") }
-        defer { end(context.principal) }
+        let owner = ConcurrencyLimit.Owner.principal(context.principal)
+        guard limit.begin(for: owner) else { throw KMSError(.overloaded, "too many batches of keys are under way") }
+        defer { limit.end(for: owner) }
         let results = await service.createKeys(request.items.map(Self.request), in: context)
-        let isUnserved = results.allSatisfy { $0.error.map { Self.ofNode.contains($0.code) } ?? false }
-        let unknown = results.first { $0.error?.code == .outcomeUnknown }
-        if isUnserved, let error = (unknown ?? results.first)?.error { throw error }
+        let isUnserved = results.allSatisfy { $0.failure.map { Self.failuresOfNode.contains($0.code) } ?? false }
+        let unknown = results.first { $0.failure?.code == .outcomeUnknown }
+        if isUnserved, let error = (unknown ?? results.first)?.failure { throw error }
         return Self.reply(results)
     }
 
@@ -54,7 +54,7 @@ final class KeyBatches: Sendable {
             for result in results {
                 writer.message(1) {
                     $0.item(result.map(\.value))
-                    $0.flag(3, result.error?.cause is DifferentKey)
+                    $0.flag(3, result.failure?.cause is DifferentKey)
                 }
             }
             let last = results.compactMap { try? $0.get().token }.max { $0.index < $1.index }
@@ -62,19 +62,4 @@ final class KeyBatches: Sendable {
         }
     }
 
-    private func begin(_ principal: String) -> Bool {
-        callers.withLock { callers in
-            guard callers.count < Self.most, callers.count(where: { $0 == principal }) < Self.mostOfCaller else {
-                return false
-            }
-            callers.append(principal)
-            return true
-        }
-    }
-
-    private func end(_ principal: String) {
-        callers.withLock { callers in
-            if let index = callers.firstIndex(of: principal) { callers.remove(at: index) }
-        }
-    }
 }

@@ -1,12 +1,15 @@
+package import AccessOperations
 import ClientAPI
 import FoundationEssentials
-import KeyModel
-import KeyOperations
-import NIOCore
-import UnaryGRPC
+package import KeyModel
+package import KeyOperations
+package import NIOCore
+import ServiceCore
+package import Serving
+package import UnaryGRPC
 
-/// Serves the administration of keys and policies, in the tasks that `KeyDispatcher` makes.
-package struct KeyHandler: Sendable {
+/// Serves the administration of keys and policies.
+package struct KeyHandler: NativeHandler {
     private enum Method: String, CaseIterable {
         case createKey = "CreateKey"
         case describeKey = "DescribeKey"
@@ -23,35 +26,38 @@ package struct KeyHandler: Sendable {
         case createKeys = "CreateKeys"
     }
 
+    /// Longer requests would hold up the loop's other calls while they are decoded and checked.
+    private static let maximumBytesOnLoop = 4096
     private static let all = Method.allCases
-    let methods = Method.allCases.map { "/claviger.v1.KeyService/\($0.rawValue)" }
-    private let service: KeyService
-    private let metrics: OperationMetrics
+
+    package let methods = Method.allCases.map { "/claviger.v1.KeyService/\($0.rawValue)" }
+    private let keys: KeyService
+    private let rotations: RotationService
+    private let policies: PolicyService
     private let batches: KeyBatches
 
-    init(service: KeyService, metrics: OperationMetrics) {
-        batches = KeyBatches(service: service)
-        self.service = service
-        self.metrics = metrics
+    package init(keys: KeyService, rotations: RotationService, policies: PolicyService) {
+        self.keys = keys
+        self.rotations = rotations
+        self.policies = policies
+        batches = KeyBatches(service: keys)
     }
 
-    package static var operations: [String] { Method.allCases.map(\.rawValue) }
+    package func makeLimit() -> ConcurrencyLimit {
+        ConcurrencyLimit(total: 256, reserve: ConcurrencyLimit.Reserve(perOwner: 8, total: 1024))
+    }
 
-    /// Whether the call takes microseconds beside its waits.
-    func isShortWrite(_ call: UnaryCall) -> Bool {
+    /// Short writes run on their connection's event loop, so that they pass only one other thread, the shard's. Making
+    /// a key pair leaves the loop for the worker pool.
+    package func scheduling(of call: UnaryCall) -> CallScheduling {
         let method = Self.all[call.methodIndex]
-        return method == .createKey || method == .setKeyTags
+        let isShortWrite = method == .createKey || method == .setKeyTags
+        guard isShortWrite, call.message.readableBytes <= Self.maximumBytesOnLoop else { return .immediate() }
+        return .immediate(executor: call.loop.state(LoopExecutor.self) { LoopExecutor(call.eventLoop) })
     }
 
-    func handle(_ call: UnaryCall) async throws(GRPCStatus) -> ByteBuffer {
-        let method = Self.all[call.methodIndex]
-        return try await metrics.recording(method.rawValue, of: call) { () throws(KMSError) in
-            try await answer(method, call)
-        }
-    }
-
-    private func answer(_ method: Method, _ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
-        switch method {
+    package func answer(_ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
+        switch Self.all[call.methodIndex] {
         case .createKey: try await create(call).buffer
         case .createKeys: try await batches.create(call)
         case .describeKey: try encode(await describe(call))
@@ -62,7 +68,7 @@ package struct KeyHandler: Sendable {
         case .setKeyTags: try await setTags(call).buffer
         case .putPolicy: try encode(await putPolicy(call))
         case .getPolicy: try encode(await policy(call))
-        case .listPolicies: try encode(await policies(call))
+        case .listPolicies: try encode(await listPolicies(call))
         case .explainPolicy: try encode(await explain(call))
         case .deletePolicy: try encode(await deletePolicy(call))
         }
@@ -73,7 +79,7 @@ package struct KeyHandler: Sendable {
     private func create(_ call: UnaryCall) async throws(KMSError) -> Written<Key> {
         let request: Claviger_V1_CreateKeyRequest = try decode(call)
         let kind = try request.specification()
-        return try await service.createKey(
+        return try await keys.createKey(
             request.name, algorithm: kind.algorithm, purpose: kind.purpose, isExportable: kind.isExportable,
             tags: request.tags.keyTags,
             idempotencyKey: Array(request.idempotencyKey), in: call.context(token: request.consistencyToken)
@@ -83,7 +89,7 @@ package struct KeyHandler: Sendable {
     private func describe(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_KeyResponse {
         let request: Claviger_V1_DescribeKeyRequest = try decode(call)
         var reply = Claviger_V1_KeyResponse()
-        reply.key = try await service.describeKey(
+        reply.key = try await keys.describeKey(
             request.name, confirmed: request.confirmed, in: call.context(token: request.consistencyToken)
         ).message
         return reply
@@ -91,7 +97,7 @@ package struct KeyHandler: Sendable {
 
     private func list(_ call: UnaryCall) async throws(KMSError) -> KeyPage {
         let request: Claviger_V1_ListKeysRequest = try decode(call)
-        return try await service.listKeys(
+        return try await keys.listKeys(
             prefix: request.prefix, after: request.pageToken.isEmpty ? nil : request.pageToken,
             limit: request.pageSize == 0 ? 100 : Int(request.pageSize),
             in: call.context(token: request.consistencyToken))
@@ -99,7 +105,7 @@ package struct KeyHandler: Sendable {
 
     private func rotate(_ call: UnaryCall) async throws(KMSError) -> Written<Key> {
         let request: Claviger_V1_RotateKeyRequest = try decode(call)
-        return try await service.rotateKey(
+        return try await rotations.rotateKey(
             request.name, expected: request.expectedGeneration, idempotencyKey: Array(request.idempotencyKey),
             in: call.context(token: request.consistencyToken)
         )
@@ -107,7 +113,7 @@ package struct KeyHandler: Sendable {
 
     private func change(_ call: UnaryCall, isEnabled: Bool) async throws(KMSError) -> Written<Key> {
         let request: Claviger_V1_ChangeKeyRequest = try decode(call)
-        return try await service.setEnabled(
+        return try await keys.setEnabled(
             isEnabled, key: request.name, expected: request.expectedGeneration,
             idempotencyKey: Array(request.idempotencyKey), in: call.context(token: request.consistencyToken)
         )
@@ -115,7 +121,7 @@ package struct KeyHandler: Sendable {
 
     private func setTags(_ call: UnaryCall) async throws(KMSError) -> Written<Key> {
         let request: Claviger_V1_SetKeyTagsRequest = try decode(call)
-        return try await service.setTags(
+        return try await keys.setTags(
             request.tags.keyTags, key: request.name, expected: request.expectedGeneration,
             idempotencyKey: Array(request.idempotencyKey), in: call.context(token: request.consistencyToken)
         )
@@ -138,7 +144,7 @@ package struct KeyHandler: Sendable {
         try Self.check(request.placement, ofFederation: request.ofFederation)
         var policy = try PolicyDocument.parse(request.document, name: request.name)
         policy.version = request.expectedGeneration
-        let written = try await service.putPolicy(
+        let written = try await policies.putPolicy(
             policy, text: request.document, placement: request.placement,
             idempotencyKey: Array(request.idempotencyKey), in: call.context(token: request.consistencyToken))
         var reply = Claviger_V1_PolicyResponse()
@@ -150,27 +156,27 @@ package struct KeyHandler: Sendable {
     private func policy(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_PolicyResponse {
         let request: Claviger_V1_GetPolicyRequest = try decode(call)
         try Self.check(request.placement, ofFederation: request.ofFederation)
-        let policy = try await service.policy(
+        let policy = try await policies.policy(
             named: request.name, of: request.placement, in: call.context(token: request.consistencyToken))
         var reply = Claviger_V1_PolicyResponse()
         reply.policy = policy.message(placement: request.placement)
         return reply
     }
 
-    private func policies(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_ListPoliciesResponse {
+    private func listPolicies(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_ListPoliciesResponse {
         let request: Claviger_V1_ListPoliciesRequest = try decode(call)
         try Self.check(request.placement, ofFederation: request.ofFederation)
-        let policies = try await service.policies(
+        let stored = try await policies.policies(
             of: request.placement, in: call.context(token: request.consistencyToken))
         var reply = Claviger_V1_ListPoliciesResponse()
-        reply.policies = policies.map { $0.message(placement: request.placement) }
+        reply.policies = stored.map { $0.message(placement: request.placement) }
         return reply
     }
 
     private func deletePolicy(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_DeletePolicyResponse {
         let request: Claviger_V1_DeletePolicyRequest = try decode(call)
         try Self.check(request.placement, ofFederation: request.ofFederation)
-        let token = try await service.deletePolicy(
+        let token = try await policies.deletePolicy(
             named: request.name, placement: request.placement, expected: request.expectedGeneration,
             idempotencyKey: Array(request.idempotencyKey), in: call.context(token: request.consistencyToken))
         var reply = Claviger_V1_DeletePolicyResponse()
@@ -186,7 +192,7 @@ package struct KeyHandler: Sendable {
                 .invalidRequest, "an action is one of \(Action.allCases.map(\.rawValue).joined(separator: ", "))")
         }
         let entries = request.context.map { ContextEntry(key: $0.name, value: $0.value) }
-        let (decision, statements, notes) = try await service.explain(
+        let (decision, statements, notes) = try await policies.explain(
             request.identity, action, key: request.key, entries: entries, tags: request.tags.keyTags,
             in: call.context(token: request.consistencyToken))
         var reply = Claviger_V1_ExplainPolicyResponse()

@@ -1,30 +1,28 @@
 import ClientAPI
 import Compliance
+package import EpochOperations
 import FoundationEssentials
-import KeyModel
+package import KeyModel
 package import KeyOperations
 package import NIOCore
+import ServiceCore
 import SwiftProtobuf
 package import UnaryGRPC
 
-/// Serves states, rotation, destruction and turnover, with one task per call.
-package struct LifecycleHandler: AsyncUnaryService {
+/// Serves states, rotation, destruction and turnover.
+package struct LifecycleHandler: NativeHandler {
     package let methods = LifecycleMethod.allCases.map(\.path)
-    private let service: KeyService
-    private let metrics: OperationMetrics
+    private let service: LifecycleService
+    private let turnover: TurnoverService
 
-    package init(service: KeyService, metrics: OperationMetrics) {
+    package init(service: LifecycleService, turnover: TurnoverService) {
         self.service = service
-        self.metrics = metrics
+        self.turnover = turnover
     }
 
-    package static var operations: [String] { LifecycleMethod.allCases.map(\.rawValue) }
-
-    package func handle(_ call: UnaryCall) async throws -> ByteBuffer {
+    package func answer(_ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
         let method = LifecycleMethod.allCases[call.methodIndex]
-        return try await metrics.recording(method.rawValue, of: call) { () throws(KMSError) in
-            try encode(await answer(method, call))
-        }
+        return try encode(await answer(method, call))
     }
 
     private func answer(_ method: LifecycleMethod, _ call: UnaryCall) async throws(KMSError) -> any Message {
@@ -44,16 +42,16 @@ package struct LifecycleHandler: AsyncUnaryService {
             return Claviger_V1_AutoRotation(found.policy, isInherited: found.isInherited)
         case .describeEpochs:
             let request: Claviger_V1_DescribeEpochsRequest = try decode(call)
-            return try await service.turnoverStatus(of: request.placement, in: context).message
+            return try await turnover.turnoverStatus(of: request.placement, in: context).message
         case .requestTurnover:
             let request: Claviger_V1_RequestTurnoverRequest = try decode(call)
-            return try await service.requestTurnover(
+            return try await turnover.requestTurnover(
                 of: request.placement, tenantKeys: request.tenantKeys, idempotencyKey: Array(request.idempotencyKey),
                 in: context
             ).message
         case .configureTurnover:
             let request: Claviger_V1_ConfigureTurnoverRequest = try decode(call)
-            return try await service.configureTurnover(
+            return try await turnover.configureTurnover(
                 of: request.placement, epochPeriod: request.hasEpochPeriodMs ? request.epochPeriodMs : nil,
                 backupRetention: request.hasBackupRetentionMs ? request.backupRetentionMs : nil,
                 auditRetention: request.hasAuditRetentionMs ? request.auditRetentionMs : nil,
@@ -61,7 +59,7 @@ package struct LifecycleHandler: AsyncUnaryService {
             ).message
         case .attestWipe:
             let request: Claviger_V1_AttestWipeRequest = try decode(call)
-            return try await service.attestWipe(
+            return try await turnover.attestWipe(
                 of: request.node, incarnation: request.incarnation, in: request.placement,
                 idempotencyKey: Array(request.idempotencyKey), in: context
             ).message
@@ -109,7 +107,9 @@ package struct LifecycleHandler: AsyncUnaryService {
         let receipt = found.progress
         var reply = Claviger_V1_Receipt()
         reply.outsideCopies = found.outsideCopies
-        (reply.name, reply.keyID, reply.version) = (key.name.description, .init(key.id.bytes), version.number.rawValue)
+        reply.name = key.name.description
+        reply.keyID = .init(key.id.bytes)
+        reply.version = version.number.rawValue
         reply.unusableSince = receipt.destruction.unusableSince
         reply.destroyAfter = found.destroyAfter ?? 0
         reply.destroyed = receipt.destruction.destroyedAt ?? 0
@@ -120,9 +120,9 @@ package struct LifecycleHandler: AsyncUnaryService {
         reply.holders = receipt.holders.map(\.message)
         reply.custodians = receipt.custodians.map { share in
             .with {
-                ($0.principal, $0.confirmed, $0.attestedBy) = (
-                    share.custodian, share.confirmedAt ?? 0, share.attestedBy
-                )
+                $0.principal = share.custodian
+                $0.confirmed = share.confirmedAt ?? 0
+                $0.attestedBy = share.attestedBy
             }
         }
         return reply
@@ -135,7 +135,8 @@ package struct LifecycleHandler: AsyncUnaryService {
             expected: request.expectedGeneration, idempotencyKey: Array(request.idempotencyKey),
             in: call.context(token: request.consistencyToken))
         return .with {
-            ($0.key, $0.hit) = ((written?.value ?? survey.key).message, survey.message)
+            $0.key = (written?.value ?? survey.key).message
+            $0.hit = survey.message
             $0.consistencyToken = .init(written?.token.encoded ?? [])
         }
     }
@@ -159,7 +160,10 @@ package struct LifecycleHandler: AsyncUnaryService {
 extension Claviger_V1_AutoRotation {
     fileprivate init(_ policy: RotationPolicy, isInherited: Bool) {
         self.init()
-        (ageMs, uses, bytes, inherited) = (policy.age, policy.uses, policy.bytes, isInherited)
+        ageMs = policy.age
+        uses = policy.uses
+        bytes = policy.bytes
+        inherited = isInherited
     }
 }
 
@@ -186,8 +190,11 @@ extension VersionReceipt {
 extension Wipe {
     fileprivate var message: Claviger_V1_WipeConfirmation {
         .with {
-            ($0.node, $0.incarnation, $0.region) = (node, incarnation, region)
-            ($0.confirmed, $0.attestedBy) = (confirmedAt ?? 0, attestedBy)
+            $0.node = node
+            $0.incarnation = incarnation
+            $0.region = region
+            $0.confirmed = confirmedAt ?? 0
+            $0.attestedBy = attestedBy
         }
     }
 }
@@ -198,12 +205,18 @@ extension UsageSurvey {
         message.silentHolders = silent
         message.callers = usage.callers.map { caller in
             .with {
-                ($0.version, $0.lastUsed) = (caller.version.rawValue, caller.lastUsed)
-                ($0.principal, $0.region) = (caller.principal, caller.region)
+                $0.version = caller.version.rawValue
+                $0.lastUsed = caller.lastUsed
+                $0.principal = caller.principal
+                $0.region = caller.region
             }
         }
         message.totals = usage.totals.map { total in
-            .with { ($0.version, $0.uses, $0.bytes) = (total.version.rawValue, total.uses, total.bytes) }
+            .with {
+                $0.version = total.version.rawValue
+                $0.uses = total.uses
+                $0.bytes = total.bytes
+            }
         }
         return message
     }
@@ -219,8 +232,10 @@ extension TurnoverStatus {
         message.formerHolders = record.formerHolders.map(\.wipe.message)
         message.epochs = epochs.map { epoch in
             var row = Claviger_V1_Epochs.Epoch()
-            (row.number, row.activated) = (epoch.number.rawValue, epoch.activatedAt ?? 0)
-            (row.tenantKeys, row.waitsFor) = (epoch.tenantKeys, awaited(by: epoch))
+            row.number = epoch.number.rawValue
+            row.activated = epoch.activatedAt ?? 0
+            row.tenantKeys = epoch.tenantKeys
+            row.waitsFor = awaited(by: epoch)
             row.phase =
                 switch epoch.state {
                 case .pending: "distributing"

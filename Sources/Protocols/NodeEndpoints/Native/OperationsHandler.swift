@@ -1,28 +1,51 @@
 import ClientAPI
 import FoundationEssentials
-import KeyModel
+package import KeyModel
 package import KeyOperations
 package import NIOCore
+import ServiceCore
+package import Serving
 import SwiftProtobuf
 package import UnaryGRPC
 
-/// Serves crypto_service.proto, with one task per call.
-package struct OperationsHandler: AsyncUnaryService {
+/// Serves crypto_service.proto.
+package struct OperationsHandler: NativeHandler {
     package let methods = CryptoMethod.allCases.map(\.path)
-    private let service: KeyService
-    private let metrics: OperationMetrics
+    private let service: CryptoService
+    private let imports: ImportService
+    private let exports: ExportService
 
-    package init(service: KeyService, metrics: OperationMetrics) {
+    package init(service: CryptoService, imports: ImportService, exports: ExportService) {
         self.service = service
-        self.metrics = metrics
+        self.imports = imports
+        self.exports = exports
     }
 
-    package static let operations = CryptoMethod.allCases.map(\.name)
+    /// One tenant cannot take all tasks.
+    package func makeLimit() -> ConcurrencyLimit { ConcurrencyLimit(total: 1024, perOwner: 256) }
 
-    package func handle(_ call: UnaryCall) async throws -> ByteBuffer {
-        try await metrics.recording(Self.operations[call.methodIndex], of: call) { () throws(KMSError) in
-            try encode(await answer(CryptoMethod.allCases[call.methodIndex], call))
+    package func scheduling(of call: UnaryCall) -> CallScheduling {
+        let method = CryptoMethod.allCases[call.methodIndex]
+        let tenant = (try? Self.key(of: call, method)).map(Flow.init(ofKey:))
+        let isSlow = [.generateDataKeyPair, .importKey, .importKeyVersion, .exportKey].contains(method)
+        return isSlow ? .fairStart(tenant: tenant) : .fair(tenant: tenant)
+    }
+
+    private static func key(of call: UnaryCall, _ method: CryptoMethod) throws(KMSError) -> String {
+        switch method {
+        case .getPublicKey, .listPublicKeys, .encapsulate: try (decode(call) as Claviger_V1_KeyReference).name
+        case .generateRandom: try (decode(call) as Claviger_V1_RandomRequest).scope
+        case .importKey: try (decode(call) as Claviger_V1_ImportKeyRequest).wrappingKey.name
+        case .importKeyVersion: try (decode(call) as Claviger_V1_ImportKeyVersionRequest).wrappingKey.name
+        // These requests all have their key in field 1.
+        case .sign, .verify, .generateMac, .verifyMac, .asymmetricEncrypt, .asymmetricDecrypt, .deriveSharedSecret,
+            .decapsulate, .generateDataKey, .generateDataKeyPair, .reEncrypt, .exportKey:
+            try (decode(call) as Claviger_V1_InputRequest).key.name
         }
+    }
+
+    package func answer(_ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
+        try encode(await answer(CryptoMethod.allCases[call.methodIndex], call))
     }
 
     private func answer(_ method: CryptoMethod, _ call: UnaryCall) async throws(KMSError) -> any Message {
@@ -85,7 +108,8 @@ package struct OperationsHandler: AsyncUnaryService {
     }
 
     private func verify(_ request: Claviger_V1_VerifyRequest, _ use: Use) async throws(KMSError) -> any Message {
-        let (signature, input) = (Array(request.signature), try request.options.input(request.message))
+        let signature = Array(request.signature)
+        let input = try request.options.input(request.message)
         return verdict(try await service.verify(signature: signature, of: input, key: use.key, in: use.context))
     }
 
@@ -94,17 +118,20 @@ package struct OperationsHandler: AsyncUnaryService {
     }
 
     private func verifyMac(_ request: Claviger_V1_VerifyMacRequest, _ use: Use) async throws(KMSError) -> any Message {
-        let (mac, message) = (Array(request.mac), Array(request.message))
+        let mac = Array(request.mac)
+        let message = Array(request.message)
         return verdict(try await service.verify(mac: mac, of: message, key: use.key, in: use.context))
     }
 
     private func encrypt(_ request: Claviger_V1_OAEPRequest, _ use: Use) async throws(KMSError) -> any Message {
-        let (input, hash) = (Array(request.input), request.hash)
+        let input = Array(request.input)
+        let hash = request.hash
         return try await service.asymmetricEncrypt(input, hash: hash, key: use.key, in: use.context).message
     }
 
     private func decrypt(_ request: Claviger_V1_OAEPRequest, _ use: Use) async throws(KMSError) -> any Message {
-        let (input, hash) = (Array(request.input), request.hash)
+        let input = Array(request.input)
+        let hash = request.hash
         return try await service.asymmetricDecrypt(input, hash: hash, key: use.key, in: use.context).message
     }
 
@@ -150,7 +177,7 @@ package struct OperationsHandler: AsyncUnaryService {
     }
 
     private func importKey(_ request: Claviger_V1_ImportKeyRequest, _ use: Use) async throws(KMSError) -> any Message {
-        try await service.importKey(
+        try await imports.importKey(
             request.key.name, as: request.key.specification(), tags: request.key.tags.keyTags,
             wrapped: Array(request.wrappedMaterial), under: use.key,
             expiresAt: request.expires == 0 ? nil : request.expires, idempotencyKey: Array(request.key.idempotencyKey),
@@ -163,14 +190,14 @@ package struct OperationsHandler: AsyncUnaryService {
     {
         let given = WrappedImport(
             Array(request.wrappedMaterial), under: use.key, expiresAt: request.expires == 0 ? nil : request.expires)
-        return try await service.importVersion(
+        return try await imports.importVersion(
             of: request.name, given, algorithm: Algorithm(request.algorithm, as: "algorithm"),
             expected: request.expectedGeneration, idempotencyKey: Array(request.idempotencyKey), in: use.context
         ).message
     }
 
     private func exportKey(_ request: Claviger_V1_ExportKeyRequest, _ use: Use) async throws(KMSError) -> any Message {
-        try await service.exportKey(
+        try await exports.exportKey(
             use.key, to: Array(request.recipient), idempotencyKey: Array(request.idempotencyKey), in: use.context
         ).message
     }
@@ -194,7 +221,10 @@ package struct OperationsHandler: AsyncUnaryService {
 
 extension Claviger_V1_RandomRequest {
     fileprivate var reference: Claviger_V1_KeyReference {
-        .with { ($0.name, $0.consistencyToken) = (scope, consistencyToken) }
+        .with {
+            $0.name = scope
+            $0.consistencyToken = consistencyToken
+        }
     }
 }
 
@@ -223,7 +253,10 @@ extension Claviger_V1_SignatureOptions {
 
 extension KeyOutput {
     fileprivate var message: Claviger_V1_OutputResponse {
-        .with { ($0.output, $0.keyVersion) = (.init(bytes), version) }
+        .with {
+            $0.output = .init(bytes)
+            $0.keyVersion = version
+        }
     }
 
     fileprivate func publicKey(of specification: KeySpecification) -> Claviger_V1_PublicKeyResponse {
@@ -239,8 +272,10 @@ extension KeyOutput {
 extension GeneratedSecret {
     fileprivate var message: Claviger_V1_SecretResponse {
         .with {
-            ($0.plaintext, $0.ciphertext) = (.init(plaintext), .init(ciphertext))
-            ($0.publicKey, $0.keyVersion) = (.init(publicKey), version)
+            $0.plaintext = .init(plaintext)
+            $0.ciphertext = .init(ciphertext)
+            $0.publicKey = .init(publicKey)
+            $0.keyVersion = version
         }
     }
 }

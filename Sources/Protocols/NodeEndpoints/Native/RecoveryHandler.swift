@@ -1,30 +1,30 @@
 import ClientAPI
+import FederationOperations
 import FoundationEssentials
-import KeyModel
-package import KeyOperations
+package import KeyModel
 package import NIOCore
 import Raft
+package import RecoveryOperations
+import ServiceCore
+package import Serving
 import SwiftProtobuf
 package import UnaryGRPC
 
-/// Serves recoveries, with one task per call.
-package struct RecoveryHandler: AsyncUnaryService {
+/// Serves recoveries.
+package struct RecoveryHandler: NativeHandler {
     package let methods = RecoveryMethod.allCases.map(\.path)
     private let recovery: RecoveryService
-    private let metrics: OperationMetrics
 
-    package init(recovery: RecoveryService, metrics: OperationMetrics) {
+    package init(recovery: RecoveryService) {
         self.recovery = recovery
-        self.metrics = metrics
     }
 
-    package static var operations: [String] { RecoveryMethod.allCases.map(\.name) }
+    package func makeLimit() -> ConcurrencyLimit { ConcurrencyLimit(total: 16) }
+    package func exemptions(of method: String) -> ServedOperation.Exemptions { [.drill, .fence] }
 
-    package func handle(_ call: UnaryCall) async throws -> ByteBuffer {
+    package func answer(_ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
         let method = RecoveryMethod.allCases[call.methodIndex]
-        return try await metrics.recording(method.name, of: call) { () throws(KMSError) in
-            try encode(await answer(method, call, in: call.context()))
-        }
+        return try encode(await answer(method, call, in: call.context()))
     }
 
     private func answer(

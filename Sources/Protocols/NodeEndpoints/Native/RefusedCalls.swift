@@ -1,7 +1,7 @@
 import FoundationEssentials
 import KeyModel
-import KeyOperations
 import NIOCore
+package import ServiceCore
 import SwiftProtobuf
 import UnaryGRPC
 
@@ -69,21 +69,11 @@ private enum RecordedMethod {
     ]
 }
 
-extension KeyService {
-    /// Writes the record of an error that no use case has recorded. The completion comes once, from any thread, with
-    /// the error that the caller is to get. `context` is nil where the call has not come as far as having one.
-    func record(
-        _ error: KMSError, of call: UnaryCall, in context: RequestContext?, effect: String? = nil,
-        completion: @escaping @Sendable (KMSError) -> Void
-    ) {
-        let name = String(call.method.split(separator: "/").last ?? "")
-        guard let context = context ?? (try? call.context()), let method = RecordedMethod.all[name] else {
-            failures.report(error, during: name, requestID: context?.requestID ?? call.requestID ?? "")
-            return completion(error)
-        }
-        let subject = Self.subject(method.subject, of: Array(call.message.readableBytesView))
-        let refused = RefusedCall(method.action, subject: subject, effect: effect ?? "\(name) refused", error: error)
-        record(refused, in: context, completion: completion)
+extension UnaryCall {
+    package func refusedCall(effect: String) -> RefusedCall? {
+        guard let recorded = RecordedMethod.all[methodName(inPath: method)] else { return nil }
+        let subject = Self.subject(recorded.subject, of: Array(message.readableBytesView))
+        return RefusedCall(recorded.action, subject: subject, effect: effect)
     }
 
     /// Empty where the request cannot be decoded.
@@ -94,8 +84,8 @@ extension KeyService {
         return switch place {
         case .name: String(decoding: firstField(of: request), as: UTF8.self)
         case .nestedName: String(decoding: firstField(of: firstField(of: request)), as: UTF8.self)
-        case .ciphertext: placement(ofCiphertext: firstField(of: request))
-        case .nestedCiphertext: placement(ofCiphertext: firstField(of: firstField(of: request)))
+        case .ciphertext: RefusedCall.placement(ofCiphertext: firstField(of: request))
+        case .nestedCiphertext: RefusedCall.placement(ofCiphertext: firstField(of: firstField(of: request)))
         case .unnamed: ""
         }
     }

@@ -2,6 +2,7 @@ import ClientAPI
 import KeyModel
 import KeyOperations
 import NIOCore
+import ServiceCore
 import UnaryGRPC
 
 // The field numbers here are those of key_service.proto.

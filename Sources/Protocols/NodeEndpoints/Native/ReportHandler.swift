@@ -1,32 +1,30 @@
 import ClientAPI
 import Compliance
+package import ComplianceOperations
 import FoundationEssentials
-import KeyModel
-package import KeyOperations
+package import KeyModel
 package import NIOCore
+import ServiceCore
+package import Serving
 import SwiftProtobuf
 package import UnaryGRPC
 
-/// Serves reports and signed receipts, with one task per call.
-package struct ReportHandler: AsyncUnaryService {
+/// Serves reports and signed receipts.
+package struct ReportHandler: NativeHandler {
     package let methods = ReportMethod.allCases.map(\.path)
     private let reports: ReportService
     private let receipts: ReceiptService
-    private let metrics: OperationMetrics
 
-    package init(reports: ReportService, receipts: ReceiptService, metrics: OperationMetrics) {
+    package init(reports: ReportService, receipts: ReceiptService) {
         self.reports = reports
         self.receipts = receipts
-        self.metrics = metrics
     }
 
-    package static var operations: [String] { ReportMethod.allCases.map(\.rawValue) }
+    package func exemptions(of method: String) -> ServedOperation.Exemptions { .drill }
 
-    package func handle(_ call: UnaryCall) async throws -> ByteBuffer {
+    package func answer(_ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
         let method = ReportMethod.allCases[call.methodIndex]
-        return try await metrics.recording(method.rawValue, of: call) { () throws(KMSError) in
-            try encode(await answer(method, call, in: call.context()))
-        }
+        return try encode(await answer(method, call, in: call.context()))
     }
 
     private func answer(
@@ -41,20 +39,30 @@ package struct ReportHandler: AsyncUnaryService {
             let format = try Self.format(named: request.format)
             let id = try await reports.create(
                 kind, as: format, of: request.placement, tenant: request.tenant, policy: request.policy, in: context)
-            return Claviger_V1_CreateReportResponse.with { ($0.id, $0.node) = (.init(id), reports.node) }
+            return Claviger_V1_CreateReportResponse.with {
+                $0.id = .init(id)
+                $0.node = reports.node
+            }
         case .readReport:
             let request: Claviger_V1_ReadReportRequest = try decode(call)
             let page = try await reports.read(
                 Array(request.id), of: request.placement, from: request.offset, in: context)
             return Claviger_V1_ReadReportResponse.with {
                 guard let page else { return }
-                ($0.data, $0.size, $0.findingCount) = (.init(page.bytes), UInt64(page.size), UInt64(page.findingCount))
+                $0.data = .init(page.bytes)
+                $0.size = UInt64(page.size)
+                $0.findingCount = UInt64(page.findingCount)
             }
         case .listReportKeys:
             let request: Claviger_V1_ListReportKeysRequest = try decode(call)
             let (keys, missing) = try await reports.publicKeys(of: request.placement, in: context)
             return Claviger_V1_ListReportKeysResponse.with {
-                $0.holders = keys.map { key in .with { ($0.node, $0.publicKeys) = (key.node, .init(key.publicKeys)) } }
+                $0.holders = keys.map { key in
+                    .with {
+                        $0.node = key.node
+                        $0.publicKeys = .init(key.publicKeys)
+                    }
+                }
                 $0.missing = missing
             }
         case .signReceipt:

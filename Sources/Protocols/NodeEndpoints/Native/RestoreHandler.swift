@@ -1,35 +1,33 @@
 import ClientAPI
+import FederationOperations
 import FoundationEssentials
-import KeyModel
-package import KeyOperations
+package import KeyModel
 package import NIOCore
+package import RecoveryOperations
+import ServiceCore
+package import Serving
 import SwiftProtobuf
 package import UnaryGRPC
 
-/// Serves restores, with one task per call.
-package struct RestoreHandler: AsyncUnaryService {
+/// Serves restores.
+package struct RestoreHandler: NativeHandler {
     package let methods = RestoreMethod.allCases.map(\.path)
-    private let service: KeyService
     private let restores: RestoreService
     private let admission: CertificateAdmission
-    private let metrics: OperationMetrics
+    private let node: String
 
-    package init(
-        service: KeyService, restores: RestoreService, admission: CertificateAdmission, metrics: OperationMetrics
-    ) {
-        self.service = service
+    package init(restores: RestoreService, admission: CertificateAdmission, node: String) {
         self.restores = restores
         self.admission = admission
-        self.metrics = metrics
+        self.node = node
     }
 
-    package static var operations: [String] { RestoreMethod.allCases.map(\.name) }
+    package func makeLimit() -> ConcurrencyLimit { ConcurrencyLimit(total: 16) }
+    package func exemptions(of method: String) -> ServedOperation.Exemptions { .drill }
 
-    package func handle(_ call: UnaryCall) async throws -> ByteBuffer {
+    package func answer(_ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
         let method = RestoreMethod.allCases[call.methodIndex]
-        return try await metrics.recording(method.name, of: call) { () throws(KMSError) in
-            try encode(await answer(method, call, in: call.context()))
-        }
+        return try encode(await answer(method, call, in: call.context()))
     }
 
     private func answer(
@@ -47,7 +45,7 @@ package struct RestoreHandler: AsyncUnaryService {
                 in: context)
             return Claviger_V1_BackupSession.with {
                 $0.session = Data(started.session)
-                $0.node = service.node
+                $0.node = node
             }
         case .writeChunk:
             let request: Claviger_V1_ChunkRequest = try decode(call)
@@ -102,7 +100,7 @@ package struct RestoreHandler: AsyncUnaryService {
     private func message(of started: StartedRestore) -> Claviger_V1_StartRestoreResponse {
         var reply = Claviger_V1_StartRestoreResponse()
         reply.session = Data(started.session)
-        reply.node = service.node
+        reply.node = node
         reply.missingApprovals = started.missingApprovals
         return reply
     }

@@ -1,8 +1,9 @@
 import Audit
 package import KeyModel
 import KeyReplication
+package import ServiceCore
 
-extension KeyService {
+extension PolicyService {
     /// What a call would be told, how every statement bears on it, and notes on grants and exceptions. For
     /// administrators: callers never learn why.
     ///
@@ -11,18 +12,17 @@ extension KeyService {
         _ principal: String, _ action: Action, key: String, entries: [ContextEntry], tags: [KeyTag] = [],
         in context: RequestContext
     ) async throws(KMSError) -> (decision: AccessDecision, statements: [StatementExplanation], notes: [String]) {
-        try await audited(.explainPolicy, in: context) { record in
+        try await core.serve(.explainPolicy, in: context) { call in
             let asked = key.isEmpty ? AccessTarget.cluster : try AccessTarget(parsing: key)
             var request = AccessRequest(principal: principal, action: action, target: asked, context: entries).asCalled
-            let owner = try await self.policyOwner(
-                request.target.placement?.rawValue ?? "", in: context, record: &record)
+            let owner = try await enter(request.target.placement, call: &call)
             // A policy that was put a moment ago at another holder must count.
-            await self.confirm(owner, in: context)
-            record.describe(request.target)
+            await tryQuorumRead(of: owner, in: context)
+            call.record.describe(request.target)
             let present = request.target.keyName.flatMap { owner.runtime?.view.key(named: $0)?.key }
             request.target.tags = present?.tags ?? []
             let policies = owner.policies
-            try self.authorize(.explainPolicy, request.target, by: policies, in: context, record: &record)
+            try core.authorize(request.target, by: policies, call: &call)
             try Self.requireCall(of: action, on: request.target, hasTags: !tags.isEmpty)
             let makesKey = action == .createKey || action == .importKey && present == nil
             if makesKey {
@@ -30,14 +30,29 @@ extension KeyService {
                 request.context = []
             }
             var notes = Self.notes(on: request, asked: asked, hadContext: !entries.isEmpty)
-            let decision = self.decideCall(request, at: owner.runtime, by: policies, notes: &notes)
-            notes += self.grants(for: request, by: policies).map { rule, mismatch in
+            let decision = decideCall(request, at: owner.runtime, by: policies, notes: &notes)
+            notes += core.access.grants(for: request, by: policies).map { rule, mismatch in
                 "\(rule) \(mismatch.map { "does not apply: \($0)" } ?? "applies")"
             }
             // Statements about other keys are for those who may ask about every key.
-            let seesAll = owner.runtime.map { self.visibility(.explainPolicy, at: $0, in: context).isComplete } ?? true
+            let seesAll =
+                owner.runtime.map {
+                    core.access.visibility(of: $0, by: .explainPolicy, to: context.principal).isComplete
+                } ?? true
             return (decision, policies.explain(request).filter { seesAll || $0.keyMatches }, notes)
         }
+    }
+
+    /// The checks before the authorization. Nil stands for the federation.
+    private func enter(_ placement: PlacementName?, call: inout Call) async throws(KMSError) -> PolicyOwner {
+        guard let placement else {
+            try await core.waitForToken(of: call.context)
+            try core.requireDirectory()
+            return .directory(core.directory)
+        }
+        let runtime = try await core.enter(.placement(placement), call: &call)
+        try core.requireOpen(in: runtime.view.rules.stage, call: &call)
+        return .placement(runtime)
     }
 
     /// Refuses a question that stands for no call.
@@ -70,19 +85,21 @@ extension KeyService {
     private func decideCall(
         _ request: AccessRequest, at runtime: PlacementRuntime?, by policies: CompiledPolicies, notes: inout [String]
     ) -> AccessDecision {
-        if revocations.lists(request.principal) { return AccessDecision(verdict: .forbidden, statements: ["revoked"]) }
+        if core.access.revocations.lists(request.principal) {
+            return AccessDecision(verdict: .forbidden, statements: ["revoked"])
+        }
         if let runtime {
-            if let role = role(of: request.principal, for: request.action, at: runtime) {
+            if let role = core.access.role(of: request.principal, for: request.action, at: runtime) {
                 return AccessDecision(verdict: .allowed, statements: [role])
             }
-            if runtime.view.rules.stage != nil, !isOperator(request.principal) {
+            if runtime.view.rules.stage != nil, !core.access.isOperator(request.principal) {
                 return AccessDecision(verdict: .forbidden, statements: ["restore"])
             }
         } else if !request.action.isAskedOfFederation {
             notes.append("only a policy of a placement decides \(request.action.rawValue)")
             return AccessDecision(verdict: .notAllowed, statements: [])
         }
-        let decision = decide(request, by: policies)
+        let decision = core.access.decide(request, by: policies)
         if decision.verdict == .forbidden, policies.decide(request).verdict != .forbidden {
             notes.append("the call covers keys for which it is forbidden")
         }
@@ -90,7 +107,7 @@ extension KeyService {
         guard request.action == .pruneAudit, decision.isAllowed, let other = objectorToPruning(request) else {
             return decision
         }
-        notes.append("pruning at node \(node) also needs pruneAudit in \(other)")
+        notes.append("pruning at node \(core.node) also needs pruneAudit in \(other)")
         return AccessDecision(verdict: .notAllowed, statements: [])
     }
 
@@ -98,10 +115,12 @@ extension KeyService {
     private func objectorToPruning(_ request: AccessRequest) -> String? {
         var request = request
         request.target = .cluster
-        guard decide(request, by: directory.policies).isAllowed else { return "the federation" }
-        for runtime in placements.all {
+        guard core.access.decide(request, by: core.directory.policies).isAllowed else { return "the federation" }
+        for runtime in core.placements.all {
             request.target = AccessTarget(placement: runtime.name)
-            guard decide(request, by: runtime.view.policies).isAllowed else { return "placement \(runtime.name)" }
+            guard core.access.decide(request, by: runtime.view.policies).isAllowed else {
+                return "placement \(runtime.name)"
+            }
         }
         return nil
     }

@@ -2,6 +2,8 @@ import Audit
 import Cluster
 package import KeyModel
 import KeyReplication
+import Raft
+package import ServiceCore
 
 /// Whose policies are meant: a placement's, or with an empty name the directory's own, which decide over actions on the
 /// cluster.
@@ -37,38 +39,40 @@ enum PolicyOwner {
     func policy(named name: String) -> Policy? { policies.policies.first { $0.name == name } }
 }
 
-extension KeyService {
+/// Stores, reads and explains the policies of placements and of the federation.
+package struct PolicyService: Sendable {
+    let core: ServiceCore
+
+    package init(core: ServiceCore) { self.core = core }
+
     /// Stores a policy. Takes effect at every holder when it has applied it. Refused where nobody could change policies
     /// afterwards. `text` is what the policy was read from, for the audit log; a long one is not kept in the policy.
     package func putPolicy(
         _ policy: Policy, text: String = "", placement: String, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> Written<Policy> {
-        try await audited(.putPolicy, in: context) { record in
-            let owner = try await self.policyOwner(placement, .putPolicy, in: context, record: &record)
+        try await core.serve(.putPolicy, in: context) { call in
+            let owner = try await admit(to: placement, call: &call)
             if let problem = policy.problem { throw KMSError(problem) }
             // A node that lags would count on somebody whose rights are gone.
-            await self.confirm(owner, in: context)
+            await tryQuorumRead(of: owner, in: context)
             try policy.requireKnown(at: owner.featureLevel)
             let others = owner.policies.policies.filter { $0.name != policy.name }
-            try self.requireAdministrator(others + [policy], of: owner)
-            record.effect = "policy \(policy.name)"
-            record.attachText(of: policy, text: text)
+            try requireAdministrator(others + [policy], of: owner)
+            call.record.effect = "policy \(policy.name)"
+            call.record.attachText(of: policy, text: text)
             let token: ConsistencyToken
             switch owner {
-            case .placement(let runtime):
-                token = try await self.propose(
-                    .putPolicy(policy), at: runtime,
-                    idempotency: try self.idempotency(idempotencyKey, request: Self.request(toPut: policy).utf8),
-                    in: context, record: &record
-                ).token
+            case .placement:
+                let idempotency = try core.proposer.idempotency(idempotencyKey, request: Self.request(toPut: policy))
+                token = try await core.proposer.propose(.putPolicy(policy), idempotency: idempotency, call: &call).token
                 // The entry lacks a long text, so this node adds a record that has it.
-                if policy.document.isEmpty, !text.isEmpty { record.change?.term = 0 }
+                if policy.document.isEmpty, !text.isEmpty { call.requireOwnRecord() }
             case .directory:
                 try FeatureLevel.require(FeatureLevel.guardedCommands, inForce: owner.featureLevel)
-                let written = try await self.proposeToDirectory(.putPolicy(policy), in: context)
-                if case .policy(let stored) = written.value { record.notes = ["generation \(stored.version)"] }
+                let written = try await core.proposer.proposeToDirectory(.putPolicy(policy), in: context)
+                if case .policy(let stored) = written.value { call.record.notes = ["generation \(stored.version)"] }
                 token = written.token
-                record.change = AuditedChange(group: token.group, term: 0, index: token.index)
+                call.record.change = AuditedChange(seenByCallerAt: token)
             }
             // The policy was stored, as every holder records, even if another call has deleted it since.
             return Written(owner.policy(named: policy.name) ?? policy, token: token)
@@ -86,9 +90,9 @@ extension KeyService {
     package func deletePolicy(
         named name: String, placement: String, expected: UInt64, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> ConsistencyToken {
-        try await audited(.putPolicy, in: context) { record in
-            let owner = try await self.policyOwner(placement, .putPolicy, in: context, record: &record)
-            await self.confirm(owner, in: context)
+        try await core.serve(.putPolicy, in: context) { call in
+            let owner = try await admit(to: placement, call: &call)
+            await tryQuorumRead(of: owner, in: context)
             // An earlier try may have deleted it: the log of a placement knows by the idempotency key.
             if let present = owner.policy(named: name) {
                 guard expected == 0 || present.version == expected else {
@@ -97,32 +101,31 @@ extension KeyService {
             } else if idempotencyKey.isEmpty || placement.isEmpty {
                 throw KMSError(.keyNotFound, Self.absence(of: name, placement))
             }
-            try self.requireAdministrator(owner.policies.policies.filter { $0.name != name }, of: owner)
-            record.effect = "policy \(name) deleted"
+            try requireAdministrator(owner.policies.policies.filter { $0.name != name }, of: owner)
+            call.record.effect = "policy \(name) deleted"
             // Below this level the log has no place for a generation: the comparison above is all there is.
             let guarded = owner.featureLevel >= FeatureLevel.guardedCommands ? expected : 0
             let token: ConsistencyToken
             switch owner {
-            case .placement(let runtime):
-                token = try await self.propose(
-                    .deletePolicy(name: name), at: runtime,
-                    idempotency: try self.idempotency(idempotencyKey, request: "delete policy\0\(name)".utf8),
-                    expected: guarded, in: context, record: &record
+            case .placement:
+                let idempotency = try core.proposer.idempotency(idempotencyKey, request: "delete policy\0\(name)")
+                token = try await core.proposer.propose(
+                    .deletePolicy(name: name), idempotency: idempotency, expectedGeneration: guarded, call: &call
                 ).token
             case .directory:
-                record.notes = owner.policy(named: name).map { ["generation \($0.version)"] } ?? []
-                token = try await self.proposeToDirectory(
+                call.record.notes = owner.policy(named: name).map { ["generation \($0.version)"] } ?? []
+                token = try await core.proposer.proposeToDirectory(
                     .deletePolicy(name: name), expectedGeneration: guarded, in: context
                 ).token
-                record.change = AuditedChange(group: token.group, term: 0, index: token.index)
+                call.record.change = AuditedChange(seenByCallerAt: token)
             }
             return token
         }
     }
 
     package func policies(of placement: String, in context: RequestContext) async throws(KMSError) -> [Policy] {
-        try await audited(.getPolicy, in: context) { record in
-            let owner = try await self.policyOwner(placement, .getPolicy, in: context, record: &record)
+        try await core.serve(.getPolicy, in: context) { call in
+            let owner = try await admit(to: placement, call: &call)
             return owner.policies.policies
         }
     }
@@ -130,10 +133,10 @@ extension KeyService {
     package func policy(named name: String, of placement: String, in context: RequestContext) async throws(KMSError)
         -> Policy
     {
-        try await audited(.getPolicy, in: context) { record in
-            let owner = try await self.policyOwner(placement, .getPolicy, in: context, record: &record)
+        try await core.serve(.getPolicy, in: context) { call in
+            let owner = try await admit(to: placement, call: &call)
             if let policy = owner.policy(named: name) { return policy }
-            await self.confirm(owner, in: context)
+            await tryQuorumRead(of: owner, in: context)
             guard let policy = owner.policy(named: name) else {
                 throw KMSError(.keyNotFound, Self.absence(of: name, placement))
             }
@@ -142,36 +145,17 @@ extension KeyService {
     }
 
     /// The owner, if the caller may do this to its policies.
-    private func policyOwner(
-        _ placement: String, _ action: Action, in context: RequestContext, record: inout AuditRecord
-    ) async throws(KMSError) -> PolicyOwner {
-        let owner = try await policyOwner(placement, in: context, record: &record)
-        try authorize(action, owner.target, by: owner.policies, in: context, record: &record)
-        return owner
-    }
-
-    /// The owner, once this node has applied what the caller has seen: that may be the policy which gives the right.
-    func policyOwner(
-        _ placement: String, in context: RequestContext, record: inout AuditRecord
-    ) async throws(KMSError) -> PolicyOwner {
+    private func admit(to placement: String, call: inout Call) async throws(KMSError) -> PolicyOwner {
         guard !placement.isEmpty else {
-            try await waitUntilCurrent(context)
-            guard directory.state.cluster != nil else {
-                throw KMSError(.stale, "node \(node) has not joined the federation yet")
-            }
-            return .directory(directory)
+            try await core.admitToFederation(call: &call)
+            return .directory(core.directory)
         }
-        let name = try PlacementName(placement)
-        record.placement = name.rawValue
-        let runtime = try runtime(of: name)
-        try await waitUntilCurrent(context)
-        try checkOpen(runtime, in: runtime.view.rules.stage, to: context, record: &record)
-        return .placement(runtime)
+        return .placement(try await core.admit(to: .placement(PlacementName(placement)), call: &call))
     }
 
     /// Throws where the policies would leave nobody who may change them.
     private func requireAdministrator(_ policies: [Policy], of owner: PolicyOwner) throws(KMSError) {
-        let operators = directory.state.cluster?.operators ?? []
+        let operators = core.directory.state.cluster?.operators ?? []
         guard LockoutCheck.isAnyoneAllowed(.putPolicy, on: owner.target, policies: policies, operators: operators)
         else {
             throw KMSError(
@@ -182,12 +166,8 @@ extension KeyService {
     }
 
     /// Brings the policies up to what was acknowledged anywhere, if a quorum answers in time.
-    func confirm(_ owner: PolicyOwner, in context: RequestContext) async {
-        switch owner {
-        case .placement(let runtime): _ = await confirm([runtime.name], in: context)
-        case .directory:
-            _ = try? await cluster.barrier(DirectoryController.group, timeout: min(.seconds(1), context.remaining / 2))
-        }
+    func tryQuorumRead(of owner: PolicyOwner, in context: RequestContext) async {
+        await core.tryQuorumRead(of: owner.runtime?.group ?? GroupID.directory, in: context)
     }
 
     private static func absence(of name: String, _ placement: String) -> String {

@@ -4,6 +4,7 @@ package import KeyModel
 import KeyReplication
 package import Peering
 import Raft
+package import ServiceCore
 import Sovereignty
 import Synchronization
 
@@ -28,7 +29,7 @@ package final class AddressBook: Sendable {
         }
     }
 
-    private let service: KeyService
+    private let core: ServiceCore
     private let own: PeerAddress
     private let configured: [PeerAddress]
     private let update: @Sendable ([PeerAddress]) -> Void
@@ -40,32 +41,32 @@ package final class AddressBook: Sendable {
 
     /// `own` and `configured` are the nodes of the topology file; `update` gives the network another list.
     package init(
-        service: KeyService, own: PeerAddress, configured: [PeerAddress],
+        core: ServiceCore, own: PeerAddress, configured: [PeerAddress],
         update: @escaping @Sendable ([PeerAddress]) -> Void
     ) {
-        self.service = service
+        self.core = core
         self.own = own
         self.configured = configured
         self.update = update
         update(peers)
-        service.cluster.network.serve(.addressBook) { [weak self] peer, body in
+        core.cluster.network.serve(.addressBook) { [weak self] peer, body in
             guard let self else { throw KMSError(.overloaded, "the node is shutting down") }
-            let service = self.service
+            let core = self.core
             if let claim = try Hint(decoding: body).peers.first,
                 (claim.number, claim.name, claim.region) == (peer.replica.node, peer.name, peer.region)
             {
                 claimed.withLock { $0[claim.number] = claim }
                 trigger.fire()
             }
-            let state = service.directory.state
+            let state = core.directory.state
             if state.canReconfigure { return Hint(isFounded: true, peers: Self.registered(in: state)).encoded }
-            let own = await service.cluster.statuses().first { $0.group == DirectoryController.group }
+            let own = await core.cluster.statuses().first { $0.group == GroupID.directory }
             return Hint(isFounded: own?.membership.contains(peer.replica) == false, peers: []).encoded
         }
     }
 
     private var peers: [PeerAddress] {
-        let state = service.directory.state
+        let state = core.directory.state
         let claims = state.canReconfigure ? claimed.withLock { $0.values.sorted { $0.number < $1.number } } : []
         return Self.merge(state, with: claims + hinted.withLock { $0 }, configured: configured)
             .filter { $0.number != own.number && $0.name != own.name }
@@ -75,7 +76,7 @@ package final class AddressBook: Sendable {
     package func run() async {
         async let asking: Void = askWhileUnconfirmed()
         var known: [PeerAddress] = []
-        await service.cluster.watchDirectory(trigger).run(pause: .milliseconds(250)) { _ in
+        await core.cluster.watchDirectory(trigger).run(pause: .milliseconds(250)) { _ in
             let present = peers
             if present != known { update(present) }
             known = present
@@ -86,7 +87,8 @@ package final class AddressBook: Sendable {
 
     /// Asks the peers once a second while no quorum confirms the directory here.
     private func askWhileUnconfirmed() async {
-        let (cluster, group) = (service.cluster, DirectoryController.group)
+        let cluster = core.cluster
+        let group = GroupID.directory
         var changedAt = monotonicNow()
         await cluster.watchDirectory(andPeers: true).run(pause: .seconds(1), resync: .seconds(10)) { hasFired in
             if hasFired { changedAt = monotonicNow() }
@@ -102,10 +104,10 @@ package final class AddressBook: Sendable {
 
     /// The hints of all connected peers that answer.
     package func askPeers() async -> [Hint] {
-        let network = service.cluster.network
+        let network = core.cluster.network
         let body = Hint(isFounded: false, peers: [own]).encoded
         let hints = await withTaskGroup(of: Hint?.self) { tasks in
-            for peer in service.cluster.diskAcceptance.accepted where network.isConnected(to: peer) {
+            for peer in core.cluster.diskAcceptance.accepted where network.isConnected(to: peer) {
                 tasks.addTask {
                     do {
                         return try Hint(
@@ -145,7 +147,8 @@ package final class AddressBook: Sendable {
                 peers.append(peer)
                 continue
             }
-            let (known, address) = (peers[place], HostPort(host: peer.host, port: peer.port))
+            let known = peers[place]
+            let address = HostPort(host: peer.host, port: peer.port)
             guard known.name == peer.name, known.number == peer.number, known.alternatives.count < 3,
                 !(known.alternatives + [HostPort(host: known.host, port: known.port)]).contains(address)
             else { continue }
@@ -174,9 +177,9 @@ extension AddressBook.Hint {
         guard count <= 1024 else { throw PeerBodyReader.malformed }
         for _ in 0..<count {
             let number = UInt16(exactly: try reader.number())
-            let (name, region, text) = (
-                try reader.text(limit: 63), try reader.text(limit: 63), try reader.text(limit: 300)
-            )
+            let name = try reader.text(limit: 63)
+            let region = try reader.text(limit: 63)
+            let text = try reader.text(limit: 300)
             guard let number, number > 0, NameRules.isName(name), NameRules.isName(region),
                 let place = try? HostPort(parsing: text), HostPort.isHost(place.host)
             else { throw PeerBodyReader.malformed }

@@ -1,13 +1,13 @@
 package import Cluster
 package import KeyModel
 package import KeyReplication
-package import Raft
+import Raft
+package import ServiceCore
 import Synchronization
 
 /// This node's part in the directory: starts the cluster's record if nobody has, keeps its own entry there, and as the
 /// leader makes the members of the directory's group what its rows say.
 package final class DirectoryController: Sendable {
-    package static let group = GroupID(1)
 
     private let cluster: ClusterNode
     private let view: DirectoryView
@@ -65,7 +65,7 @@ package final class DirectoryController: Sendable {
     }
 
     /// This node as it describes itself.
-    var ownEntry: DirectoryNode { start.node }
+    package var ownEntry: DirectoryNode { start.node }
 
     private func listens(at endpoints: EndpointPair) -> Bool {
         endpoints == start.node.endpoints || opened.withLock { $0.contains(endpoints) }
@@ -100,7 +100,7 @@ package final class DirectoryController: Sendable {
     }
 
     private func register() async throws(KMSError) {
-        guard let status = cluster.publishedStatus(of: Self.group), status.leader != .none else { return }
+        guard let status = cluster.publishedStatus(of: GroupID.directory), status.leader != .none else { return }
         if view.state.cluster == nil {
             guard status.isLeader else { return }
             try await propose(
@@ -109,17 +109,17 @@ package final class DirectoryController: Sendable {
         }
         guard changedEntry != nil, view.state.cluster != nil else { return }
         // An entry made from old rows would drop endpoints that were assigned since.
-        try await cluster.confirm(Self.group)
+        try await cluster.quorumRead(of: GroupID.directory)
         guard let entry = changedEntry else { return }
         try await propose(view.state.node(entry.number) == nil ? .registerNode(entry) : .renewNode(entry))
     }
 
     private func reconcileMembers() async throws(KMSError) -> NextPass {
-        guard cluster.publishedStatus(of: Self.group)?.isLeader == true, view.state.cluster != nil,
-            let status = await cluster.statuses().first(where: { $0.group == Self.group })
+        guard cluster.publishedStatus(of: GroupID.directory)?.isLeader == true, view.state.cluster != nil,
+            let status = await cluster.statuses().first(where: { $0.group == GroupID.directory })
         else { return .settled }
         let step = MembershipPlan(directory: view.state, members: status.membership).next(from: status)
-        try await cluster.take(step, in: Self.group)
+        try await cluster.take(step, in: GroupID.directory)
         // No event tells that a learner has caught up.
         return step == .done ? .settled : .soon
     }
@@ -130,18 +130,7 @@ package final class DirectoryController: Sendable {
         _ body: DirectoryCommand.Body, principal: String? = nil, deadline: ContinuousClock.Instant = .now + .seconds(5)
     ) async throws(KMSError) -> Written<DirectoryOutcome> {
         let header = CommandHeader(proposedAt: wallClock(), principal: principal ?? "node/\(start.node.name)")
-        return try await Self.propose(DirectoryCommand(body, header: header), on: cluster, deadline: deadline)
+        return try await cluster.submit(DirectoryCommand(body, header: header), deadline: deadline)
     }
 
-    static func propose(
-        _ command: DirectoryCommand, on cluster: ClusterNode, deadline: ContinuousClock.Instant
-    ) async throws(KMSError) -> Written<DirectoryOutcome> {
-        let payload = DirectoryCommandCodec.encode(command)
-        let applied = try await KeyService.submit(payload, to: group, of: cluster, deadline: deadline)
-        guard let outcome = applied.outcome as? DirectoryOutcome else {
-            throw KMSError(.internalError, "the directory had an outcome of another kind")
-        }
-        if let refusal = outcome.refusal { throw refusal }
-        return Written(outcome, token: ConsistencyToken(group: group.rawValue, index: applied.position.index.rawValue))
-    }
 }

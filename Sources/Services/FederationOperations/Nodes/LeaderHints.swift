@@ -3,6 +3,7 @@ package import KeyModel
 import KeyReplication
 package import Peering
 import Raft
+package import ServiceCore
 import Synchronization
 
 extension PeerService {
@@ -13,7 +14,7 @@ extension PeerService {
 /// Who leads the groups that this node does not hold, as their holders say, so that every node can direct clients to
 /// the leader.
 package final class LeaderHints: Sendable {
-    private let service: KeyService
+    private let core: ServiceCore
     private let network: any PeerNetwork
     private let known = Mutex<[UInt64: UInt64]>([:])
     private let trigger = Trigger()
@@ -21,10 +22,10 @@ package final class LeaderHints: Sendable {
     /// How long holders are asked once a second after a hint was read, a peer came or went, or the directory changed.
     private static let activeTime = Duration.seconds(15)
 
-    package init(service: KeyService, network: any PeerNetwork) {
-        self.service = service
+    package init(core: ServiceCore, network: any PeerNetwork) {
+        self.core = core
         self.network = network
-        let cluster = service.cluster
+        let cluster = core.cluster
         network.serve(.leaders) { _, _ in
             let statuses = cluster.publishedStatuses
             let leaders = statuses.flatMap { [$0.group.rawValue, $0.leader.rawValue] }
@@ -41,10 +42,10 @@ package final class LeaderHints: Sendable {
     /// Keeps the hints up to date until cancelled: once a second while they are used or may change, else every 10.
     package func run() async {
         var activeUntil = ContinuousClock.now + Self.activeTime
-        let trigger = service.cluster.watchDirectory(trigger, andPeers: true)
+        let trigger = core.cluster.watchDirectory(trigger, andPeers: true)
         await trigger.run(pause: .seconds(1), resync: .seconds(10)) { hasFired in
             if hasFired { activeUntil = .now + Self.activeTime }
-            let foreign = service.directory.state.groups.filter { service.placements[$0.placement] == nil }
+            let foreign = core.directory.state.groups.filter { core.placements[$0.placement] == nil }
             await ask(about: foreign)
             return !foreign.isEmpty && .now < activeUntil ? .soon : .settled
         }

@@ -2,6 +2,7 @@ import Cluster
 import KeyModel
 package import Peering
 import Raft
+import ServiceCore
 
 extension PeerService {
     /// Asks a node which feature level its program knows. Programs of the first level do not know the question.

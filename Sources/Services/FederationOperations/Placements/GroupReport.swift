@@ -3,6 +3,7 @@ package import KeyModel
 import KeyReplication
 package import Peering
 import Raft
+package import ServiceCore
 
 extension PeerService {
     /// Asks a holder for a `GroupReport`, and optionally to close the placement first.
@@ -26,20 +27,22 @@ package struct GroupReport: Hashable, Sendable {
     }
 
     /// The first report of a holder inside the placement; nil if none gives one.
-    static func ask(about group: DirectoryGroup, closing: Bool = false, from service: KeyService) async -> GroupReport?
+    package static func ask(about group: DirectoryGroup, closing: Bool = false, from core: ServiceCore) async
+        -> GroupReport?
     {
-        let state = service.directory.state
+        let state = core.directory.state
         guard let placement = state.placement(group.placement) else { return nil }
         let body = PeerBodyWriter(group.placement, numbers: [group.id, closing ? 1 : 0]).bytes
-        let (own, network) = (service.cluster.replica, service.cluster.network)
+        let own = core.cluster.replica
+        let network = core.cluster.network
         // In any order, so that a silent holder does not stand first at every try.
         for holder in Set(group.previous + group.replicas).shuffled().compactMap(state.node(replica:))
-        where SovereigntyLocks.receive.permits(region: holder.region, placement: placement, in: state) {
+        where core.locks.permit(region: holder.region, toHold: placement, by: .receive, in: state) {
             let replica = ReplicaID(holder.replica)
             guard replica == own || network.isConnected(to: replica) else { continue }
             let bytes =
                 if replica == own {
-                    try? await answer(body, to: own, at: service)
+                    try? await answer(body, to: own, at: core)
                 } else {
                     try? await network.call(.groupReport, on: replica, body: body, timeout: .seconds(2))
                 }
@@ -59,28 +62,29 @@ package struct GroupReport: Hashable, Sendable {
         return nil
     }
 
-    static func serve(at service: KeyService) {
-        service.cluster.network.serve(.groupReport) { [weak service] peer, body in
-            guard let service else { throw KMSError(.overloaded, "the node is shutting down") }
-            return try await answer(body, to: peer.replica, at: service)
+    static func serve(at core: ServiceCore) {
+        core.cluster.network.serve(.groupReport) { [weak core] peer, body in
+            guard let core else { throw KMSError(.overloaded, "the node is shutting down") }
+            return try await answer(body, to: peer.replica, at: core)
         }
     }
 
-    private static func answer(_ bytes: [UInt8], to caller: ReplicaID, at service: KeyService) async throws -> [UInt8] {
+    private static func answer(_ bytes: [UInt8], to caller: ReplicaID, at core: ServiceCore) async throws -> [UInt8] {
         var reader = try PeerBodyReader(bytes)
         let name = try PlacementName(try reader.text(limit: 64))
-        let (group, isClosing) = (GroupID(try reader.number()), try reader.number() != 0)
+        let group = GroupID(try reader.number())
+        let isClosing = try reader.number() != 0
         try reader.finish()
-        guard let runtime = service.placements[name], runtime.group == group,
+        guard let runtime = core.placements[name], runtime.group == group,
             runtime.view.epochStatus.current != nil, runtime.view.featureLevel >= FeatureLevel.reconfiguration
         else { throw KMSError(.stale, "placement \(name) does not work on this node") }
         if isClosing {
             // Below feature level `guardedEvidence` the state machine does not ask for approvers, so this node must.
-            try await service.cluster.confirm(group)
+            try await core.cluster.quorumRead(of: group)
             let isRemovable = runtime.view.keyCount == 0 && runtime.view.approvers.isEmpty
-            if isRemovable { _ = try await service.propose(.close, at: runtime, for: "close") }
+            if isRemovable { try await core.proposer.proposeOwn(.close, at: runtime, purpose: "close") }
         }
-        try await service.cluster.confirm(group)
+        try await core.cluster.quorumRead(of: group)
         let view = runtime.view
         let facts = [view.keyCount > 0, view.holder(caller.rawValue) != nil, !view.approvers.isEmpty]
         let flags: [UInt64] = facts.map { $0 ? 1 : 0 }

@@ -3,6 +3,7 @@ package import KeyModel
 import KeyReplication
 package import Peering
 package import Raft
+package import ServiceCore
 import Storage
 import Synchronization
 
@@ -20,7 +21,7 @@ package struct LogReport: Hashable, Sendable {
     /// Whether the replica has stopped and waits for a recovery. Older programs say neither this nor what follows.
     package var isFenced = false
     /// Whether the node is about to found the group.
-    var isFounding = false
+    package var isFounding = false
     /// Counts the restores in the replica's history.
     package var generation: UInt64 = 0
 
@@ -29,9 +30,9 @@ package struct LogReport: Hashable, Sendable {
     }
 
     /// Nil where the replica does not answer, is not there, or has stopped.
-    static func ask(_ replica: ReplicaID, about group: GroupID, from service: KeyService) async -> LogReport? {
-        let cluster = service.cluster
-        if replica == cluster.replica { return await own(group, at: service) }
+    package static func ask(_ replica: ReplicaID, about group: GroupID, from core: ServiceCore) async -> LogReport? {
+        let cluster = core.cluster
+        if replica == cluster.replica { return await own(group, at: core) }
         let body = PeerBodyWriter(numbers: [group.rawValue]).bytes
         guard let bytes = try? await cluster.network.call(.logReport, on: replica, body: body, timeout: .seconds(2)),
             var reader = try? PeerBodyReader(bytes),
@@ -46,12 +47,13 @@ package struct LogReport: Hashable, Sendable {
         return report
     }
 
-    static func serve(at service: KeyService) {
-        service.cluster.network.serve(.logReport) { [weak service] _, body in
+    /// Answers `ask` of other nodes.
+    package static func serve(at core: ServiceCore) {
+        core.cluster.network.serve(.logReport) { [weak core] _, body in
             var reader = try PeerBodyReader(body)
             let group = GroupID(try reader.number())
             try reader.finish()
-            guard let service, let report = await own(group, at: service) else {
+            guard let core, let report = await own(group, at: core) else {
                 throw KMSError(.stale, "this node has no working replica of the group")
             }
             return PeerBodyWriter(numbers: [
@@ -61,13 +63,14 @@ package struct LogReport: Hashable, Sendable {
         }
     }
 
-    static func own(_ group: GroupID, at service: KeyService) async -> LogReport? {
-        guard let status = service.cluster.publishedStatus(of: group), !status.isStopped || status.isFenced else {
+    /// The report of this node's replica; nil if it has none that works or is fenced.
+    package static func own(_ group: GroupID, at core: ServiceCore) async -> LogReport? {
+        guard let status = core.cluster.publishedStatus(of: group), !status.isStopped || status.isFenced else {
             return nil
         }
         // The flag is read before the log, so that a founding which ends in between is seen in one of them.
-        let isFounding = service.founding.withLock { $0.contains(group) }
-        var report = await service.cluster.inspect(group) { store -> LogReport? in
+        let isFounding = core.founding.contains(group)
+        var report = await core.cluster.inspect(group) { store -> LogReport? in
             guard let log = try? store.log(of: group), let term = try? log.term(at: log.lastIndex) else { return nil }
             return LogReport(
                 last: LogPosition(term: term, index: log.lastIndex), commit: status.commit, term: status.term,
@@ -75,7 +78,7 @@ package struct LogReport: Hashable, Sendable {
         }
         report?.isFenced = status.isFenced
         report?.isFounding = isFounding
-        report?.generation = service.placements.all.first { $0.group == group }?.view.placement?.generation ?? 0
+        report?.generation = core.placements.all.first { $0.group == group }?.view.placement?.generation ?? 0
         return report
     }
 }

@@ -3,13 +3,14 @@ import Cluster
 package import KeyModel
 import KeyReplication
 import Raft
+package import ServiceCore
 import Storage
 import Synchronization
 
 /// Makes this node's groups what the directory says they should be: creates and wipes replicas, and takes the
 /// steps of the groups that it leads.
 package final class PlacementController: Sendable {
-    private let service: KeyService
+    private let core: ServiceCore
     private let didWipe: @Sendable (PlacementName) -> Void
     /// By group: the departure whose wipe has its audit record, so that a confirmation which fails adds no second one.
     private let recorded = Mutex<[UInt64: Departure]>([:])
@@ -21,28 +22,29 @@ package final class PlacementController: Sendable {
     private static let pause = Duration.milliseconds(200)
 
     package init(
-        service: KeyService, didWipe: @escaping @Sendable (PlacementName) -> Void = { _ in },
+        core: ServiceCore, didWipe: @escaping @Sendable (PlacementName) -> Void = { _ in },
         observe: @escaping @Sendable (KMSError) -> Void
     ) {
         self.didWipe = didWipe
-        GroupReport.serve(at: service)
-        self.service = service
+        GroupReport.serve(at: core)
+        self.core = core
         self.observe = observe
-        statuses = SharedStatuses(of: service.cluster)
-        service.cluster.guardGroups(by: PlacementGuard(directory: service.directory, region: service.region.name))
+        statuses = SharedStatuses(of: core.cluster)
+        core.cluster.guardGroups(
+            by: PlacementGuard(directory: core.directory, region: core.region.name, locks: core.locks))
     }
 
-    private var own: UInt64 { service.cluster.replica.rawValue }
+    private var own: UInt64 { core.cluster.replica.rawValue }
 
     /// Works until cancelled.
     package func run() async {
-        async let leading: Void = service.controlEach(pause: Self.pause, followsDirectory: true) { [self] runtime, _ in
+        async let leading: Void = core.controlEach(pause: Self.pause, followsDirectory: true) { [self] runtime, _ in
             var known: SettledMembers?
             return { [self] in
                 await attemptPass(observe: observe) { () throws(KMSError) in try await lead(runtime, known: &known) }
             }
         }
-        await service.cluster.watchDirectory().run(pause: Self.pause) { _ in
+        await core.cluster.watchDirectory().run(pause: Self.pause) { _ in
             await attemptPass(observe: observe, reconcile)
         }
         await leading
@@ -52,9 +54,10 @@ package final class PlacementController: Sendable {
     @discardableResult
     package func reconcile() async throws(KMSError) -> NextPass {
         // A fenced node keeps its stores as they are, whatever its own copy of the directory says.
-        guard service.cluster.fence == nil else { return .settled }
-        var (next, failure) = (NextPass.settled, KMSError?.none)
-        for id in service.directory.state.groups.map(\.id) where !Task.isCancelled {
+        guard core.cluster.fence == nil else { return .settled }
+        var next = NextPass.settled
+        var failure = KMSError?.none
+        for id in core.directory.state.groups.map(\.id) where !Task.isCancelled {
             do {
                 next = next.or(try await reconcile(group: id))
             } catch {
@@ -66,25 +69,25 @@ package final class PlacementController: Sendable {
     }
 
     private func reconcile(group id: UInt64) async throws(KMSError) -> NextPass {
-        let state = service.directory.state.narrowed(toGroup: id)
+        let state = core.directory.state.narrowed(toGroup: id)
         guard let group = state.group(id), let placement = state.placement(group.placement) else { return .settled }
         if mustWipe(group) != nil {
             preferences.withLock { $0[id] = nil }
             try await wipeReplica(of: id)
             return .soon
         }
-        if let kept = service.placements[group.placement], kept.status.isFenced {
+        if let kept = core.placements[group.placement], kept.status.isFenced {
             preferences.withLock { $0[id] = nil }
             return try await removeIfSuperseded(kept, of: group)
         }
         let preference = Self.preference(of: placement, replicas: group.replicas, in: state)
-        if group.replicas.contains(own), service.placements[group.placement] == nil {
-            if service.cluster.publishedStatus(of: GroupID(id))?.isFenced == true { try await removeReplica(of: group) }
+        if group.replicas.contains(own), core.placements[group.placement] == nil {
+            if core.cluster.publishedStatus(of: GroupID(id))?.isFenced == true { try await removeReplica(of: group) }
             try await createReplica(group, placement: placement, preference: preference, in: state)
         }
-        guard let runtime = service.placements[group.placement] else { return .settled }
+        guard let runtime = core.placements[group.placement] else { return .settled }
         if preferences.withLock({ $0.updateValue(preference, forKey: id) }) != preference {
-            service.cluster.preferLeaders(preference.map { ReplicaID($0) }, of: runtime.group)
+            core.cluster.preferLeaders(preference.map { ReplicaID($0) }, of: runtime.group)
         }
         return .settled
     }
@@ -96,14 +99,15 @@ package final class PlacementController: Sendable {
     )
         async throws(KMSError)
     {
-        guard SovereigntyLocks.receive.permits(region: service.region.name, placement: placement, in: state) else {
+        guard core.locks.permit(region: core.region.name, toHold: placement, by: .receive, in: state) else {
             throw KMSError(
-                .sovereigntyViolation, "placement \(placement.name) may not be held in region \(service.region.name)")
+                .sovereigntyViolation, "placement \(placement.name) may not be held in region \(core.region.name)")
         }
-        let (view, changed) = (KeyView(), ChangedRows())
+        let view = KeyView()
+        let changed = ChangedRows()
         let replica = KeyReplica(
-            view: view, enforcement: SovereigntyLocks.apply.isOpened ? .off : .strict,
-            observer: service.changes?.observer(of: GroupID(group.id), placement: placement.name.rawValue))
+            view: view, enforcement: core.locks.enforces(.apply) ? .strict : .off,
+            observer: core.changes?.observer(of: GroupID(group.id), placement: placement.name.rawValue))
         // The first members begin together; who is told later begins empty and is brought in by the leader.
         let isFounder = group.version == 1
         let membership = Membership(voters: isFounder ? group.replicas.map { ReplicaID($0) }.sorted() : [])
@@ -111,9 +115,9 @@ package final class PlacementController: Sendable {
             let specification = GroupSpecification(
                 group: GroupID(group.id), membership: membership, label: Array(placement.name.rawValue.utf8),
                 leaderPreference: preference.map { ReplicaID($0) })
-            let status = try await service.cluster.createGroup(
+            let status = try await core.cluster.createGroup(
                 specification, machine: TrackedReplica(replica, noting: changed))
-            service.placements.insert(
+            core.placements.insert(
                 PlacementRuntime(
                     name: placement.name, group: GroupID(group.id), view: view, status: status, changedRows: changed))
         } catch {
@@ -140,7 +144,7 @@ package final class PlacementController: Sendable {
     /// Proposals follow each other at once; a change of members needs time to take effect.
     private func lead(_ runtime: PlacementRuntime, known: inout SettledMembers?) async throws(KMSError) -> NextPass {
         guard runtime.status.isLeader, !runtime.status.isStopped else { return .settled }
-        let state = service.directory.state.narrowed(toGroup: runtime.group.rawValue)
+        let state = core.directory.state.narrowed(toGroup: runtime.group.rawValue)
         guard let group = state.groups.first, !group.replicas.isEmpty, mustWipe(group) == nil else { return .settled }
         let plan = MembershipPlan(voters: group.replicas.map { ReplicaID($0) })
         let next = { LeaderStep(for: group, in: state, view: runtime.view, status: $0) }
@@ -162,10 +166,10 @@ package final class PlacementController: Sendable {
             last = step
             switch step {
             case .propose(let body):
-                _ = try await service.propose(body, at: runtime, for: "placement")
+                try await core.proposer.proposeOwn(body, at: runtime, purpose: "placement")
                 continue
-            case .changeMembers(let change): try await service.cluster.take(change, in: runtime.group)
-            case .tellDirectory(let body): try await service.proposeToDirectory(body)
+            case .changeMembers(let change): try await core.cluster.take(change, in: runtime.group)
+            case .tellDirectory(let body): try await core.proposer.proposeToDirectory(body, in: core.ownContext)
             }
             break
         }
@@ -175,41 +179,46 @@ package final class PlacementController: Sendable {
     // MARK: Leaving
 
     private func mustWipe(_ group: DirectoryGroup) -> Departure? {
-        group.departure(of: service.cluster.replica.node).flatMap {
+        group.departure(of: core.cluster.replica.node).flatMap {
             [.released, .abandoned].contains($0.state) ? $0 : nil
         }
     }
 
     /// Removes rows, log and epoch keys, and says so when they have left the files. Each part may be repeated.
     private func wipeReplica(of id: UInt64) async throws(KMSError) {
-        try await service.cluster.confirm(DirectoryController.group)
-        guard let group = service.directory.state.group(id), let departure = mustWipe(group) else { return }
-        if let runtime = service.placements[group.placement] { try await checkDispensable(runtime, of: group) }
+        try await core.cluster.quorumRead(of: GroupID.directory)
+        guard let group = core.directory.state.group(id), let departure = mustWipe(group) else { return }
+        if let runtime = core.placements[group.placement] { try await checkDispensable(runtime, of: group) }
         try await removeReplica(of: group)
-        let isGone = await service.cluster.inspect(GroupID(id)) { $0.isSwept && (try? $0.log(of: GroupID(id))) == nil }
+        let isGone = await core.cluster.inspect(GroupID(id)) { $0.isSwept && (try? $0.log(of: GroupID(id))) == nil }
         guard isGone else { return }
         if recorded.withLock({ $0[id] != departure }) {
-            try await service.audited(.manageNodes, in: service.ownContext) { record in
-                record.decision = .allow
-                record.placement = group.placement.rawValue
-                record.effect = "replica and epoch keys wiped"
-            }
+            try await record("replica and epoch keys wiped", in: group.placement)
             recorded.withLock { $0[id] = departure }
         }
-        try await service.proposeToDirectory(.confirmWipe(group: id, node: departure.node, version: departure.version))
+        try await core.proposer.proposeToDirectory(
+            .confirmWipe(group: id, node: departure.node, version: departure.version), in: core.ownContext)
         didWipe(group.placement)
     }
 
+    private func record(_ effect: String, in placement: PlacementName) async throws(KMSError) {
+        try await core.serve(.manageNodes, in: core.ownContext) { call in
+            call.record.decision = .allow
+            call.record.placement = placement.rawValue
+            call.record.effect = effect
+        }
+    }
+
     private func removeReplica(of group: DirectoryGroup) async throws(KMSError) {
-        if let runtime = service.placements[group.placement] {
-            service.placements.remove(runtime.name)
+        if let runtime = core.placements[group.placement] {
+            core.placements.remove(runtime.name)
             runtime.release()
-            service.usage.forget(runtime.name)
+            core.usage.forget(runtime.name)
         }
         do {
-            try service.materials.wipe(group.placement)
-            if service.cluster.publishedStatus(of: GroupID(group.id)) != nil {
-                try await service.cluster.removeGroup(GroupID(group.id))
+            try core.materials.wipe(group.placement)
+            if core.cluster.publishedStatus(of: GroupID(group.id)) != nil {
+                try await core.cluster.removeGroup(GroupID(group.id))
             }
         } catch {
             throw KMSError(
@@ -222,14 +231,11 @@ package final class PlacementController: Sendable {
         -> NextPass
     {
         for replica in group.replicas where replica != own {
-            guard await LogReport.ask(ReplicaID(replica), about: kept.group, from: service)?.isLeader == true,
+            guard await LogReport.ask(ReplicaID(replica), about: kept.group, from: core)?.isLeader == true,
                 kept.status.isFenced
             else { continue }
-            try await service.audited(.manageNodes, in: service.ownContext) { record in
-                record.decision = .allow
-                record.placement = group.placement.rawValue
-                record.effect = "fenced replica removed, which ended with entry \(kept.status.lastIndex.rawValue)"
-            }
+            try await record(
+                "fenced replica removed, which ended with entry \(kept.status.lastIndex.rawValue)", in: group.placement)
             try await removeReplica(of: group)
             return .soon
         }
@@ -240,7 +246,7 @@ package final class PlacementController: Sendable {
     /// confirm that it works without this replica.
     private func checkDispensable(_ runtime: PlacementRuntime, of group: DirectoryGroup) async throws(KMSError) {
         if group.replicas.isEmpty, runtime.view.keyCount == 0 { return }
-        guard await GroupReport.ask(about: group, from: service)?.needsCaller == false else {
+        guard await GroupReport.ask(about: group, from: core)?.needsCaller == false else {
             throw KMSError(.invalidKeyState, "placement \(runtime.name) has not confirmed that this replica may go")
         }
     }
@@ -257,7 +263,8 @@ extension DirectoryState {
 
     /// Binary search: the view keeps the rows in order.
     private static func find<Row, ID: Comparable>(_ wanted: ID, in rows: [Row], by id: (Row) -> ID) -> [Row] {
-        var (low, high) = (0, rows.count)
+        var low = 0
+        var high = rows.count
         while low < high {
             let middle = (low + high) / 2
             if id(rows[middle]) < wanted { low = middle + 1 } else { high = middle }

@@ -2,6 +2,8 @@ import Audit
 import Cluster
 package import KeyModel
 import KeyReplication
+import Raft
+package import ServiceCore
 import Topology
 
 /// Changes of the federation. Each returns the steps that are left; all of them for a rehearsal.
@@ -13,9 +15,9 @@ extension FederationService {
         allowedRemovals: [String]? = nil, in context: RequestContext,
         policyProblem: @escaping @Sendable (String) -> String? = { _ in nil }
     ) async throws(KMSError) -> TopologySteps {
-        try await service.audited(.applyTopology, in: context) { record in
-            try await self.service.waitUntilCurrent(context)
-            try self.authorize(.applyTopology, in: context, record: &record)
+        try await core.serve(.applyTopology, in: context) { call in
+
+            try await core.admitToFederation(call: &call)
             let topology: FederationTopology
             do {
                 topology = try FederationTopology.parse(text, source: "topology")
@@ -28,11 +30,13 @@ extension FederationService {
             let plan = try await self.plan {
                 try TopologySteps(from: $0, to: topology, for: caller, policyProblem: policyProblem)
             }
-            record.effect = isRehearsal ? "rehearsal" : "\(plan.lines.count) changes"
+            call.record.effect = isRehearsal ? "rehearsal" : "\(plan.lines.count) changes"
             if let allowedRemovals { try plan.checkRemovals(among: allowedRemovals) }
             guard !isRehearsal else { return plan }
             if !plan.lines.isEmpty {
-                record.notes = ["topology SHA-256 \(NoteText.digest(of: Array(text.utf8)))", NoteText.list(plan.lines)]
+                call.record.notes = [
+                    "topology SHA-256 \(NoteText.digest(of: Array(text.utf8)))", NoteText.list(plan.lines),
+                ]
             }
             return try await self.carryOut(plan, in: context)
         }
@@ -42,16 +46,16 @@ extension FederationService {
     package func remove(
         node: String, successor: String, isRehearsal: Bool, abandoning: [String], in context: RequestContext
     ) async throws(KMSError) -> TopologySteps {
-        try await service.audited(.applyTopology, in: context) { record in
+        try await core.serve(.applyTopology, in: context) { call in
             // It moves replicas, which is more than `manageNodes` was ever given for.
-            try self.authorize(.applyTopology, in: context, record: &record)
+            try await core.admitToFederation(call: &call)
             try await self.confirmDirectory(isNeeded: !isRehearsal)
             let caller = TopologySteps.Caller(principal: context.principal, repeats: true, abandoned: abandoning)
             let plan = try await self.plan {
                 try TopologySteps(from: $0, removing: node, successor: successor.isEmpty ? nil : successor, for: caller)
             }
-            record.effect = isRehearsal ? "rehearsal" : "removal of node \(node)"
-            if !isRehearsal, !plan.lines.isEmpty { record.notes = [NoteText.list(plan.lines)] }
+            call.record.effect = isRehearsal ? "rehearsal" : "removal of node \(node)"
+            if !isRehearsal, !plan.lines.isEmpty { call.record.notes = [NoteText.list(plan.lines)] }
             return isRehearsal ? plan : try await self.carryOut(plan, in: context)
         }
     }
@@ -59,7 +63,7 @@ extension FederationService {
     /// A plan may be shown from old rows while the directory has no quorum, but nothing moves by them.
     private func confirmDirectory(isNeeded: Bool) async throws(KMSError) {
         do {
-            try await service.cluster.confirm(DirectoryController.group)
+            try await core.cluster.quorumRead(of: GroupID.directory)
         } catch {
             if isNeeded { throw error }
         }
@@ -73,7 +77,7 @@ extension FederationService {
         seen.reports = await withTaskGroup(of: (UInt64, GroupReport?).self) { tasks in
             for group in groups {
                 tasks.addTask {
-                    let report = await GroupReport.ask(about: group, from: self.service)
+                    let report = await GroupReport.ask(about: group, from: self.core)
                     return (group.id, report)
                 }
             }
@@ -94,9 +98,9 @@ extension FederationService {
         let end = ContinuousClock.now + min(.seconds(1), context.remaining / 2)
         for step in plan.steps {
             switch step.action {
-            case .propose(let body): _ = try await service.proposeToDirectory(body, in: context)
+            case .propose(let body): try await core.proposer.proposeToDirectory(body, in: context)
             case .createGroup(let name, let replicas): try await createGroup(of: name, on: replicas, in: context)
-            case .close(let group): _ = await GroupReport.ask(about: group, closing: true, from: service)
+            case .close(let group): _ = await GroupReport.ask(about: group, closing: true, from: core)
             case .wait:
                 guard plan.caller.repeats || rest.steps.allSatisfy({ $0.action == .wait }) else {
                     throw KMSError(.invalidKeyState, "not all is done yet: \(step.text), and apply again")
@@ -117,7 +121,7 @@ extension FederationService {
         while case let state = directory, state.groups(of: name).isEmpty, let next = state.cluster?.nextGroup {
             do throws(KMSError) {
                 let group = DirectoryGroup(id: next, placement: name, replicas: replicas)
-                _ = try await service.proposeToDirectory(.putGroup(group), in: context)
+                try await core.proposer.proposeToDirectory(.putGroup(group), in: context)
             } catch {
                 guard error.code == .generationConflict || error.code == .alreadyExists else { throw error }
             }

@@ -33,7 +33,8 @@ extension TopologySteps {
 
     private mutating func compare(operators wanted: [String]) -> DirectoryCommand.Body? {
         guard Set(wanted) != Set(cluster.operators) else { return nil }
-        let (old, new) = (Self.list(cluster.operators), Self.list(wanted))
+        let old = Self.list(cluster.operators)
+        let new = Self.list(wanted)
         do throws(KMSError) {
             try FeatureLevel.require(FeatureLevel.guardedCommands, inForce: cluster.featureLevel)
             for action in [KeyModel.Action.applyTopology, .putPolicy]

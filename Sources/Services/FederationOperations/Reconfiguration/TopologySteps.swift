@@ -176,7 +176,8 @@ package struct TopologySteps: Sendable {
 
     /// Brings a group to these nodes, from wherever it stands on its way.
     mutating func move(_ group: DirectoryGroup, to nodes: [UInt16]) {
-        let (placement, present) = (group.placement, group.nodes)
+        let placement = group.placement
+        let present = group.nodes
         if Set(nodes) != Set(present) {
             let difference = "placements.\(placement) replicas at: [\(names(present))] -> [\(names(nodes))]"
             guard reconfigure("~", difference) else { return }

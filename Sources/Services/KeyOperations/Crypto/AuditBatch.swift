@@ -1,5 +1,6 @@
 package import Audit
 package import KeyModel
+import ServiceCore
 
 /// A result that may leave only when its record is durable.
 package struct AuditedResult<Value> {
@@ -8,12 +9,12 @@ package struct AuditedResult<Value> {
     package let record: AuditRecord
     /// Set where something was not found that another holder may have made a moment ago: the call is to be repeated
     /// after this placement was confirmed, and this result forgotten.
-    package var unconfirmed: PlacementName?
+    package let placementToConfirm: PlacementName?
 
-    package init(_ result: Result<Value, KMSError>, record: AuditRecord, unconfirmed: PlacementName? = nil) {
+    init(_ result: Result<Value, KMSError>, of call: Call) {
         self.result = result
-        self.record = record
-        self.unconfirmed = unconfirmed
+        record = call.record
+        placementToConfirm = call.placementToConfirm
     }
 
     /// Whether policies or grants let the caller use the key, whatever came of it.
@@ -22,11 +23,9 @@ package struct AuditedResult<Value> {
 
 /// The audit records of one tick of an event loop.
 package struct AuditBatch: Sendable {
-    var records: [AuditRecord] = []
+    package private(set) var records: [AuditRecord] = []
 
     package init() {}
-
-    init(records: [AuditRecord]) { self.records = records }
 
     package var isEmpty: Bool { records.isEmpty }
 
@@ -34,27 +33,5 @@ package struct AuditBatch: Sendable {
     package mutating func take<Value>(_ audited: AuditedResult<Value>) -> Result<Value, KMSError> {
         records.append(audited.record)
         return audited.result
-    }
-}
-
-extension KeyService {
-    /// Makes the batch durable. The completion comes once, from any thread, with an error if nothing in the batch may
-    /// be answered.
-    package func commit(_ batch: AuditBatch, completion: @escaping @Sendable (KMSError?) -> Void) {
-        let action = batch.records.first?.action ?? ""
-        let requestID = batch.records.first?.requestID ?? ""
-        audit.append(batch: batch.records) { [failures] result in
-            switch result {
-            case .success: completion(nil)
-            case .failure(let cause):
-                let error = Self.kmsError(cause)
-                failures.report(error, during: action, requestID: requestID)
-                completion(error)
-            }
-        }
-    }
-
-    static func kmsError(_ error: AuditError) -> KMSError {
-        KMSError(.auditUnavailable, "the audit log cannot be written; nothing is answered without it", cause: error)
     }
 }

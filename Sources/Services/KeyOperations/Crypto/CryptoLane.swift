@@ -1,27 +1,47 @@
 import Cluster
 import KeyCrypto
-package import KeyModel
+import KeyModel
 import Raft
+import ServiceCore
+import Synchronization
 
-/// The cipher contexts of one event loop, so that it serves crypto without locks. Confined to that loop.
+/// Cipher contexts that one thread uses at a time, so that they need no locks. Each event loop has its own.
 package final class CryptoLane {
-    static let mostFlows = 65_536
+    static let maximumFlows = 65_536
 
     let cipher: MessageCipher
     /// By a hash of placement and key id, so that a ciphertext is not parsed twice. A key never changes its tenant.
     var flows: [Int: Flow] = [:]
 
-    init(cipher: MessageCipher) { self.cipher = cipher }
-}
-
-extension KeyService {
-    /// One per event loop.
-    package func makeLane() throws(KMSError) -> CryptoLane {
+    init(core: ServiceCore) throws(KMSError) {
         do {
-            let incarnation = UInt32(truncatingIfNeeded: cluster.replica.rawValue)
-            return CryptoLane(cipher: try MessageCipher(incarnation: incarnation))
+            cipher = try MessageCipher(incarnation: UInt32(truncatingIfNeeded: core.cluster.replica.rawValue))
         } catch {
             throw KMSError(.internalError, "no cipher could be set up", cause: error)
         }
+    }
+}
+
+/// Lends lanes to calls that run as tasks. No call waits while it has one, so there are at most as many as threads.
+final class CryptoLanePool: Sendable {
+    // SAFETY: a lane is either in `idle` or with the one caller of `withLane` that took it.
+    private struct Entry: @unchecked Sendable {
+        let lane: CryptoLane
+    }
+
+    private let core: ServiceCore
+    private let idle = Mutex<[Entry]>([])
+
+    init(core: ServiceCore) { self.core = core }
+
+    func withLane<Value>(_ body: (CryptoLane) throws(KMSError) -> Value) throws(KMSError) -> Value {
+        let entry: Entry
+        if let unused = idle.withLock({ $0.popLast() }) {
+            entry = unused
+        } else {
+            entry = Entry(lane: try CryptoLane(core: core))
+        }
+        defer { idle.withLock { $0.append(entry) } }
+        return try body(entry.lane)
     }
 }

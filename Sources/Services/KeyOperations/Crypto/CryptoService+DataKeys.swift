@@ -2,19 +2,20 @@ import Audit
 import KeyCrypto
 package import KeyModel
 import KeyReplication
+package import ServiceCore
 
 /// Data keys, random bytes and ReEncrypt.
-extension KeyService {
+extension CryptoService {
     /// Random bytes and their ciphertext.
     package func dataKey(length: Int, withPlaintext: Bool, key: KeyReference, in context: RequestContext)
         async throws(KMSError) -> GeneratedSecret
     {
         let action: Action = withPlaintext ? .generateDataKey : .generateDataKeyWithoutPlaintext
-        return try await serve(action, key, in: context) { admitted, call in
+        return try await uses.serve(action, of: key, in: context) { admitted, call in
             guard (16...1024).contains(length) else {
                 throw KMSError(.invalidRequest, "a data key has 16 to 1024 bytes")
             }
-            let version = try unwrap(key.version, of: admitted, to: .protect, call: &call)
+            let version = try uses.unwrap(key.version, of: admitted, to: .protect, call: &call)
             let secret = SharedSecret(try SystemRandom().secret(length))
             return try seal(secret, revealing: withPlaintext, with: version, of: admitted, call: &call)
         }
@@ -25,9 +26,9 @@ extension KeyService {
         async throws(KMSError) -> GeneratedSecret
     {
         let action: Action = withPlaintext ? .generateDataKeyPair : .generateDataKeyPairWithoutPlaintext
-        return try await serve(action, key, in: context) { admitted, call in
-            let version = try unwrap(key.version, of: admitted, to: .protect, call: &call)
-            let secret = try await generateMaterial(for: algorithm, of: admitted.key.name)
+        return try await uses.serve(action, of: key, in: context) { admitted, call in
+            let version = try uses.unwrap(key.version, of: admitted, to: .protect, call: &call)
+            let secret = try await KeyMaterial.generate(algorithm, for: admitted.key.name)
             let publicKey = try await WorkerPool.operations.run(for: admitted.key.name) { _ in
                 try algorithm.keyType.privateKey(secret).publicKey().encoded()
             }
@@ -39,11 +40,13 @@ extension KeyService {
 
     private func seal(
         _ secret: SharedSecret, revealing: Bool, with version: OpenVersion, of admitted: AdmittedKey,
-        call: inout KeyCall
+        call: inout Call
     ) throws(KMSError) -> GeneratedSecret {
         var plaintext = secret.revealed()
         defer { plaintext.wipe() }
-        let sealed = try seal(plaintext, with: version, of: admitted, on: makeLane(), call: &call)
+        let sealed = try uses.lanes.withLane { lane throws(KMSError) in
+            try seal(plaintext, with: version, of: admitted, on: lane, call: &call)
+        }
         return GeneratedSecret(
             plaintext: revealing ? secret.revealed() : [], ciphertext: sealed.ciphertext, version: sealed.version)
     }
@@ -52,26 +55,21 @@ extension KeyService {
     package func generateRandom(length: Int, scope: String, in context: RequestContext) async throws(KMSError)
         -> KeyOutput
     {
-        try await serve([.generateRandom], in: context) { calls in
+        try await core.serve(.generateRandom, in: context) { call in
             let parts = scope.split(separator: "/", maxSplits: 2).map(String.init)
             let placement = try PlacementName(parts.first ?? "")
-            calls[0].record.placement = placement.rawValue
-            let (runtime, now) = (try runtime(of: placement), monotonicNow())
-            calls[0].record.freshnessMilliseconds = try checkFresh(runtime, now: now) / 1_000_000
+            let runtime = try await core.enter(.placement(placement), reading: .withinMaximumStaleness, call: &call)
+            let now = monotonicNow()
+            call.record.freshnessMilliseconds = try core.requireFresh(runtime, now: now) / 1_000_000
             var target = AccessTarget(placement: placement, tenant: parts.count > 1 ? try TenantName(parts[1]) : nil)
-            if parts.count > 2 {
-                let name = try KeyName(parsing: scope)
-                target = AccessTarget(name, tags: runtime.view.key(named: name)?.key.tags ?? [])
-            }
-            calls[0].record.tenant = target.tenant?.rawValue ?? ""
-            calls[0].record.keyName = target.key ?? ""
-            try authorize(.generateRandom, target, at: runtime, in: context, record: &calls[0].record)
+            if parts.count > 2 { target = runtime.view.target(try KeyName(parsing: scope)) }
+            call.record.describe(target)
+            try core.authorize(target, call: &call)
             guard (1...65_536).contains(length) else {
                 throw KMSError(.invalidRequest, "1 to 65536 random bytes are given at a time")
             }
-            try throttle(
-                context.principal, tenant: target.tenant, key: nil, at: runtime, now: now, record: &calls[0].record)
-            return calls[0].output(try SystemRandom().bytes(length))
+            try core.throttle(tenant: target.tenant, key: nil, now: now, call: &call)
+            return call.output(try mapCryptoErrors { try SystemRandom().bytes(length) })
         }
     }
 
@@ -80,19 +78,20 @@ extension KeyService {
     package func reEncrypt(
         _ request: DecryptRequest, from source: String, to key: KeyReference, in context: RequestContext
     ) async throws(KMSError) -> KeyOutput {
-        try await serve([.reEncryptFrom, .reEncryptTo], in: context) { calls in
-            // A doubt about the target has the source's placement confirmed, too.
-            calls[0].record.placement = (try? CiphertextHeader(parsing: request.ciphertext))?.placement ?? ""
-            let lane = try makeLane()
-            let target = try admit(.name(KeyName(parsing: key.name)), context: key.context, on: lane, call: &calls[1])
-            let version = try unwrap(key.version, of: target, to: .protect, call: &calls[1])
+        try await uses.serve([.reEncryptFrom, .reEncryptTo], in: context) { calls in
+            // A retry that the target asks for must have the source's placement confirmed, too.
+            calls[0].record.placement = RefusedCall.placement(ofCiphertext: request.ciphertext)
+            let target = try await uses.admit(key, call: &calls[1])
+            let version = try uses.unwrap(key.version, of: target, to: .protect, call: &calls[1])
             var expecting = request
             expecting.expectedKey = source
-            var opened = try open(expecting, on: lane, call: &calls[0])
-            defer { opened.plaintext.wipe() }
-            calls[0].record.bytesOut = 0
-            let sealed = try seal(opened.plaintext, with: version, of: target, on: lane, call: &calls[1])
-            return KeyOutput(bytes: sealed.ciphertext, version: sealed.version)
+            return try uses.lanes.withLane { lane throws(KMSError) in
+                var opened = try open(expecting, on: lane, call: &calls[0])
+                defer { opened.plaintext.wipe() }
+                calls[0].record.bytesOut = 0
+                let sealed = try seal(opened.plaintext, with: version, of: target, on: lane, call: &calls[1])
+                return KeyOutput(bytes: sealed.ciphertext, version: sealed.version)
+            }
         }
     }
 }

@@ -2,15 +2,16 @@ import Audit
 import KeyCrypto
 package import KeyModel
 import KeyReplication
+package import ServiceCore
 
 /// Signatures, MACs, RSA-OAEP, key agreement and encapsulation.
-extension KeyService {
+extension CryptoService {
     /// A version's SubjectPublicKeyInfo. Reading it does not count as a use.
     package func publicKey(_ key: KeyReference, in context: RequestContext) async throws(KMSError) -> (
         KeyOutput, KeySpecification
     ) {
-        try await serve(.getPublicKey, key, in: context) { admitted, call in
-            let (_, encoded) = try await compute(key, of: admitted, to: .process, bytes: 0, call: &call) {
+        try await uses.serve(.getPublicKey, of: key, in: context) { admitted, call in
+            let (_, encoded) = try await uses.compute(key, of: admitted, to: .process, bytes: 0, call: &call) {
                 try $0.privateKey($1).publicKey().encoded()
             }
             return (call.output(encoded), admitted.key.specification)
@@ -21,14 +22,14 @@ extension KeyService {
     package func publicKeys(_ key: KeyReference, in context: RequestContext) async throws(KMSError) -> (
         [KeyOutput], KeySpecification
     ) {
-        try await serve(.getPublicKey, key, in: context) { admitted, call in
+        try await uses.serve(.getPublicKey, of: key, in: context) { admitted, call in
             var outputs: [KeyOutput] = []
             var tried = key
             // With no usable version the list is empty, so that a published set can be replaced by it.
-            let numbers = candidates(for: key, of: admitted.key, at: call.time).filter { $0 != 0 }
+            let numbers = uses.candidates(for: key, of: admitted.key, at: call.time).filter { $0 != 0 }
             for number in numbers {
                 tried.version = number
-                let (_, encoded) = try await compute(tried, of: admitted, to: .process, bytes: 0, call: &call) {
+                let (_, encoded) = try await uses.compute(tried, of: admitted, to: .process, bytes: 0, call: &call) {
                     try $0.privateKey($1).publicKey().encoded()
                 }
                 outputs.append(call.output(encoded))
@@ -46,12 +47,14 @@ extension KeyService {
     package func sign(_ request: SignatureRequest, key: KeyReference, in context: RequestContext) async throws(KMSError)
         -> (KeyOutput, Algorithm)
     {
-        try await serve(.sign, key, in: context) { admitted, call in
+        try await uses.serve(.sign, of: key, in: context) { admitted, call in
             let bytes = request.input.bytes.count
-            let (version, signature) = try await compute(key, of: admitted, to: .protect, bytes: bytes, call: &call) {
+            let (version, signature) = try await uses.compute(
+                key, of: admitted, to: .protect, bytes: bytes, call: &call
+            ) {
                 try $0.privateKey($1).sign(request.input)
             }
-            noteUse(of: version, in: admitted.key, bytes: bytes, call: &call)
+            uses.noteUse(of: version, in: admitted.key, bytes: bytes, call: &call)
             return (call.output(signature), admitted.key.algorithm)
         }
     }
@@ -60,7 +63,7 @@ extension KeyService {
     package func verify(signature: [UInt8], of request: SignatureRequest, key: KeyReference, in context: RequestContext)
         async throws(KMSError) -> SignatureVerdict
     {
-        try await check(.verify, key, bytes: request.input.bytes.count, in: context) {
+        try await check(.verify, of: key, bytes: request.input.bytes.count, in: context) {
             try $0.privateKey($1).publicKey().isValid(signature, of: request.input)
         }
     }
@@ -69,7 +72,7 @@ extension KeyService {
     package func mac(_ message: [UInt8], key: KeyReference, in context: RequestContext) async throws(KMSError)
         -> KeyOutput
     {
-        try await produce(.generateMac, key, to: .protect, bytes: message.count, in: context) {
+        try await produce(.generateMac, of: key, to: .protect, bytes: message.count, in: context) {
             try $0.macHash().mac(of: message, key: $1)
         }
     }
@@ -78,7 +81,7 @@ extension KeyService {
     package func verify(mac: [UInt8], of message: [UInt8], key: KeyReference, in context: RequestContext)
         async throws(KMSError) -> SignatureVerdict
     {
-        try await check(.verifyMac, key, bytes: message.count, in: context) {
+        try await check(.verifyMac, of: key, bytes: message.count, in: context) {
             try $0.macHash().isValid(mac, of: message, key: $1)
         }
     }
@@ -87,7 +90,7 @@ extension KeyService {
     package func asymmetricEncrypt(
         _ plaintext: [UInt8], hash: String, key: KeyReference, in context: RequestContext
     ) async throws(KMSError) -> KeyOutput {
-        try await produce(.asymmetricEncrypt, key, to: .protect, bytes: plaintext.count, in: context) {
+        try await produce(.asymmetricEncrypt, of: key, to: .protect, bytes: plaintext.count, in: context) {
             try $0.privateKey($1).publicKey().encrypt(
                 SharedSecret(copying: plaintext), hash: HashAlgorithm(hash, as: "hash") ?? .sha256)
         }
@@ -97,8 +100,8 @@ extension KeyService {
     package func asymmetricDecrypt(
         _ ciphertext: [UInt8], hash: String, key: KeyReference, in context: RequestContext
     ) async throws(KMSError) -> KeyOutput {
-        try await serve(.asymmetricDecrypt, key, in: context) { admitted, call in
-            let opened = try await firstMatch(key, of: admitted, bytes: ciphertext.count, call: &call) {
+        try await uses.serve(.asymmetricDecrypt, of: key, in: context) { admitted, call in
+            let opened = try await uses.firstMatch(key, of: admitted, bytes: ciphertext.count, call: &call) {
                 try $0.privateKey($1).decrypt(ciphertext, hash: HashAlgorithm(hash, as: "hash") ?? .sha256)
             }
             guard let opened else { throw CryptoError.ciphertextRejected }
@@ -110,7 +113,7 @@ extension KeyService {
     package func agree(with peer: [UInt8], key: KeyReference, in context: RequestContext) async throws(KMSError)
         -> KeyOutput
     {
-        try await produce(.deriveSharedSecret, key, to: .process, bytes: peer.count, in: context) {
+        try await produce(.deriveSharedSecret, of: key, to: .process, bytes: peer.count, in: context) {
             try $0.privateKey($1).agree(with: KeyType.publicKey(parsing: peer, as: $0)).revealed()
         }
     }
@@ -118,11 +121,11 @@ extension KeyService {
     /// A new shared secret for the primary version.
     package func encapsulate(_ key: KeyReference, in context: RequestContext) async throws(KMSError) -> GeneratedSecret
     {
-        try await serve(.encapsulate, key, in: context) { admitted, call in
-            let (version, made) = try await compute(key, of: admitted, to: .protect, bytes: 0, call: &call) {
+        try await uses.serve(.encapsulate, of: key, in: context) { admitted, call in
+            let (version, made) = try await uses.compute(key, of: admitted, to: .protect, bytes: 0, call: &call) {
                 try $0.privateKey($1).publicKey().encapsulate()
             }
-            noteUse(of: version, in: admitted.key, bytes: made.secret.count, call: &call)
+            uses.noteUse(of: version, in: admitted.key, bytes: made.secret.count, call: &call)
             let output = call.output(made.ciphertext)
             return GeneratedSecret(plaintext: made.secret.revealed(), ciphertext: output.bytes, version: output.version)
         }
@@ -132,37 +135,37 @@ extension KeyService {
     package func decapsulate(_ ciphertext: [UInt8], key: KeyReference, in context: RequestContext)
         async throws(KMSError) -> KeyOutput
     {
-        try await produce(.decapsulate, key, to: .process, bytes: ciphertext.count, in: context) {
+        try await produce(.decapsulate, of: key, to: .process, bytes: ciphertext.count, in: context) {
             try $0.privateKey($1).decapsulate(ciphertext).revealed()
         }
     }
 
     // MARK: Steps
 
-    typealias Primitive<Value> = @Sendable (KeyType, SharedSecret) throws -> Value
-
     /// Serves an action that any version would answer, each with other bytes.
     private func produce(
-        _ action: Action, _ key: KeyReference, to use: KeyUse, bytes: Int, in context: RequestContext,
+        _ action: Action, of key: KeyReference, to use: KeyUse, bytes: Int, in context: RequestContext,
         _ primitive: @escaping Primitive<[UInt8]>
     ) async throws(KMSError) -> KeyOutput {
-        try await serve(action, key, in: context) { admitted, call in
-            guard use == .protect || key.version != 0 || admitted.key.versions.count == 1 else {
+        try await uses.serve(action, of: key, in: context) { admitted, call in
+            let isVersionCertain = use == .protect || key.version != 0 || admitted.key.versions.count == 1
+            guard isVersionCertain else {
                 throw KMSError(
                     .invalidRequest, "the key was rotated: name the version, as a wrong one gives a wrong secret")
             }
-            let (version, output) = try await compute(key, of: admitted, to: use, bytes: bytes, call: &call, primitive)
-            noteUse(of: version, in: admitted.key, bytes: bytes, call: &call)
+            let (version, output) = try await uses.compute(
+                key, of: admitted, to: use, bytes: bytes, call: &call, primitive)
+            uses.noteUse(of: version, in: admitted.key, bytes: bytes, call: &call)
             return call.output(output)
         }
     }
 
     private func check(
-        _ action: Action, _ key: KeyReference, bytes: Int, in context: RequestContext,
+        _ action: Action, of key: KeyReference, bytes: Int, in context: RequestContext,
         _ isValid: @escaping Primitive<Bool>
     ) async throws(KMSError) -> SignatureVerdict {
-        try await serve(action, key, in: context) { admitted, call in
-            let match = try await firstMatch(key, of: admitted, bytes: bytes, call: &call) {
+        try await uses.serve(action, of: key, in: context) { admitted, call in
+            let match = try await uses.firstMatch(key, of: admitted, bytes: bytes, call: &call) {
                 guard try isValid($0, $1) else { throw CryptoError.ciphertextRejected }
             }
             if let match {
@@ -199,8 +202,8 @@ extension KeyService {
                 untried.append(number.rawValue)
                 continue
             }
-            let secret = try materials.secret(of: version, in: present, at: admitted.runtime, now: admitted.now)
-            let fits = try await WorkerPool.operations.run(for: present.name, cost: type.cost + bytes / 32_768) { _ in
+            let secret = try core.materials.secret(of: version, in: present, at: admitted.runtime, now: admitted.now)
+            let fits = try await WorkerPool.operations.run(for: present.name, cost: type.cost(forBytes: bytes)) { _ in
                 try isValid(type, secret)
             }
             guard fits else { continue }
@@ -211,58 +214,4 @@ extension KeyService {
         return .invalid(untried: untried.sorted())
     }
 
-    /// The named version, or else every usable one from the newest. Where none is, the primary one tells why.
-    private func candidates(for reference: KeyReference, of key: Key, at time: Int64) -> [UInt32] {
-        let usable = key.versions.reversed().map(\.number).filter {
-            key.obstacle(to: .process, version: $0, at: time, allowingCompromised: reference.allowsCompromised) == nil
-        }
-        return reference.version != 0 || usable.isEmpty ? [reference.version] : usable.map(\.rawValue)
-    }
-
-    /// Tries the named version, or else every usable one from the newest, until one does not reject the input. Each try
-    /// takes a turn of its own in the queue.
-    func firstMatch<Value: Sendable>(
-        _ key: KeyReference, of admitted: AdmittedKey, bytes: Int, call: inout KeyCall,
-        _ primitive: @escaping Primitive<Value>
-    ) async throws(KMSError) -> (version: UInt32, value: Value)? {
-        var tried = key
-        for number in candidates(for: key, of: admitted.key, at: call.time) {
-            tried.version = number
-            do {
-                let (version, value) = try await compute(
-                    tried, of: admitted, to: .process, bytes: bytes, call: &call, primitive)
-                noteUse(of: version, in: admitted.key, bytes: bytes, call: &call)
-                return (number, value)
-            } catch {
-                guard error.code == .ciphertextRejected else { throw error }
-            }
-        }
-        call.record.keyVersion = key.version
-        return nil
-    }
-
-    private func compute<Value: Sendable>(
-        _ key: KeyReference, of admitted: AdmittedKey, to use: KeyUse, bytes: Int, call: inout KeyCall,
-        _ primitive: @escaping Primitive<Value>
-    ) async throws(KMSError) -> (OpenVersion, Value) {
-        call.record.bytesIn = UInt64(bytes)
-        // The key may have changed while an earlier version was tried.
-        var admitted = admitted
-        admitted.key = admitted.runtime.view.key(admitted.key.id)?.key ?? admitted.key
-        let version = try unwrap(
-            key.version, of: admitted, to: use, allowingCompromised: key.allowsCompromised, call: &call)
-        let type = admitted.key.algorithm.keyType
-        let value = try await WorkerPool.operations.run(for: admitted.key.name, cost: type.cost + bytes / 32_768) { _ in
-            try primitive(type, version.secret)
-        }
-        return (version, value)
-    }
-}
-
-extension KeyCall {
-    /// The call's result, as made by the version in its record.
-    mutating func output(_ bytes: [UInt8]) -> KeyOutput {
-        record.bytesOut = UInt64(bytes.count)
-        return KeyOutput(bytes: bytes, version: record.keyVersion)
-    }
 }

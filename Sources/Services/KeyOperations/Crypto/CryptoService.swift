@@ -4,104 +4,114 @@ import KeyCrypto
 package import KeyModel
 import KeyReplication
 import Raft
+package import ServiceCore
+import Synchronization
 
-extension KeyService {
-    /// Encrypts under a key. Never waits: state, policy and material are in memory. The reply may leave when the record
-    /// is durable.
-    package func encrypt(_ request: EncryptRequest, in context: RequestContext, on lane: CryptoLane) -> AuditedResult<
-        EncryptReply
-    > {
-        var call = begin(.encrypt, in: context)
-        call.record.bytesIn = UInt64(request.plaintext.count)
-        let result = Result { () throws(KMSError) in
-            let key = try admit(.name(KeyName(parsing: request.key)), context: request.context, on: lane, call: &call)
-            let version = try unwrap(request.version, of: key, to: .protect, call: &call)
-            return try seal(request.plaintext, with: version, of: key, on: lane, call: &call)
+/// Uses keys: it encrypts, decrypts, signs and makes data keys.
+package struct CryptoService: Sendable {
+    let uses: KeyUses
+    var core: ServiceCore { uses.core }
+
+    /// The calls that a compromised version has served.
+    package var compromisedUseCount: UInt64 { uses.compromisedUses.load(ordering: .relaxed) }
+
+    /// Cipher contexts for one event loop.
+    package func makeLane() throws(KMSError) -> CryptoLane { try CryptoLane(core: core) }
+
+    /// Encrypts under a key, and returns when the record is durable.
+    package func encrypt(_ request: EncryptRequest, in context: RequestContext) async throws(KMSError) -> EncryptReply {
+        try await core.serve(.encrypt, in: context) { call in
+            let address = KeyAddress.name(try KeyName(parsing: request.key))
+            _ = try await core.enter(.key(address), reading: .withinMaximumStaleness, call: &call)
+            return try uses.lanes.withLane { lane throws(KMSError) in try seal(request, on: lane, call: &call) }
         }
-        close(&call.record, result.failure, in: context)
-        return AuditedResult(result, record: call.record, unconfirmed: call.unconfirmed)
     }
 
-    /// Decrypts. Every reason to refuse the ciphertext itself is one and the same error.
-    package func decrypt(_ request: DecryptRequest, in context: RequestContext, on lane: CryptoLane) -> AuditedResult<
-        DecryptReply
-    > {
-        var call = begin(.decrypt, in: context)
+    /// Decrypts, and returns when the record is durable. Every reason to refuse the ciphertext gives the same error.
+    package func decrypt(_ request: DecryptRequest, in context: RequestContext) async throws(KMSError) -> DecryptReply {
+        try await core.serve(.decrypt, in: context) { call in
+            let address = try Self.address(in: request.ciphertext).address
+            _ = try await core.enter(.key(address), reading: .withinMaximumStaleness, call: &call)
+            return try uses.lanes.withLane { lane throws(KMSError) in try open(request, on: lane, call: &call) }
+        }
+    }
+
+    /// Encrypts on an event loop, from memory and without waiting. The protocol has waited for the consistency token,
+    /// and sends the reply only when the record is durable.
+    package func encrypt(
+        _ request: EncryptRequest, in context: RequestContext, on lane: CryptoLane
+    ) -> AuditedResult<EncryptReply> {
+        var call = core.begin(.encrypt, in: context)
+        let result = Result { () throws(KMSError) in try seal(request, on: lane, call: &call) }
+        core.finish(&call, with: result.failure)
+        return AuditedResult(result, of: call)
+    }
+
+    /// Decrypts on an event loop, under the same conditions.
+    package func decrypt(
+        _ request: DecryptRequest, in context: RequestContext, on lane: CryptoLane
+    ) -> AuditedResult<DecryptReply> {
+        var call = core.begin(.decrypt, in: context)
         let result = Result { () throws(KMSError) in try open(request, on: lane, call: &call) }
-        close(&call.record, result.failure, in: context)
-        return AuditedResult(result, record: call.record, unconfirmed: call.unconfirmed)
+        core.finish(&call, with: result.failure)
+        return AuditedResult(result, of: call)
     }
 
-    /// Whether the state that the caller has seen is applied here; if not, the endpoint waits before it asks again.
-    package func isCurrent(_ token: ConsistencyToken?) -> Bool {
-        guard let token, let status = cluster.publishedStatus(of: GroupID(token.group)) else { return true }
-        return status.applied.rawValue >= token.index
-    }
-
-    /// Waits until `isCurrent`, at most until the deadline.
-    package func waitUntilCurrent(_ context: RequestContext) async throws(KMSError) {
-        guard let token = context.token, cluster.publishedStatus(of: GroupID(token.group)) != nil else { return }
-        do {
-            try await cluster.waitApplied(LogIndex(token.index), of: GroupID(token.group), timeout: context.remaining)
-        } catch {
-            throw KMSError(.stale, "this node has not caught up with what the caller has seen", cause: error)
-        }
+    private func seal(_ request: EncryptRequest, on lane: CryptoLane, call: inout Call) throws(KMSError) -> EncryptReply
+    {
+        call.record.bytesIn = UInt64(request.plaintext.count)
+        let address = KeyAddress.name(try KeyName(parsing: request.key))
+        let admitted = try uses.admitWithoutWaiting(address, context: request.context, on: lane, call: &call)
+        let version = try uses.unwrap(request.version, of: admitted, to: .protect, call: &call)
+        return try seal(request.plaintext, with: version, of: admitted, on: lane, call: &call)
     }
 
     func seal(
         _ plaintext: [UInt8], with version: OpenVersion, of admitted: AdmittedKey, on lane: CryptoLane,
-        call: inout KeyCall
+        call: inout Call
     ) throws(KMSError) -> EncryptReply {
         let ciphertext = try mapCryptoErrors {
             try lane.cipher.encrypt(plaintext, key: version.secret, associatedData: associatedData(admitted, version))
         }
         call.record.bytesOut = UInt64(ciphertext.count)
-        noteUse(of: version, in: admitted.key, bytes: plaintext.count, call: &call)
+        uses.noteUse(of: version, in: admitted.key, bytes: plaintext.count, call: &call)
         return EncryptReply(ciphertext: ciphertext, version: version.number.rawValue, keyID: admitted.key.id.bytes)
     }
 
-    func open(_ request: DecryptRequest, on lane: CryptoLane, call: inout KeyCall) throws(KMSError) -> DecryptReply {
+    func open(_ request: DecryptRequest, on lane: CryptoLane, call: inout Call) throws(KMSError) -> DecryptReply {
         call.record.bytesIn = UInt64(request.ciphertext.count)
-        guard let header = try? CiphertextHeader(parsing: request.ciphertext),
-            let placement = try? PlacementName(header.placement), let id = KeyID(header.keyID)
-        else { throw KMSError(CryptoError.ciphertextRejected) }
-        let admitted = try admit(
-            .ciphertext(placement, id, version: header.version), context: request.context, on: lane, call: &call)
-        guard header.version > 0,
-            header.version <= admitted.key.versions.count || call.context.confirmation != .confirmed
-        else { throw KMSError(CryptoError.ciphertextRejected) }
-        let version = try unwrap(
-            header.version, of: admitted, to: .process, allowingCompromised: request.allowsCompromised, call: &call)
+        let (address, number) = try Self.address(in: request.ciphertext)
+        let admitted = try uses.admitWithoutWaiting(address, context: request.context, on: lane, call: &call)
+        let mayExist = number <= admitted.key.versions.count || call.context.confirmation != .confirmed
+        guard number > 0, mayExist else { throw KMSError.ciphertextRejected }
+        let version = try uses.unwrap(
+            number, of: admitted, to: .process, allowingCompromised: request.allowsCompromised, call: &call)
         let name = admitted.key.name.description
         guard request.expectedKey.isEmpty || request.expectedKey == name else {
             // This key's auditor may have no right to know the other key's name.
             call.record.effect = "the caller expected a ciphertext of another key"
-            throw KMSError(CryptoError.ciphertextRejected)
+            throw KMSError.ciphertextRejected
         }
         let plaintext = try mapCryptoErrors {
             try lane.cipher.decrypt(
                 request.ciphertext, key: version.secret, associatedData: associatedData(admitted, version))
         }
         call.record.bytesOut = UInt64(plaintext.count)
-        noteUse(of: version, in: admitted.key, bytes: plaintext.count, call: &call)
-        return DecryptReply(plaintext: plaintext, key: name, version: header.version)
+        uses.noteUse(of: version, in: admitted.key, bytes: plaintext.count, call: &call)
+        return DecryptReply(plaintext: plaintext, key: name, version: number)
+    }
+
+    /// The key and the version that a ciphertext names.
+    private static func address(in ciphertext: [UInt8]) throws(KMSError) -> (address: KeyAddress, version: UInt32) {
+        guard let header = try? CiphertextHeader(parsing: ciphertext),
+            let placement = try? PlacementName(header.placement), let id = KeyID(header.keyID)
+        else { throw KMSError.ciphertextRejected }
+        return (.ciphertext(placement, id, version: header.version), header.version)
     }
 
     private func associatedData(_ admitted: AdmittedKey, _ version: OpenVersion) throws(CryptoError) -> AssociatedData {
         try AssociatedData(
-            cluster: clusterID, placement: admitted.key.placement.rawValue, tenant: admitted.key.tenant.rawValue,
+            cluster: core.clusterID, placement: admitted.key.placement.rawValue, tenant: admitted.key.tenant.rawValue,
             keyID: admitted.key.id.bytes, version: version.number.rawValue, context: admitted.context)
     }
-}
-
-extension AuditRecord {
-    mutating func describe(_ name: KeyName) {
-        placement = name.placement.rawValue
-        tenant = name.tenant.rawValue
-        keyName = name.key
-    }
-}
-
-extension Result {
-    var failure: Failure? { if case .failure(let error) = self { error } else { nil } }
 }

@@ -1,18 +1,19 @@
 import Audit
 import Bytes
 import KeyCrypto
-package import KeyModel
+import KeyModel
 import KeyReplication
+import ServiceCore
 import Synchronization
 
-/// How material is made, and how it leaves.
-extension KeyService {
+/// Makes the material of new keys and versions.
+enum KeyMaterial {
     /// RSA keys that were finished after their caller had left, and that nobody has seen. The next call takes one: a
     /// client whose attempts are shorter than the search would otherwise never get a key.
     private static let spares = Mutex<[KeyType: SharedSecret]>([:])
 
     /// New material, made in the turn of the key's tenant.
-    func generateMaterial(for algorithm: Algorithm, of name: KeyName) async throws(KMSError) -> SharedSecret {
+    static func generate(_ algorithm: Algorithm, for name: KeyName) async throws(KMSError) -> SharedSecret {
         let type = algorithm.keyType
         if type.isSymmetric { return try mapCryptoErrors { try type.generate() } }
         guard case .rsa = type else {
@@ -26,28 +27,6 @@ extension KeyService {
         }
     }
 
-    /// A version's material, wrapped to a SubjectPublicKeyInfo. It leaves only with an approval of exactly this.
-    package func exportKey(
-        _ key: KeyReference, to recipient: [UInt8], idempotencyKey: [UInt8], in context: RequestContext
-    ) async throws(KMSError) -> KeyOutput {
-        try await serve(.exportKey, key, in: context) { admitted, call in
-            let version = try unwrap(
-                key.version, of: admitted, to: .process, allowingCompromised: key.allowsCompromised, call: &call)
-            // Wrapping comes first, so that no approval is asked or spent for a recipient that is unfit.
-            let wrapped = try await WorkerPool.operations.run(
-                for: admitted.key.name, cost: KeyType.rsa(bits: 4096).cost
-            ) { _ in
-                try KeyTransport.wrap(version.secret, to: KeyType.publicKey(parsing: recipient))
-            }
-            let digest = try SHA256Digest.hash(recipient)
-            call.record.effect = "to the public key with SHA-256 \(Hexadecimal.encode(digest))"
-            try await claimExport(
-                of: admitted.key, version: version.number, recipient: digest, at: admitted.runtime,
-                idempotencyKey: idempotencyKey, in: context, record: &call.record)
-            noteUse(of: version, in: admitted.key, bytes: 0, call: &call)
-            return call.output(wrapped)
-        }
-    }
 }
 
 extension Algorithm {
@@ -84,4 +63,7 @@ extension KeyType {
         case .rsa(let bits): (bits / 1024) * (bits / 1024) * (bits / 1024)
         }
     }
+
+    /// The weight of an operation that also hashes so many bytes.
+    func cost(forBytes bytes: Int) -> Int { cost + bytes / 32_768 }
 }

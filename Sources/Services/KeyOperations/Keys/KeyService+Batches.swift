@@ -4,6 +4,7 @@ import KeyCrypto
 package import KeyModel
 import KeyReplication
 import Raft
+package import ServiceCore
 
 /// One key of a batch, as its caller asks for it.
 package struct KeyRequest: Sendable {
@@ -22,9 +23,6 @@ package struct KeyRequest: Sendable {
     }
 }
 
-/// Carried as the cause of `alreadyExists` in a batch: the key of that name is destroyed, or of another specification.
-package struct DifferentKey: Error, Sendable {}
-
 /// Many keys in one call. Each is decided, logged and audited as by `createKey`; they share the waits for the log.
 extension KeyService {
     /// Items that are proposed together. Writes of other callers get their turn between two slices.
@@ -34,7 +32,7 @@ extension KeyService {
 
     private struct Item {
         let request: KeyRequest
-        var record: AuditRecord
+        var call: Call
         /// Nil once the item has its result.
         var admitted: Admitted?
         var result: Result<Written<Key>, KMSError> = .failure(.abandoned) {
@@ -44,7 +42,7 @@ extension KeyService {
 
     private struct Admitted {
         let id: KeyID
-        let name: KeyName
+        let key: KeyWriter.NewKey
         let material: SharedSecret
         /// Nil unless the caller gave a key: thousands of records a second would push out those of other callers.
         let idempotency: Idempotency?
@@ -64,7 +62,7 @@ extension KeyService {
             let end = ContinuousClock.now + Self.sliceTime
             var runtime: PlacementRuntime?
             for request in requests[results.count...].prefix(Self.sliceLength) {
-                var item = Item(request: request, record: record(.createKey, in: context))
+                var item = Item(request: request, call: core.begin(.createKey, in: context))
                 do throws(KMSError) {
                     runtime = try await admit(&item, to: &placement, in: context)
                 } catch {
@@ -84,7 +82,7 @@ extension KeyService {
         }
         if results.count < requests.count, obstacle.code != .auditUnavailable {
             var items = requests[results.count...].map {
-                Item(request: $0, record: undecidedRecord(.createKey, about: $0.name, in: context))
+                Item(request: $0, call: core.beginUndecided(.createKey, about: $0.name, in: context))
             }
             obstacle = await writeRecords(of: &items, in: context) ?? obstacle
         }
@@ -96,63 +94,61 @@ extension KeyService {
     ) async throws(KMSError) -> PlacementRuntime {
         let request = item.request
         if let problem = request.problem {
-            item.record = undecidedRecord(.createKey, about: request.name, in: context)
+            item.call = core.beginUndecided(.createKey, about: request.name, in: context)
             throw problem
         }
         let name = try KeyName(parsing: request.name)
         guard name.placement == placement ?? name.placement else {
-            item.record.placement = name.placement.rawValue
+            item.call.record.placement = name.placement.rawValue
             throw KMSError(.invalidRequest, "the keys of a batch are of one placement")
         }
         placement = name.placement
-        let runtime = try runtime(for: name, record: &item.record)
-        try await waitUntilCurrent(context)
-        try authorize(
-            .createKey, AccessTarget(name, tags: request.tags), at: runtime, in: context, record: &item.record)
-        try requireAudit()
+        let runtime = try await core.admit(to: .newKey(name, tags: request.tags), call: &item.call)
+        try core.recorder.requireWorking()
         try request.specification.check(featureLevel: runtime.view.featureLevel)
-        let text = Self.request(toCreate: name, as: request.specification, tags: request.tags)
+        let key = KeyWriter.NewKey(name: name, specification: request.specification, tags: request.tags)
         item.admitted = Admitted(
-            id: try newKeyID(), name: name,
-            material: try await generateMaterial(for: request.specification.algorithm, of: name),
+            id: try writer.newKeyID(), key: key,
+            material: try await KeyMaterial.generate(request.specification.algorithm, for: name),
             idempotency: request.idempotencyKey.isEmpty
-                ? nil : try idempotency(request.idempotencyKey, request: text.utf8))
+                ? nil : try core.proposer.idempotency(request.idempotencyKey, request: key.request))
         return runtime
     }
 
     /// Proposes the admitted items; once more those whose tenant's key a turnover has replaced in between.
     private func write(_ items: inout [Item], at runtime: PlacementRuntime, in context: RequestContext) async {
         while items.contains(where: { $0.admitted != nil }) {
-            let tenants = await ensureTenants(
-                Set(items.compactMap(\.admitted?.name.tenant)), at: runtime, in: context)
+            let tenants = await core.tenantKeys.ensure(
+                all: Set(items.compactMap(\.admitted?.key.name.tenant)), at: runtime, in: context)
             var entries: [(index: Int, entry: CommandEntry)] = []
             var failures: [(index: Int, error: KMSError)] = []
             for index in items.indices {
-                guard let key = items[index].admitted, let tenantKey = tenants[key.name.tenant] else { continue }
+                guard let admitted = items[index].admitted, let tenantKey = tenants[admitted.key.name.tenant] else {
+                    continue
+                }
                 do throws(KMSError) {
-                    let entry = try entry(of: key, &items[index], under: tenantKey.get(), at: runtime, in: context)
+                    let entry = try entry(of: admitted, under: tenantKey.get(), at: runtime, call: &items[index].call)
                     entries.append((index, entry))
                 } catch {
                     failures.append((index, error))
                 }
             }
-            let answers = await submit(entries.map(\.entry.payload), to: runtime.group, deadline: context.deadline)
+            let answers = await core.cluster.submit(
+                all: entries.map(\.entry.payload), to: runtime.group, deadline: context.deadline)
             for ((index, entry), answer) in zip(entries, answers) {
                 do throws(KMSError) {
-                    let written = try entry.outcome(answer.get(), at: runtime, record: &items[index].record)
-                    items[index].result = .success(try Self.key(of: written, record: &items[index].record))
+                    let written = try entry.outcome(answer.get(), call: &items[index].call)
+                    items[index].result = .success(try written.key(notedIn: &items[index].call))
                 } catch {
                     failures.append((index, error))
                 }
             }
             for (index, error) in failures {
                 guard let admitted = items[index].admitted else { continue }
-                let name = admitted.name
+                let name = admitted.key.name
                 // Its id shows that an earlier entry of this very call has made it.
                 if error.code == .alreadyExists, let key = runtime.view.key(admitted.id)?.key {
-                    let applied = runtime.view.position.index.rawValue
-                    items[index].result = .success(
-                        Written(key, token: ConsistencyToken(group: runtime.group.rawValue, index: applied)))
+                    items[index].result = .success(Written(key, token: runtime.appliedToken))
                     continue
                 }
                 if error.code == .stale, case .success(let used) = tenants[name.tenant],
@@ -160,56 +156,33 @@ extension KeyService {
                 {
                     continue
                 }
-                items[index].result = .failure(Self.compared(error, name, items[index].request, at: runtime))
+                items[index].result = .failure(Self.refining(error, for: admitted.key, at: runtime))
             }
         }
     }
 
     @inline(never)
     private func entry(
-        of key: Admitted, _ item: inout Item, under tenantKey: TenantKeyNumber, at runtime: PlacementRuntime,
-        in context: RequestContext
+        of admitted: Admitted, under tenantKey: TenantKeyNumber, at runtime: PlacementRuntime, call: inout Call
     ) throws(KMSError) -> CommandEntry {
         let wrapGuard = runtime.view.wrapGuard
-        let wrapped = try KeyWrapper(materials, at: runtime).wrap(
-            key.material, as: .first, of: key.id, tenant: key.name.tenant, under: tenantKey)
-        let body = try Self.command(
-            toCreate: key.id, key.name, as: item.request.specification, wrapped: wrapped, tags: item.request.tags,
-            at: runtime)
-        return entry(
-            body, at: runtime, idempotency: key.idempotency, expected: wrapGuard, in: context, record: &item.record)
+        let wrapped = try KeyWrapper(core.materials, at: runtime).wrap(
+            admitted.material, as: .first, of: admitted.id, tenant: admitted.key.name.tenant, under: tenantKey)
+        let body = try admitted.key.command(id: admitted.id, wrapped: wrapped, in: runtime.view)
+        return try core.proposer.entry(
+            body, idempotency: admitted.idempotency, expectedGeneration: wrapGuard, call: &call)
     }
 
     /// Tells a key that an earlier run has made from another one of its name.
-    private static func compared(
-        _ error: KMSError, _ name: KeyName, _ request: KeyRequest, at runtime: PlacementRuntime
-    ) -> KMSError {
-        guard error.code == .alreadyExists, let key = runtime.view.key(named: name)?.key,
-            key.specification != request.specification || key.versions.allSatisfy({ $0.state == .destroyed })
-        else { return error }
+    private static func refining(_ error: KMSError, for wanted: KeyWriter.NewKey, at runtime: PlacementRuntime)
+        -> KMSError
+    {
+        guard error.code == .alreadyExists, let key = runtime.view.key(named: wanted.name)?.key else { return error }
+        let isDestroyed = key.versions.allSatisfy { $0.state == .destroyed }
+        guard isDestroyed || key.specification != wanted.specification else { return error }
         return KMSError(
-            .alreadyExists, "the key \(name) exists already, and is destroyed or of another kind", cause: DifferentKey()
-        )
-    }
-
-    /// As `ensureTenant`, with one wait for all first keys.
-    private func ensureTenants(
-        _ names: Set<TenantName>, at runtime: PlacementRuntime, in context: RequestContext
-    ) async -> [TenantName: Result<TenantKeyNumber, KMSError>] {
-        // What fails here is tried again below, which names the cause.
-        let payloads = names.filter { runtime.view.tenant($0)?.current == nil }.compactMap {
-            try? firstKey(of: $0, at: runtime, in: context).payload
-        }
-        _ = await submit(payloads, to: runtime.group, deadline: context.deadline)
-        var numbers: [TenantName: Result<TenantKeyNumber, KMSError>] = [:]
-        for name in names {
-            do throws(KMSError) {
-                numbers[name] = .success(try await ensureTenant(name, at: runtime, in: context))
-            } catch {
-                numbers[name] = .failure(error)
-            }
-        }
-        return numbers
+            .alreadyExists, "the key \(wanted.name) exists already, and is destroyed or of another kind",
+            cause: DifferentKey())
     }
 
     /// Makes the records durable that no log entry carries. If that fails, so do their items.
@@ -217,47 +190,16 @@ extension KeyService {
         var unwritten: [Int] = []
         for index in items.indices {
             let failure = items[index].result.failure
-            if closeUnlessLogged(&items[index].record, failure, in: context) { unwritten.append(index) }
+            if core.finish(&items[index].call, with: failure) { unwritten.append(index) }
         }
         guard !unwritten.isEmpty else { return nil }
-        do throws(AuditError) {
-            _ = try await audit.append(unwritten.map { items[$0].record })
+        do throws(KMSError) {
+            try await core.recorder.write(unwritten.map { items[$0].call.record })
             return nil
         } catch {
-            let failure = Self.kmsError(error)
-            failures.report(failure, during: Action.createKey.rawValue, requestID: context.requestID)
-            for index in unwritten { items[index].result = .failure(failure) }
-            return failure
+            core.failures.report(error, during: Action.createKey.rawValue, requestID: context.requestID)
+            for index in unwritten { items[index].result = .failure(error) }
+            return error
         }
-    }
-
-    /// As `submit` for one payload: each is proposed until it has one outcome or the time is up.
-    private func submit(
-        _ payloads: [[UInt8]], to group: GroupID, deadline: ContinuousClock.Instant
-    ) async -> [Result<AppliedProposal, KMSError>] {
-        var results = [Result<AppliedProposal, KMSError>](repeating: .failure(.abandoned), count: payloads.count)
-        var open = payloads.indices.map { (index: $0, wasProposed: false) }
-        while !open.isEmpty, deadline > .now {
-            let answers = await cluster.propose(
-                open.map { payloads[$0.index] }, to: group, timeout: min(deadline - .now, Self.longestTry))
-            var (again, pauses) = (open[..<0], false)
-            for (proposal, answer) in zip(open, answers) {
-                switch answer {
-                case .success(let applied): results[proposal.index] = .success(applied)
-                case .failure(.outcomeUnknown): again.append((proposal.index, true))
-                case .failure(.noLeader), .failure(.overloaded):
-                    again.append(proposal)
-                    pauses = true
-                case .failure(let error):
-                    results[proposal.index] = .failure(Self.kmsError(error, wasProposed: proposal.wasProposed))
-                }
-            }
-            open = Array(again)
-            // A caller that has left repeats its items by itself, and a cancelled task would not pause.
-            if Task.isCancelled { break }
-            if pauses { try? await Task.sleep(for: Self.retryPause) }
-        }
-        for proposal in open { results[proposal.index] = .failure(Self.timedOut(wasProposed: proposal.wasProposed)) }
-        return results
     }
 }

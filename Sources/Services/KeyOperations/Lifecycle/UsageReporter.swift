@@ -3,6 +3,7 @@ import KeyModel
 import KeyReplication
 package import Peering
 import Raft
+import ServiceCore
 
 extension PeerService {
     /// Asks a holder to put the uses of one key into the log.
@@ -11,7 +12,7 @@ extension PeerService {
 
 /// Puts a node's uses of keys into the log of their placement, seldom enough that using a key costs no consensus.
 struct UsageReporter: Sendable {
-    let service: KeyService
+    let core: ServiceCore
     let runtime: PlacementRuntime
     /// Keys that were used since they were looked at, the oldest first.
     private var arrived: ArraySlice<KeyID> = []
@@ -24,28 +25,34 @@ struct UsageReporter: Sendable {
 
     /// How far the log's time of a caller's last use may lag.
     private static let precision = Milliseconds.hour
-    /// Bounds of one pass, and of the bytes after which an entry ends.
-    private static let most = (looked: 1024, reported: 256, bytes: 12 * 1024)
+    /// The most keys that one pass looks at, and the most that it reports.
+    private static let maximumLooks = 1024
+    private static let maximumReports = 256
+    /// The bytes after which a log entry ends.
+    private static let entryBytes = 12 * 1024
 
-    init(service: KeyService, runtime: PlacementRuntime) {
-        self.service = service
+    init(core: ServiceCore, runtime: PlacementRuntime) {
+        self.core = core
         self.runtime = runtime
     }
 
     /// Reports what is due.
     mutating func reportDue() async throws(KMSError) -> NextPass {
-        arrived += service.usage.takeArrivals(in: runtime.name)
-        let now = service.wallClock()
+        arrived += core.usage.takeArrivals(in: runtime.name)
+        let now = core.wallClock()
         if round.isEmpty, isRoundDue(now: now) {
-            (round, later, oldest, position) = (Array(later), [], nil, runtime.view.position)
+            round = Array(later)
+            later = []
+            oldest = nil
+            position = runtime.view.position
         }
         var due: Set<KeyID> = []
-        for turn in 0..<Self.most.looked where due.count < Self.most.reported {
+        for turn in 0..<Self.maximumLooks where due.count < Self.maximumReports {
             // They take turns, so that neither waits for all of the others.
             let isArrival = round.isEmpty || !arrived.isEmpty && turn.isMultiple(of: 2)
             guard let id = isArrival ? arrived.popFirst() : round.popLast() else { break }
             let found =
-                isArrival ? service.usage.look(at: id, in: runtime.name) : service.usage.peek(id, in: runtime.name)
+                isArrival ? core.usage.look(at: id, in: runtime.name) : core.usage.peek(id, in: runtime.name)
             guard let unreported = found else { continue }
             if isDue(unreported, now: now) {
                 due.insert(id)
@@ -77,14 +84,13 @@ struct UsageReporter: Sendable {
         for (caller, time) in unreported.lastUses {
             let known = logged.callers.first {
                 $0.version == caller.version
-                    && (isFull || $0.principal == caller.principal && $0.region == service.region.name)
+                    && (isFull || $0.principal == caller.principal && $0.region == core.region.name)
             }
             if time - (known?.lastUsed ?? 0) >= Self.precision { return true }
         }
         guard let added = unreported.totals.first(where: { $0.version == key.primary }) else { return false }
-        let (policy, total) = (
-            RotationPolicy(of: key, tenant: runtime.view.tenant(key.tenant)), logged.total(of: key.primary)
-        )
+        let policy = RotationPolicy(of: key, tenant: runtime.view.tenant(key.tenant))
+        let total = logged.total(of: key.primary)
         func matters(_ added: UInt64, to total: UInt64, bound: UInt64) -> Bool {
             bound > 0 && (added >= bound / 100 || total / 9 >= bound / 10)
         }
@@ -94,20 +100,20 @@ struct UsageReporter: Sendable {
 
     /// Where the outcome is unknown the counts are reported again: a key rotates early rather than late.
     private func report(_ keys: [KeyID]) async throws(KMSError) {
-        let taken = keys.compactMap { service.usage.begin($0, in: runtime.name) }
+        let taken = keys.compactMap { core.usage.begin($0, in: runtime.name) }
         var isLogged = false
         defer {
-            let now = service.wallClock()
-            for report in taken { service.usage.settle(report, isLogged: isLogged, in: runtime.name, now: now) }
+            let now = core.wallClock()
+            for report in taken { core.usage.settle(report, isLogged: isLogged, in: runtime.name, now: now) }
         }
         var rest = taken.flatMap(parts(of:))[...]
         while !rest.isEmpty {
             var bytes = 0
             let batch = rest.prefix { part in
                 defer { bytes += part.callers.reduce(64) { $0 + $1.principal.utf8.count + $1.region.utf8.count + 20 } }
-                return bytes < Self.most.bytes
+                return bytes < Self.entryBytes
             }
-            try await service.maintain(runtime, by: .maintenance(.recordUsage(Array(batch))))
+            try await core.proposer.proposeOnce(.maintenance(.recordUsage(Array(batch))), at: runtime)
             rest = rest.dropFirst(batch.count)
         }
         isLogged = true
@@ -116,7 +122,7 @@ struct UsageReporter: Sendable {
     /// In parts that fit an entry whatever the names are.
     private func parts(of unreported: UsageTracker.Unreported) -> [KeyUsage] {
         let callers = unreported.lastUses.map {
-            KeyUsage.Caller(version: $0.version, principal: $0.principal, region: service.region.name, lastUsed: $1)
+            KeyUsage.Caller(version: $0.version, principal: $0.principal, region: core.region.name, lastUsed: $1)
         }
         return stride(from: 0, to: max(1, callers.count), by: 8).map { start in
             KeyUsage(
@@ -134,16 +140,16 @@ struct UsageReporter: Sendable {
             for holder in runtime.view.holders {
                 group.addTask {
                     let replica = ReplicaID(holder.replica)
-                    if replica == service.cluster.replica {
+                    if replica == core.cluster.replica {
                         return (try? await report([key])) == nil ? holder.node : nil
                     }
-                    let answer = try? await service.cluster.network.call(
+                    let answer = try? await core.cluster.network.call(
                         .reportUsage, on: replica, body: body, timeout: time)
                     guard var reader = try? PeerBodyReader(answer ?? []), let clock = try? reader.number() else {
                         return holder.node
                     }
                     // By a clock that is ahead of the holder's, its latest uses would look old.
-                    return service.wallClock() - Self.precision > Int64(clamping: clock) ? holder.node : nil
+                    return core.wallClock() - Self.precision > Int64(clamping: clock) ? holder.node : nil
                 }
             }
             var silent: [String] = []
@@ -153,17 +159,17 @@ struct UsageReporter: Sendable {
     }
 
     /// Answers `collect` of other holders.
-    static func serve(at service: KeyService) {
-        service.cluster.network.serve(.reportUsage) { [weak service] peer, body in
+    static func serve(at core: ServiceCore) {
+        core.cluster.network.serve(.reportUsage) { [weak core] peer, body in
             var reader = try PeerBodyReader(body)
             let name = try PlacementName(try reader.text(limit: 64))
             let key = KeyID(high: try reader.number(), low: try reader.number())
             try reader.finish()
-            guard let service, let runtime = service.placements[name], runtime.view.holder(peer.replica.rawValue) != nil
+            guard let core, let runtime = core.placements[name], runtime.view.holder(peer.replica.rawValue) != nil
             else { throw KMSError(.sovereigntyViolation, "\(peer.name) and this node do not both hold \(name)") }
-            try await service.requireLifecycle(at: runtime, in: service.ownContext)
-            try await UsageReporter(service: service, runtime: runtime).report([key])
-            return PeerBodyWriter(numbers: [UInt64(clamping: service.wallClock())]).bytes
+            try await core.requireFeatureLevel(FeatureLevel.keyLifecycle, at: runtime, in: core.ownContext)
+            try await UsageReporter(core: core, runtime: runtime).report([key])
+            return PeerBodyWriter(numbers: [UInt64(clamping: core.wallClock())]).bytes
         }
     }
 }

@@ -3,6 +3,7 @@ import KeyModel
 import KeyReplication
 package import Peering
 import Raft
+import ServiceCore
 
 extension PeerService {
     /// Asks a holder how far it has applied a placement's log.
@@ -13,7 +14,7 @@ extension PeerService {
 struct AppliedIndexQuery: Sendable {
     var placement: PlacementName
     var index: UInt64
-    var service: KeyService
+    var core: ServiceCore
 
     /// Longest time in which a holder that is behind catches up before it answers.
     private static let catchUpLimit = Duration.milliseconds(500)
@@ -29,11 +30,11 @@ struct AppliedIndexQuery: Sendable {
     }
 
     private func isAffirmed(by holder: Holder, _ timeout: Duration) async -> Bool {
-        if holder.replica == service.cluster.replica.rawValue {
-            return service.placements[placement].map { $0.status.applied.rawValue >= index } ?? false
+        if holder.replica == core.cluster.replica.rawValue {
+            return core.placements[placement].map { $0.status.applied.rawValue >= index } ?? false
         }
         let body = PeerBodyWriter(placement, numbers: [index])
-        let answer = try? await service.cluster.network.call(
+        let answer = try? await core.cluster.network.call(
             .applied, on: ReplicaID(holder.replica), body: body.bytes, timeout: timeout)
         guard let answer, var reader = try? PeerBodyReader(answer), let applied = try? reader.number(),
             (try? reader.finish()) != nil
@@ -42,17 +43,17 @@ struct AppliedIndexQuery: Sendable {
     }
 
     /// A holder's answer to another holder of the same placement.
-    static func answer(_ bytes: [UInt8], to peer: PeerIdentity, at service: KeyService) async throws -> [UInt8] {
+    static func answer(_ bytes: [UInt8], to peer: PeerIdentity, at core: ServiceCore) async throws -> [UInt8] {
         var reader = try PeerBodyReader(bytes)
         let name = try PlacementName(try reader.text(limit: 64))
         let index = try reader.number()
         try reader.finish()
-        guard let runtime = service.placements[name], runtime.view.holder(peer.replica.rawValue) != nil else {
+        guard let runtime = core.placements[name], runtime.view.holder(peer.replica.rawValue) != nil else {
             throw KMSError(
                 .sovereigntyViolation, "\(peer.name) and this node are not both holders of placement \(name)")
         }
         if runtime.status.applied.rawValue < index {
-            _ = try? await service.cluster.barrier(runtime.group, timeout: catchUpLimit)
+            _ = try? await core.cluster.barrier(runtime.group, timeout: catchUpLimit)
         }
         return PeerBodyWriter(numbers: [runtime.status.applied.rawValue]).bytes
     }

@@ -4,11 +4,13 @@ package import KeyModel
 import KeyReplication
 import Peering
 import Raft
+import ServiceCore
 
 /// Completes rotations that a caller could not wait for, or whose node died in between: the leader of a placement's
 /// group activates what waits, once every holder has it or cannot be fresh without it.
 package final class RotationController: Sendable {
-    private let service: KeyService
+    private let rotations: RotationService
+    private var core: ServiceCore { rotations.core }
     private let observe: @Sendable (any Error, PlacementName) -> Void
 
     /// A call that rotates completes what it began; this long nobody else needs to, in nanoseconds.
@@ -16,18 +18,18 @@ package final class RotationController: Sendable {
     /// Most versions that are activated at a time.
     private static let width = 64
 
-    package init(service: KeyService, observe: @escaping @Sendable (any Error, PlacementName) -> Void) {
-        self.service = service
+    package init(rotations: RotationService, observe: @escaping @Sendable (any Error, PlacementName) -> Void) {
+        self.rotations = rotations
         self.observe = observe
-        service.cluster.network.serve(.applied) { [weak service] peer, body in
-            guard let service else { throw KMSError(.overloaded, "the node is shutting down") }
-            return try await AppliedIndexQuery.answer(body, to: peer, at: service)
+        core.cluster.network.serve(.applied) { [weak core] peer, body in
+            guard let core else { throw KMSError(.overloaded, "the node is shutting down") }
+            return try await AppliedIndexQuery.answer(body, to: peer, at: core)
         }
     }
 
     /// Works for all placements of this node until cancelled.
     package func run() async {
-        await service.controlEach(pause: .milliseconds(250)) { [self] runtime, _ in
+        await core.controlEach(pause: .milliseconds(250)) { [self] runtime, _ in
             { await self.maintain(runtime) }
         }
     }
@@ -37,13 +39,13 @@ package final class RotationController: Sendable {
         // In this order: what is seen to wait was written at an earlier time and up to the position read after it.
         let keys = runtime.view.pendingKeys
         let index = runtime.view.position.index.rawValue
-        let now = monotonicNanoseconds()
-        service.rotations.note(maxStaleness: record.placement.maxStaleness, of: runtime.name, now: now)
-        service.rotations.keep(keys.map(\.id), of: runtime.name)
+        let now = monotonicNow()
+        rotations.pending.note(maxStaleness: record.placement.maxStaleness, of: runtime.name, now: now)
+        rotations.pending.keep(keys.map(\.id), of: runtime.name)
         var waiting: [(name: KeyName, pending: PendingVersion)] = []
         for key in keys {
             guard let version = key.pendingVersion?.number else { continue }
-            let pending = service.rotations.observe(version, of: key.id, in: runtime.name, index: index, now: now)
+            let pending = rotations.pending.observe(version, of: key.id, in: runtime.name, index: index, now: now)
             if key.isEnabled, pending.age(at: now) >= Self.grace { waiting.append((key.name, pending)) }
         }
         guard runtime.status.isLeader, record.restoreRefusal == nil, keys.contains(where: \.isEnabled) else {
@@ -56,10 +58,10 @@ package final class RotationController: Sendable {
 
     private func complete(_ waiting: [(name: KeyName, pending: PendingVersion)], at runtime: PlacementRuntime) async {
         let index = waiting.map(\.pending.index).max() ?? 0
-        let question = AppliedIndexQuery(placement: runtime.name, index: index, service: service)
+        let question = AppliedIndexQuery(placement: runtime.name, index: index, core: core)
         let left = await question.unanswered(of: runtime.view.holders, timeout: .seconds(1))
-        let now = monotonicNanoseconds()
-        let ready = waiting.filter { left.isEmpty || now >= service.rotations.expiry(of: $0.pending, in: runtime.name) }
+        let now = monotonicNow()
+        let ready = waiting.filter { left.isEmpty || now >= rotations.pending.expiry(of: $0.pending, in: runtime.name) }
         _ = await runConcurrently(ready, width: Self.width) { [self] version in
             do {
                 try await activate(version.pending.version, of: version.name, at: runtime)
@@ -74,17 +76,14 @@ package final class RotationController: Sendable {
     private func activate(_ version: KeyVersionNumber, of name: KeyName, at runtime: PlacementRuntime)
         async throws(KMSError)
     {
-        let context = RequestContext(
-            requestID: RequestContext.ownID("rotation"), principal: "node/\(service.node)", source: "", door: "keeper",
-            receivedAt: monotonicNanoseconds(), deadline: .now + .seconds(5))
-        _ = try await service.audited(.rotateKey, in: context) { record in
-            record.describe(name)
-            record.authentication = ""
-            record.decision = .allow
-            record.rules = ["rotation"]
-            record.keyVersion = version.rawValue
-            record.effect = "version \(version) activated after its rotation was called"
-            return try await self.service.activate(version, of: name, at: runtime, in: context, record: &record)
+        var context = core.ownContext
+        context.requestID = RequestContext.ownID("rotation")
+        context.door = "keeper"
+        try await core.serveOwnStep(.rotateKey, at: runtime, rule: "rotation", in: context) { call in
+            call.record.describe(name)
+            call.record.keyVersion = version.rawValue
+            call.record.effect = "version \(version) activated after its rotation was called"
+            _ = try await rotations.activate(version, of: name, call: &call)
         }
     }
 }

@@ -3,6 +3,7 @@ import Cluster
 import KeyCrypto
 import KeyModel
 import KeyReplication
+import ServiceCore
 
 /// Adds a version to each key of a placement that has reached a bound; `RotationController` activates it.
 ///
@@ -12,11 +13,12 @@ struct RotationScheduler {
     /// Keys that are read at once.
     private static let page = 512
     /// Most versions that wait for their activation: each pass of `RotationController` reads all of them.
-    private static let mostPending = 4096
+    private static let maximumPending = 4096
     /// Versions of a key that are left for people, who may need one after a compromise.
     private static let spareVersions = 10
 
-    private let service: KeyService
+    private let rotations: RotationService
+    private var core: ServiceCore { rotations.core }
     private let runtime: PlacementRuntime
     private let observe: @Sendable (any Error, PlacementName) -> Void
     private var work = Work()
@@ -41,9 +43,10 @@ struct RotationScheduler {
     }
 
     init(
-        service: KeyService, runtime: PlacementRuntime, observe: @escaping @Sendable (any Error, PlacementName) -> Void
+        rotations: RotationService, runtime: PlacementRuntime,
+        observe: @escaping @Sendable (any Error, PlacementName) -> Void
     ) {
-        self.service = service
+        self.rotations = rotations
         self.runtime = runtime
         self.observe = observe
     }
@@ -61,7 +64,7 @@ struct RotationScheduler {
         var room: Int?
         while let due = nextPage() {
             if !due.isEmpty {
-                let left = room ?? Self.mostPending - runtime.view.pendingKeys.count(where: \.isEnabled)
+                let left = room ?? Self.maximumPending - runtime.view.pendingKeys.count(where: \.isEnabled)
                 let rest = left > 0 ? await rotate(due, until: end) : due
                 // Behind the others, so that slow keys hold up no quick ones.
                 work.keys.insert(contentsOf: rest.map(\.key.id), at: 0)
@@ -71,13 +74,14 @@ struct RotationScheduler {
             guard .now < end, runtime.status.isLeader, !Task.isCancelled else { return .soon }
             await Task.yield()
         }
-        return work.schedule.earliest.map { .after(.milliseconds($0 - service.wallClock())) } ?? .settled
+        return work.schedule.earliest.map { .after(.milliseconds($0 - core.wallClock())) } ?? .settled
     }
 
     // MARK: Finding
 
     private mutating func takeChanges() {
-        let (view, now) = (runtime.view, service.wallClock())
+        let view = runtime.view
+        let now = core.wallClock()
         defer { work.lastTime = now }
         // Times from before the clock was set back would put rotations off. Each write of a key adds it to the
         // schedule once more, so that is made anew before it grows without bound.
@@ -106,7 +110,8 @@ struct RotationScheduler {
 
     /// Looks at some keys, and returns those that have reached a bound. Nil when there are none to look at.
     private mutating func nextPage() -> [Due]? {
-        let (view, now) = (runtime.view, service.wallClock())
+        let view = runtime.view
+        let now = core.wallClock()
         if !work.used.isEmpty {
             let used = exchange(&work.used, with: [])
             work.keys += used.filter { id in view.key(id).flatMap { bound(of: $0.key, now: now) } != nil }
@@ -160,7 +165,7 @@ struct RotationScheduler {
     /// Returns the keys that are left at `end`, or after a failure which would meet every further one too. A key that
     /// fails for a reason of its own comes up again in a second.
     private mutating func rotate(_ due: [Due], until end: ContinuousClock.Instant) async -> [Due] {
-        let (service, runtime, observe) = (service, runtime, observe)
+
         var rest: [Due] = []
         for (width, keys) in Dictionary(grouping: due, by: { Self.width(for: $0.key) }).sorted(by: { $0.key > $1.key })
         {
@@ -168,10 +173,10 @@ struct RotationScheduler {
                 rest += keys
                 continue
             }
-            rest = await runConcurrently(keys, width: width) { due in
+            rest = await runConcurrently(keys, width: width) { [rotations, runtime, observe] due in
                 guard .now < end, runtime.status.isLeader else { return false }
                 do throws(KMSError) {
-                    try await Self.addVersion(to: due.key, by: due.bound, at: runtime, of: service)
+                    try await Self.addVersion(to: due.key, by: due.bound, at: runtime, with: rotations)
                 } catch {
                     observe(error, runtime.name)
                     return ![.noLeader, .outcomeUnknown, .auditUnavailable, .sealed, .overloaded].contains(error.code)
@@ -179,7 +184,8 @@ struct RotationScheduler {
                 return true
             }
         }
-        let (now, left) = (service.wallClock(), Set(rest.map(\.key.id)))
+        let now = core.wallClock()
+        let left = Set(rest.map(\.key.id))
         for key in due.map(\.key) where !left.contains(key.id) {
             guard runtime.view.key(key.id)?.key.versions.count == key.versions.count else { continue }
             work.schedule.add(key.id, due: now + 1000, now: now)
@@ -193,18 +199,19 @@ struct RotationScheduler {
         return key.algorithm.keyType.isSymmetric ? 64 : 8
     }
 
-    private static func addVersion(to key: Key, by bound: String, at runtime: PlacementRuntime, of service: KeyService)
-        async throws(KMSError)
-    {
-        try service.requireAudit()
-        try await service.auditedByItself(.rotateKey, at: runtime) { record in
-            record.describe(key.name)
-            (record.keyVersion, record.effect) = (UInt32(key.versions.count) + 1, "rotated by \(bound)")
-            var context = service.ownContext
-            // An RSA key takes seconds.
-            context.deadline += key.algorithm == .aes256 ? .zero : .seconds(20)
-            _ = try await service.addVersion(
-                to: key, expected: 0, at: runtime, idempotencyKey: [], in: context, record: &record)
+    private static func addVersion(
+        to key: Key, by bound: String, at runtime: PlacementRuntime, with rotations: RotationService
+    ) async throws(KMSError) {
+        let core = rotations.core
+        try core.recorder.requireWorking()
+        var context = core.ownContext
+        // An RSA key takes seconds.
+        context.deadline += key.algorithm == .aes256 ? .zero : .seconds(20)
+        try await core.serveOwnStep(.rotateKey, at: runtime, in: context) { call in
+            call.record.describe(key.name)
+            call.record.keyVersion = UInt32(key.versions.count) + 1
+            call.record.effect = "rotated by \(bound)"
+            _ = try await rotations.addVersion(to: key, expected: 0, at: runtime, idempotencyKey: [], call: &call)
         }
     }
 }

@@ -3,8 +3,14 @@ import Cluster
 package import KeyModel
 import KeyReplication
 import Raft
+package import ServiceCore
 
-extension KeyService {
+/// Rotates keys in two steps: one entry adds a version, and a second one makes it the primary version.
+package struct RotationService: Sendable {
+    let core: ServiceCore
+    let pending = PendingRotations()
+    private var writer: KeyWriter { KeyWriter(core: core) }
+
     /// Adds a version and, once every holder can open with it or cannot serve any more, makes it the one that protects.
     ///
     /// Where the caller's time does not suffice for that the answer shows the version as it is: added, and waiting.
@@ -12,95 +18,95 @@ extension KeyService {
     package func rotateKey(_ text: String, expected: UInt64, idempotencyKey: [UInt8], in context: RequestContext)
         async throws(KMSError) -> Written<Key>
     {
-        try await audited(.rotateKey, in: context) { record in
-            let (runtime, seen) = try await self.changeable(text, .rotateKey, in: context, record: &record)
+        try await core.serve(.rotateKey, in: context) { call in
+            let (runtime, seen) = try await core.admitToKey(text, reading: .localForChange, call: &call)
             // A version is made for its number, so this node must know of the last one.
-            _ = await self.confirm([runtime.name], in: context)
+            await core.tryQuorumRead(of: [runtime.name], in: context)
             if expected > runtime.view.key(seen.id)?.key.generation ?? 0 {
-                try await self.confirm(runtime, in: context)
+                try await core.quorumRead(of: runtime, in: context)
             }
             let key = runtime.view.key(seen.id)?.key ?? seen
-            let added = try await self.addVersion(
-                to: key, expected: expected, at: runtime, idempotencyKey: idempotencyKey, in: context, record: &record)
+            let added = try await addVersion(
+                to: key, expected: expected, at: runtime, idempotencyKey: idempotencyKey, call: &call)
             guard let newest = added.value.versions.last?.number else {
                 throw KMSError(.internalError, "no version was added")
             }
-            record.keyVersion = newest.rawValue
-            return try await self.complete(newest, of: added, at: runtime, in: context, record: &record)
+            call.record.keyVersion = newest.rawValue
+            return try await complete(newest, of: added, at: runtime, call: &call)
         }
     }
 
     /// The first of a rotation's two entries.
     func addVersion(
         to key: Key, expected: UInt64, at runtime: PlacementRuntime, idempotencyKey: [UInt8],
-        in context: RequestContext, record: inout AuditRecord
+        call: inout Call
     ) async throws(KMSError) -> Written<Key> {
         let wrapGuard = runtime.view.wrapGuard
-        let material = try await generateMaterial(for: key.algorithm, of: key.name)
+        let material = try await KeyMaterial.generate(key.algorithm, for: key.name)
         let number = KeyVersionNumber(UInt32(key.versions.count) + 1)
-        record.keyVersion = number.rawValue
+        call.record.keyVersion = number.rawValue
         // The wrap opens as this number only, which is known for no later generation than the one that was read.
         guard expected <= key.generation else {
             throw KMSError(.generationConflict, "the key's generation is \(key.generation)")
         }
-        return try await wrapping(material, as: number, of: key.id, key.name, at: runtime, in: context) {
+        return try await writer.wrapping(
+            material, as: number, of: key.id, named: key.name, at: runtime, in: call.context
+        ) {
             wrapped throws(KMSError) in
-            try await write(
+            try await writer.write(
                 .rotateKey(key.name, expected: expected == 0 ? key.generation : expected, wrapped: wrapped),
-                at: runtime, request: "rotate\0\(key.name)\0\(expected)", idempotencyKey: idempotencyKey,
-                expectedGeneration: wrapGuard, in: context,
-                record: &record)
+                request: "rotate\0\(key.name)\0\(expected)", idempotencyKey: idempotencyKey,
+                expectedGeneration: wrapGuard, call: &call)
         }
     }
 
     /// Activates a version that was added, now or by an earlier try, unless that is done or has to wait.
     func complete(
-        _ number: KeyVersionNumber, of added: Written<Key>, at runtime: PlacementRuntime, in context: RequestContext,
-        record: inout AuditRecord
+        _ number: KeyVersionNumber, of added: Written<Key>, at runtime: PlacementRuntime, call: inout Call
     ) async throws(KMSError) -> Written<Key> {
         let present = runtime.view.key(added.value.id)?.key ?? added.value
         guard present.pendingVersion?.number == number else { return Written(present, token: added.token) }
-        let pending = rotations.observe(
-            number, of: present.id, in: runtime.name, index: added.token.index, now: monotonicNanoseconds())
+        let version = pending.observe(
+            number, of: present.id, in: runtime.name, index: added.token.index, now: monotonicNow())
         // A search shows this record for the whole event, so it keeps what the first one says.
-        let waiting = (record.effect.isEmpty ? "" : "\(record.effect); ") + "version \(number) waits for its activation"
-        let reserve = min(.milliseconds(200), context.remaining / 4)
-        guard await isKnownToHolders(pending, at: runtime, until: context.deadline - reserve) else {
-            amend(&record, effect: waiting)
+        let waiting =
+            (call.record.effect.isEmpty ? "" : "\(call.record.effect); ") + "version \(number) waits for its activation"
+        let reserve = min(.milliseconds(200), call.context.remaining / 4)
+        guard await isKnownToHolders(version, at: runtime, until: call.context.deadline - reserve) else {
+            core.amend(&call, effect: waiting)
             return Written(present, token: added.token)
         }
         do {
-            if record.isInLog { record.effect = "version \(number) activated" }
-            return try await activate(number, of: present.name, at: runtime, in: context, record: &record)
+            if call.isRecordInLog { call.record.effect = "version \(number) activated" }
+            return try await activate(number, of: present.name, call: &call)
         } catch {
             // The version is there. Whoever were told of a failure would take it that nothing had changed.
-            amend(&record, effect: waiting)
+            core.amend(&call, effect: waiting)
             return Written(runtime.view.key(present.id)?.key ?? present, token: added.token)
         }
     }
 
     /// Makes a version the one that protects. Harmless to repeat.
     func activate(
-        _ number: KeyVersionNumber, of name: KeyName, at runtime: PlacementRuntime, in context: RequestContext,
-        record: inout AuditRecord
+        _ number: KeyVersionNumber, of name: KeyName, call: inout Call
     ) async throws(KMSError) -> Written<Key> {
-        try await write(
-            .activateVersion(name, number), at: runtime, request: "activate\0\(name)\0\(number)", idempotencyKey: [],
-            in: context, record: &record)
+        try await writer.write(
+            .activateVersion(name, number), request: "activate\0\(name)\0\(number)", idempotencyKey: [],
+            call: &call)
     }
 
     /// Waits until no holder is left that could serve and lacks the version. False when the time is up before.
     private func isKnownToHolders(
-        _ pending: PendingVersion, at runtime: PlacementRuntime, until limit: ContinuousClock.Instant
+        _ version: PendingVersion, at runtime: PlacementRuntime, until limit: ContinuousClock.Instant
     ) async -> Bool {
-        let question = AppliedIndexQuery(placement: runtime.name, index: pending.index, service: self)
+        let question = AppliedIndexQuery(placement: runtime.name, index: version.index, core: core)
         var left = runtime.view.holders
         while true {
-            let now = monotonicNanoseconds()
+            let now = monotonicNow()
             if let record = runtime.view.placement {
-                rotations.note(maxStaleness: record.placement.maxStaleness, of: runtime.name, now: now)
+                pending.note(maxStaleness: record.placement.maxStaleness, of: runtime.name, now: now)
             }
-            if now >= rotations.expiry(of: pending, in: runtime.name) { return true }
+            if now >= pending.expiry(of: version, in: runtime.name) { return true }
             let time = limit - .now
             guard time > .zero else { return false }
             left = await question.unanswered(of: left, timeout: min(time, .seconds(1)))

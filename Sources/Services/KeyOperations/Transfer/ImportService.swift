@@ -6,6 +6,7 @@ import KeyFormats
 package import KeyModel
 import KeyReplication
 import Raft
+package import ServiceCore
 
 /// Material that is wrapped to a key for importing, and its end.
 package struct WrappedImport: Sendable {
@@ -21,9 +22,14 @@ package struct WrappedImport: Sendable {
     }
 }
 
-/// Keys and versions of material from elsewhere. The caller needs `importKey` on the key and on the wrapping key, and
-/// each of the two gets a record.
-extension KeyService {
+/// Makes keys and versions of material from elsewhere. The caller needs `importKey` on the key and on the wrapping key,
+/// and each of the two gets a record.
+package struct ImportService: Sendable {
+    let uses: KeyUses
+    let rotations: RotationService
+    private var core: ServiceCore { uses.core }
+    private var writer: KeyWriter { KeyWriter(core: core) }
+
     /// Makes a key of material that is wrapped to a key of its placement.
     package func importKey(
         _ text: String, as specification: KeySpecification, tags: [KeyTag], wrapped: [UInt8],
@@ -32,18 +38,17 @@ extension KeyService {
     ) async throws(KMSError) -> Written<Key> {
         var specification = specification
         specification.isImported = true
-        return try await serve([.importKey, .importKey], in: context) { calls in
+        return try await uses.serve([.importKey, .importKey], in: context) { calls in
             let name = try KeyName(parsing: text)
-            let runtime = try runtime(for: name, record: &calls[0].record)
-            try authorize(
-                .importKey, AccessTarget(name, tags: tags), at: runtime, in: context, record: &calls[0].record)
+            let runtime = try await core.admit(to: .newKey(name, tags: tags), call: &calls[0])
             try specification.check(featureLevel: runtime.view.featureLevel)
             let material = try await material(
                 of: wrapped, under: wrapping, for: name, as: specification, call: &calls[1])
-            return try await create(
-                specification, name: name, material: material, tags: tags, expiresAt: expiresAt,
-                detail: Hexadecimal.encode(wrapped), at: runtime, idempotencyKey: idempotencyKey, in: context,
-                record: &calls[0].record)
+            let key = KeyWriter.NewKey(
+                name: name, specification: specification, tags: tags, expiresAt: expiresAt,
+                detail: Hexadecimal.encode(wrapped))
+            return try await writer.create(
+                key, of: material, at: runtime, idempotencyKey: idempotencyKey, call: &calls[0])
         }
     }
 
@@ -53,11 +58,11 @@ extension KeyService {
         of text: String, _ given: WrappedImport, algorithm: Algorithm?, expected: UInt64, idempotencyKey: [UInt8],
         in context: RequestContext
     ) async throws(KMSError) -> Written<Key> {
-        try await serve([.importKey, .importKey], in: context) { calls in
-            let (runtime, seen) = try await changeable(text, .importKey, in: context, record: &calls[0].record)
+        try await uses.serve([.importKey, .importKey], in: context) { calls in
+            let (runtime, seen) = try await core.admitToKey(text, reading: .localForChange, call: &calls[0])
             let rules = calls[0].record.rules
             let target = AccessTarget(seen.name, tags: seen.tags)
-            try authorize(.rotateKey, target, at: runtime, in: context, record: &calls[0].record)
+            try core.authorize(target, as: .rotateKey, call: &calls[0])
             calls[0].record.rules = rules + calls[0].record.rules.filter { !rules.contains($0) }
             try seen.checkTakesImportedVersion(featureLevel: runtime.view.featureLevel)
             guard algorithm == nil || algorithm == seen.algorithm else {
@@ -66,7 +71,7 @@ extension KeyService {
             let material = try await material(
                 of: given.bytes, under: given.wrappingKey, for: seen.name, as: seen.specification, call: &calls[1])
             // A version is wrapped for its number, so this node must know of the last one.
-            try await confirm(runtime, in: context)
+            try await core.quorumRead(of: runtime, in: context)
             let key = runtime.view.key(seen.id)?.key ?? seen
             let added = try await add(
                 material, from: given, to: key, expected: expected, at: runtime, idempotencyKey: idempotencyKey,
@@ -75,14 +80,14 @@ extension KeyService {
                 throw KMSError(.internalError, "no version was added")
             }
             calls[0].record.keyVersion = newest.rawValue
-            return try await complete(newest, of: added, at: runtime, in: context, record: &calls[0].record)
+            return try await rotations.complete(newest, of: added, at: runtime, call: &calls[0])
         }
     }
 
     /// The first of the two entries.
     private func add(
         _ material: SharedSecret, from given: WrappedImport, to key: Key, expected: UInt64,
-        at runtime: PlacementRuntime, idempotencyKey: [UInt8], call: inout KeyCall
+        at runtime: PlacementRuntime, idempotencyKey: [UInt8], call: inout Call
     ) async throws(KMSError) -> Written<Key> {
         let context = call.context
         let wrapGuard = runtime.view.wrapGuard
@@ -98,14 +103,14 @@ extension KeyService {
             throw KMSError(.generationConflict, "the key's generation is \(key.generation)")
         }
         let request = "import\0\(key.name)\0\(expected)\0\(given.expiresAt ?? 0)\0\(Hexadecimal.encode(fingerprint))"
-        return try await wrapping(material, as: number, of: key.id, key.name, at: runtime, in: context) {
+        return try await writer.wrapping(material, as: number, of: key.id, named: key.name, at: runtime, in: context) {
             wrapped throws(KMSError) in
             let version = KeyCommand.ImportVersion(
                 name: key.name, expected: expected == 0 ? key.generation : expected, wrapped: wrapped,
                 fingerprint: fingerprint, expiresAt: given.expiresAt)
-            return try await write(
-                .importVersion(version), at: runtime, request: request, idempotencyKey: idempotencyKey,
-                expectedGeneration: wrapGuard, in: context, record: &call.record)
+            return try await writer.write(
+                .importVersion(version), request: request, idempotencyKey: idempotencyKey,
+                expectedGeneration: wrapGuard, call: &call)
         }
     }
 
@@ -121,7 +126,7 @@ extension KeyService {
         -> KeyVersion?
     {
         for version in key.versions where version.wrapped != nil {
-            let present = try await fingerprint(of: materials.open(version, of: key, at: runtime), for: key)
+            let present = try await fingerprint(of: core.materials.open(version, of: key, at: runtime), for: key)
             if present == given { return version }
         }
         return nil
@@ -141,21 +146,20 @@ extension KeyService {
             throw KMSError(
                 .invalidRequest, "this is the material of version \(twin.number)\(remark): import other material")
         }
-        let applied = runtime.view.position.index.rawValue
-        return Written(key, token: ConsistencyToken(group: runtime.group.rawValue, index: applied))
+        return Written(key, token: runtime.appliedToken)
     }
 
     /// Unwraps the material and checks it. `call` is the one on the wrapping key.
     private func material(
         of wrapped: [UInt8], under wrapping: KeyReference, for name: KeyName, as specification: KeySpecification,
-        call: inout KeyCall
+        call: inout Call
     ) async throws(KMSError) -> SharedSecret {
         guard try KeyName(parsing: wrapping.name).placement == name.placement else {
             throw KMSError(.invalidRequest, "the wrapping key must be of placement \(name.placement)")
         }
         call.record.effect = "wrapping key for \(name)"
-        let admitted = try admit(wrapping, call: &call)
-        let opened = try await firstMatch(wrapping, of: admitted, bytes: wrapped.count, call: &call) {
+        let admitted = try await uses.admit(wrapping, call: &call)
+        let opened = try await uses.firstMatch(wrapping, of: admitted, bytes: wrapped.count, call: &call) {
             try KeyTransport.unwrap(wrapped, with: $1, of: $0)
         }
         guard let given = opened?.value else {

@@ -6,6 +6,7 @@ import KeyCrypto
 package import KeyModel
 import KeyReplication
 import Raft
+package import ServiceCore
 import Storage
 import Topology
 
@@ -37,13 +38,13 @@ package final class BackupService: Sendable {
         }
     }
 
-    private let service: KeyService
+    private let core: ServiceCore
     private let federation: FederationBackup
     private let sessions = Sessions<Source>()
     private let dates = BackupDates()
 
-    package init(service: KeyService, federation: FederationBackup) {
-        self.service = service
+    package init(core: ServiceCore, federation: FederationBackup) {
+        self.core = core
         self.federation = federation
     }
 
@@ -55,18 +56,18 @@ package final class BackupService: Sendable {
     package func begin(
         _ placement: String, to location: String, shares: String, manifestFormat: Int, in context: RequestContext
     ) async throws(KMSError) -> Plan {
-        try await service.audited(.createBackup, in: context) { record in
-            let time = service.wallClock()
-            let runtime = try await service.administered(placement, .createBackup, in: context, record: &record)
-            guard await service.cluster.inspect(runtime.group, { $0.areRowsChecked }) else {
+        try await core.serve(.createBackup, in: context) { call in
+            let time = core.wallClock()
+            let runtime = try await core.admitToPlacement(placement, call: &call)
+            guard await core.cluster.inspect(runtime.group, { $0.areRowsChecked }) else {
                 throw KMSError(.overloaded, "this node is still checking its rows after a start")
             }
             let image = runtime.view.image()
             let epochs = try needed(by: image, of: runtime)
             for place in [location, shares] { try check(place, for: image, in: context) }
-            let keys = try epochs.map { try service.materials.epochKey($0.number, at: runtime) }
+            let keys = try epochs.map { try core.materials.epochKey($0.number, at: runtime) }
             var manifest = manifest(of: image, at: runtime, epochs: epochs)
-            let place = image.holders.firstIndex { $0.node == service.node } ?? 0
+            let place = image.holders.firstIndex { $0.node == core.node } ?? 0
             manifest.time = dates.take(at: time, place: place, among: image.holders.count)
             if manifestFormat >= 2, runtime.view.featureLevel >= FeatureLevel.safeRestores {
                 manifest.format = 2
@@ -74,10 +75,10 @@ package final class BackupService: Sendable {
                 manifest.sharesLocation = shares
                 manifest.founding = image.epochs.first.map { Hexadecimal.encode($0.keyCheckValue) }
             }
-            record.effect = "backup \(manifest.id) begun: to \(location), shares to \(shares)"
+            call.record.effect = "backup \(manifest.id) begun: to \(location), shares to \(shares)"
             let issue = BackupCommand.issueShares(
                 epochs.map(\.number), custodians: manifest.custodians, locations: [location, shares])
-            _ = try await service.change(.backup(issue), at: runtime, [], context, &record)
+            try await core.proposer.propose(.backup(issue), idempotencyKey: [], call: &call)
             let issued = runtime.view.image()
             var source = Source(
                 runtime: runtime, epoch: epochs[epochs.count - 1].number,
@@ -88,7 +89,7 @@ package final class BackupService: Sendable {
             source.issuedAt = escrows.map(\.lastBackupAt).min() ?? 0
             source.summary = "backup \(manifest.id) is whole: \(manifest.keys) keys, at \(location)\(caveat)"
             let plan = Plan(
-                session: try service.randomBytes(16), manifest: try manifest.sealed(by: cipher),
+                session: try core.randomBytes(16), manifest: try manifest.sealed(by: cipher),
                 shares: try self.shares(of: keys, for: manifest, image: image, issued: issued))
             sessions.open(source, as: plan.session, for: context)
             return plan
@@ -120,43 +121,43 @@ package final class BackupService: Sendable {
     /// A chunk as it is stored, by its place in the manifest.
     package func chunk(_ number: Int, of session: [UInt8], in context: RequestContext) async throws(KMSError) -> [UInt8]
     {
-        try await service.audited(.createBackup, in: context) { record in
-            let source = try authorized(session, in: context, record: &record)
+        try await core.serve(.createBackup, in: context) { call in
+            let source = try authorized(session, call: &call)
             let count = source.federation.count + source.places.count
             guard (0..<count).contains(number) else {
                 throw KMSError(.invalidRequest, "the backup has \(count) chunks")
             }
             // The key is not kept with the session, since it must go with its wipe.
-            guard let key = try? service.materials.epochKey(source.epoch, at: source.runtime) else {
+            guard let key = try? core.materials.epochKey(source.epoch, at: source.runtime) else {
                 throw KMSError(.generationConflict, "the epoch has turned over meanwhile: try again")
             }
             let chunk = try BackupCipher(epochKey: key).seal(source.plaintext(number))
-            (record.effect, record.bytesOut) = ("chunk \(number)", UInt64(chunk.count))
+            call.record.effect = "chunk \(number)"
+            call.record.bytesOut = UInt64(chunk.count)
             return chunk
         }
     }
 
     /// Takes the caller's word that the backup is stored. `interval` is that of a schedule, or zero.
     package func finish(_ session: [UInt8], interval: Int64, in context: RequestContext) async throws(KMSError) {
-        try await service.audited(.createBackup, in: context) { record in
-            let source = try authorized(session, in: context, record: &record)
-            record.effect = source.summary
+        try await core.serve(.createBackup, in: context) { call in
+            let source = try authorized(session, call: &call)
+            call.record.effect = source.summary
             let command: BackupCommand =
                 source.runtime.view.featureLevel >= FeatureLevel.safeRestores
                 ? .recordBackup(source.record, issuedAt: source.issuedAt, interval: interval)
                 : .completeBackup(issuedAt: source.issuedAt, interval: interval)
-            _ = try await service.change(.backup(command), at: source.runtime, session, context, &record)
+            try await core.proposer.propose(.backup(command), idempotencyKey: session, call: &call)
             sessions.close(session)
         }
     }
 
     private func authorized(
-        _ session: [UInt8], in context: RequestContext, record: inout AuditRecord
+        _ session: [UInt8], call: inout Call
     ) throws(KMSError) -> Source {
-        let source = try sessions.find(session, for: context)
-        record.placement = source.runtime.name.rawValue
-        let target = AccessTarget(placement: source.runtime.name)
-        try service.authorize(.createBackup, target, at: source.runtime, in: context, record: &record)
+        let source = try sessions.find(session, for: call.context)
+        call.resume(at: source.runtime)
+        try core.authorize(AccessTarget(placement: source.runtime.name), call: &call)
         return source
     }
 
@@ -189,7 +190,7 @@ package final class BackupService: Sendable {
     /// it into a region of the placement.
     private func check(_ location: String, for image: KeyImage, in context: RequestContext) throws(KMSError) {
         guard !image.backupSettings.destinations.contains(where: { $0.covers(location) }) else { return }
-        let region = (try? SPIFFEID(context.principal))?.backupRegion.flatMap(service.directory.state.region(named:))
+        let region = (try? SPIFFEID(context.principal))?.backupRegion.flatMap(core.directory.state.region(named:))
         guard let placement = image.placement?.placement, let region, location.hasPrefix("file://") else {
             throw KMSError(
                 .sovereigntyViolation,
@@ -203,10 +204,14 @@ package final class BackupService: Sendable {
 
     private func manifest(of image: KeyImage, at runtime: PlacementRuntime, epochs: [Epoch]) -> BackupManifest {
         var manifest = BackupManifest()
-        (manifest.cluster, manifest.placement) = (Hexadecimal.encode(service.clusterID), runtime.name.rawValue)
-        (manifest.jurisdictions, manifest.node) = (image.placement?.placement.allowedJurisdictions ?? [], service.node)
-        (manifest.group, manifest.keys) = (runtime.group.rawValue, image.keyCount)
-        (manifest.term, manifest.index) = (image.position.term.rawValue, image.position.index.rawValue)
+        manifest.cluster = Hexadecimal.encode(core.clusterID)
+        manifest.placement = runtime.name.rawValue
+        manifest.jurisdictions = image.placement?.placement.allowedJurisdictions ?? []
+        manifest.node = core.node
+        manifest.group = runtime.group.rawValue
+        manifest.keys = image.keyCount
+        manifest.term = image.position.term.rawValue
+        manifest.index = image.position.index.rawValue
         manifest.custodians = image.backupSettings.custodians.map(\.principal)
         manifest.required = Int(image.backupSettings.required)
         manifest.epochs = epochs.map { .init(number: $0.number.rawValue, checkValue: $0.keyCheckValue) }

@@ -41,7 +41,7 @@ package struct BackupStatus: Sendable {
 /// What decides which files of backups may be removed. Times are milliseconds.
 package struct BackupRetention: Sendable {
     /// The most check values in `epochKeys`.
-    private static let mostEpochKeys = 1000
+    private static let maximumEpochKeys = 1000
 
     package let cluster: [UInt8]
     package let retention: Int64
@@ -57,7 +57,7 @@ package struct BackupRetention: Sendable {
         self.now = now
         retention = image.lifecycle.settings.backupRetention
         let own = image.escrows.filter { !$0.isRestored }.sorted { $0.epoch < $1.epoch }
-        epochKeys = own.suffix(Self.mostEpochKeys).map(\.checkValue)
+        epochKeys = own.suffix(Self.maximumEpochKeys).map(\.checkValue)
         // An epoch keeps the date of a clock that was far ahead, which must not stop pruning until that day.
         let lately = (now - Milliseconds.day)...(now + 5 * Milliseconds.minute)
         hasUnfinishedBackup = own.contains {

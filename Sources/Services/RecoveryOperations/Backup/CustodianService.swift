@@ -2,16 +2,22 @@ import Audit
 import Bytes
 package import KeyModel
 import KeyReplication
+package import ServiceCore
 
-extension KeyService {
+/// Keeps the settings of backups: their custodians, destinations and interval, and the state of shares.
+package struct CustodianService: Sendable {
+    let core: ServiceCore
+
+    package init(core: ServiceCore) { self.core = core }
+
     /// As many as the status lists.
-    private static let mostReportedShares = 1000
+    private static let maximumReportedShares = 1000
 
     /// As a quorum confirms it. Custodians need no policy for that.
     package func backupStatus(of placement: String, in context: RequestContext) async throws(KMSError) -> BackupStatus {
-        try await audited(.describeBackups, in: context) { record in
-            let runtime = try await self.confirmed(placement, in: context, record: &record)
-            try self.authorizeCustodian(.describeBackups, at: runtime, in: context, record: &record)
+        try await core.serve(.describeBackups, in: context) { call in
+            let runtime = try await core.enterPlacement(placement, call: &call)
+            try core.authorizeRoleOrPolicy(roleFor: .describeBackups, call: &call)
             return BackupStatus(runtime.view)
         }
     }
@@ -22,9 +28,9 @@ extension KeyService {
         in context: RequestContext
     ) async throws(KMSError) -> BackupStatus {
         try await manageBackups(
-            of: placement, .setCustodians(custodians.sorted { $0.principal < $1.principal }, required: required),
-            "custodians: \(required) of [\(custodians.map(\.principal).joined(separator: ", "))]", idempotencyKey,
-            context)
+            of: placement, by: .setCustodians(custodians.sorted { $0.principal < $1.principal }, required: required),
+            effect: "custodians: \(required) of [\(custodians.map(\.principal).joined(separator: ", "))]",
+            idempotencyKey: idempotencyKey, in: context)
     }
 
     /// Records the caller's word for the jurisdictions of a location, or without any takes it back.
@@ -34,8 +40,8 @@ extension KeyService {
     ) async throws(KMSError) -> BackupStatus {
         let effect = jurisdictions.isEmpty ? "removed" : "is under \(jurisdictions.joined(separator: ", "))"
         return try await manageBackups(
-            of: placement, .setDestination(location, jurisdictions: jurisdictions.sorted()),
-            "destination \(location) \(effect)", idempotencyKey, context)
+            of: placement, by: .setDestination(location, jurisdictions: jurisdictions.sorted()),
+            effect: "destination \(location) \(effect)", idempotencyKey: idempotencyKey, in: context)
     }
 
     /// Records that a custodian has no share of an epoch key any more: the caller, or one whom an operator vouches for.
@@ -45,8 +51,9 @@ extension KeyService {
     ) async throws(KMSError) -> BackupStatus {
         let name = custodian ?? context.principal
         return try await manageBackups(
-            of: placement, .confirmWipe(checkValue: checkValue, custodian: name),
-            "share of epoch key \(Hexadecimal.encode(checkValue.prefix(16))) wiped by \(name)", idempotencyKey, context)
+            of: placement, by: .confirmWipe(checkValue: checkValue, custodian: name),
+            effect: "share of epoch key \(Hexadecimal.encode(checkValue.prefix(16))) wiped by \(name)",
+            idempotencyKey: idempotencyKey, in: context)
     }
 
     /// Records which of the caller's own shares they found whole, and which not, by the check values of the epoch keys.
@@ -54,17 +61,18 @@ extension KeyService {
         present: [[UInt8]], missing: [[UInt8]], of placement: String, idempotencyKey: [UInt8],
         in context: RequestContext
     ) async throws(KMSError) -> BackupStatus {
-        guard present.count + missing.count <= Self.mostReportedShares,
+        guard present.count + missing.count <= Self.maximumReportedShares,
             (present + missing).allSatisfy({ $0.count == 16 }), Set(present).isDisjoint(with: missing)
         else {
             throw KMSError(
                 .invalidRequest,
-                "a report names at most \(Self.mostReportedShares) check values of 16 bytes, each as present or missing"
+                "a report names at most \(Self.maximumReportedShares) check values of 16 bytes, each as present or missing"
             )
         }
         return try await manageBackups(
-            of: placement, .reportShares(present: present, missing: missing),
-            "shares reported: \(present.count) present, \(missing.count) missing", idempotencyKey, context)
+            of: placement, by: .reportShares(present: present, missing: missing),
+            effect: "shares reported: \(present.count) present, \(missing.count) missing",
+            idempotencyKey: idempotencyKey, in: context)
     }
 
     /// Has the nodes expect a backup every `interval` milliseconds, before any has succeeded.
@@ -73,13 +81,13 @@ extension KeyService {
     ) async throws(KMSError) -> BackupStatus {
         // Withdrawing a schedule silences its alert, which the right to make backups must not allow.
         let action: Action = interval == 0 ? .manageBackups : .createBackup
-        return try await audited(action, in: context) { record in
-            let runtime = try await self.administered(placement, action, in: context, record: &record)
+        return try await core.serve(action, in: context) { call in
+            let runtime = try await core.admitToPlacement(placement, call: &call)
             if interval == 0 { try FeatureLevel.require(FeatureLevel.safeRestores, inForce: runtime.view.featureLevel) }
-            record.effect = interval == 0 ? "no backups are expected" : "backups are expected every \(interval) ms"
+            call.record.effect = interval == 0 ? "no backups are expected" : "backups are expected every \(interval) ms"
             if runtime.view.backupSettings.interval != interval {
                 let command = BackupCommand.completeBackup(issuedAt: 0, interval: interval)
-                _ = try await self.change(.backup(command), at: runtime, idempotencyKey, context, &record)
+                try await core.proposer.propose(.backup(command), idempotencyKey: idempotencyKey, call: &call)
             }
             // The right to make backups is none to read their settings.
             var settings = BackupSettings()
@@ -92,44 +100,34 @@ extension KeyService {
     package func backupRetention(of placement: String, in context: RequestContext) async throws(KMSError)
         -> BackupRetention
     {
-        try await audited(.createBackup, in: context) { record in
-            let runtime = try await self.administered(placement, .createBackup, in: context, record: &record)
-            record.effect = "retention of backups read"
-            return BackupRetention(runtime.view.image(), cluster: self.clusterID, now: self.wallClock())
+        try await core.serve(.createBackup, in: context) { call in
+            let runtime = try await core.admitToPlacement(placement, call: &call)
+            call.record.effect = "retention of backups read"
+            return BackupRetention(runtime.view.image(), cluster: core.clusterID, now: core.wallClock())
         }
     }
 
     private func manageBackups(
-        of placement: String, _ command: BackupCommand, _ effect: String, _ idempotencyKey: [UInt8],
-        _ context: RequestContext
+        of placement: String, by command: BackupCommand, effect: String, idempotencyKey: [UInt8],
+        in context: RequestContext
     ) async throws(KMSError) -> BackupStatus {
-        try await audited(.manageBackups, in: context) { record in
-            let runtime = try await self.confirmed(placement, in: context, record: &record)
+        try await core.serve(.manageBackups, in: context) { call in
+            let runtime = try await core.enterPlacement(placement, call: &call)
             let isOfOwnShares =
                 switch command {
                 case .confirmWipe(_, context.principal), .reportShares: true
                 default: false
                 }
             if isOfOwnShares {
-                try self.authorizeCustodian(.manageBackups, at: runtime, in: context, record: &record)
+                try core.authorizeRoleOrPolicy(roleFor: .describeBackups, call: &call)
             } else {
                 let target = AccessTarget(placement: runtime.name)
-                try self.authorize(.manageBackups, target, at: runtime, in: context, record: &record)
+                try core.authorize(target, call: &call)
             }
-            record.effect = effect
-            _ = try await self.change(.backup(command), at: runtime, idempotencyKey, context, &record)
+            call.record.effect = effect
+            try await core.proposer.propose(.backup(command), idempotencyKey: idempotencyKey, call: &call)
             return BackupStatus(runtime.view)
         }
     }
 
-    private func authorizeCustodian(
-        _ action: Action, at runtime: PlacementRuntime, in context: RequestContext, record: inout AuditRecord
-    ) throws(KMSError) {
-        if let role = role(of: context.principal, for: .describeBackups, at: runtime) {
-            record.decision = .allow
-            record.rules = [role]
-        } else {
-            try authorize(action, AccessTarget(placement: runtime.name), at: runtime, in: context, record: &record)
-        }
-    }
 }

@@ -1,6 +1,9 @@
 import Addressing
+package import FederationOperations
 import KeyModel
 import KeyReplication
+import Raft
+import ServiceCore
 package import Topology
 
 /// Makes the part of a backup that holds the federation's revocations, policies and topology.
@@ -20,7 +23,7 @@ package struct FederationBackup: Sendable {
     /// The plaintexts of the chunks, and whether a quorum has confirmed them. A backup of keys must not fail for want
     /// of the directory, so it takes what this node has.
     func chunks() async -> (plaintexts: [[UInt8]], isConfirmed: Bool) {
-        let isConfirmed = (try? await federation.service.cluster.confirm(DirectoryController.group)) != nil
+        let isConfirmed = (try? await federation.core.cluster.quorumRead(of: GroupID.directory)) != nil
         let voters = await federation.members().voters
         let state = federation.directory
         let bytes = FederationImage(state, topology: topology(of: state, voters: voters)).bytes
@@ -41,7 +44,7 @@ package struct FederationBackup: Sendable {
                 + topology.text
         } catch {
             // In the midst of a change the directory's rows may break a rule of topology files.
-            return "# This is the file of node \(federation.service.node), and may be older than the backup.\n"
+            return "# This is the file of node \(federation.core.node), and may be older than the backup.\n"
                 + file.text
         }
     }

@@ -1,18 +1,20 @@
 import Bytes
+import FederationOperations
 import KeyModel
 import KeyReplication
 import Raft
+import ServiceCore
 
 extension RecoveryPlan {
     /// No log can take votes now, so they are judged here, by the approvers that this replica knows.
     mutating func count(
-        _ votes: [ApprovalVote], at runtime: PlacementRuntime, of service: KeyService, requester: String
+        _ votes: [ApprovalVote], at runtime: PlacementRuntime, of core: ServiceCore, requester: String
     ) {
         let approvers = runtime.view.approvers
         guard !approvers.isEmpty, let best = survivors.first else { return }
         request = """
             claviger approval request v1
-            cluster: \(Hexadecimal.encode(service.clusterID)), group \(group)
+            cluster: \(Hexadecimal.encode(core.clusterID)), group \(group)
             placement: \(runtime.name)
             approvers: version \(approvers.version), \(approvers.required) of \(approvers.members.count)
             requester: \(requester)

@@ -1,3 +1,4 @@
+package import FederationOperations
 package import KeyModel
 import Raft
 

@@ -1,51 +1,53 @@
 import Audit
 import Cluster
+package import FederationOperations
 import KeyCrypto
 package import KeyModel
 import KeyReplication
 import Peering
 import Raft
+package import ServiceCore
 
-/// Goes on with a placement, or the directory, whose majority is gone for good. docs/guides/recovery.md has the
-/// reasons.
+/// Goes on with a placement, or the directory, whose majority is gone for good. docs/design/architecture.md has
+/// the reasons.
 package final class RecoveryService: Sendable {
     /// The least time without a quorum. An election takes less.
     private static let patience = Duration.seconds(5)
 
     private let federation: FederationService
     private let started = ContinuousClock.now
-    private var service: KeyService { federation.service }
+    private var core: ServiceCore { federation.core }
     private var hasClaims: Bool { federation.directory.cluster?.featureLevel ?? 0 >= FeatureLevel.safeRestores }
 
     package init(federation: FederationService) {
         self.federation = federation
-        LogReport.serve(at: federation.service)
+        LogReport.serve(at: federation.core)
     }
 
     /// Compares the logs of what is left, and makes every check. With the last index that the caller was shown it
     /// fences the lost nodes and goes on from this replica.
     package func recover(_ request: RecoveryRequest, in context: RequestContext) async throws(KMSError) -> RecoveryPlan
     {
-        try await service.audited(.recoverPlacement, in: context) { record in
+        try await core.serve(.recoverPlacement, in: context) { call in
             try checkFence(request)
-            let runtime = try authorized(request, in: context, record: &record)
-            let group = runtime?.group ?? DirectoryController.group
+            let runtime = try authorized(request, call: &call)
+            let group = runtime?.group ?? GroupID.directory
             let survey = try await survey(group, named: runtime.map { "placement \($0.name)" } ?? "the directory")
             try await check(request, at: runtime)
             var plan = plan(survey, of: group, at: runtime)
-            if let runtime { plan.count(request.approvals, at: runtime, of: service, requester: context.principal) }
+            if let runtime { plan.count(request.approvals, at: runtime, of: core, requester: context.principal) }
             let best = plan.survivors[0]
-            if let runtime, best.node == service.node, let problem = missingEpochKey(at: runtime, survey) {
+            if let runtime, best.node == core.node, let problem = missingEpochKey(at: runtime, survey) {
                 guard request.opening.holds else {
                     throw KMSError(.sealed, "\(problem); or recover with --hold, and see which keys open")
                 }
                 plan.warnings.append(problem)
             }
             let verb = request.shownIndex == nil ? "plan" : "recovery"
-            record.effect = "\(verb) from entry \(best.log.last.index.rawValue) of \(best.node)"
-            record.effect += ", lost: \(plan.lost.joined(separator: ", ")), approved by: \(plan.approvedBy)"
+            call.record.effect = "\(verb) from entry \(best.log.last.index.rawValue) of \(best.node)"
+            call.record.effect += ", lost: \(plan.lost.joined(separator: ", ")), approved by: \(plan.approvedBy)"
             guard let shownIndex = request.shownIndex else { return plan }
-            guard best.node == service.node, best.log.last.index.rawValue == shownIndex else {
+            guard best.node == core.node, best.log.last.index.rawValue == shownIndex else {
                 throw KMSError(.generationConflict, "the survivors have changed meanwhile: repeat the command")
             }
             guard plan.approvedBy.count >= plan.required else {
@@ -53,13 +55,13 @@ package final class RecoveryService: Sendable {
                     .approvalRequired, "the recovery has \(plan.approvedBy.count) of \(plan.required) approvals")
             }
             // Nothing shows a recovery that began without its record.
-            _ = try await service.audit.append([record])
+            _ = try await core.audit.append([call.record])
             if let runtime {
                 try await recover(runtime, survey, opening: request.opening, asOf: plan.confirmedAt, in: context)
             } else {
                 try await recoverDirectory(survey, request, in: context)
             }
-            record.effect += ", done"
+            call.record.effect += ", done"
             plan.isDone = true
             return plan
         }
@@ -69,53 +71,50 @@ package final class RecoveryService: Sendable {
 
     /// A fenced node goes on only where it is named, and no node that has fenced it runs.
     private func checkFence(_ request: RecoveryRequest) throws(KMSError) {
-        guard request.fencedNode.isEmpty || request.fencedNode == service.node else {
-            throw KMSError(.stale, "this is node \(service.node), not \(request.fencedNode)")
+        guard request.fencedNode.isEmpty || request.fencedNode == core.node else {
+            throw KMSError(.stale, "this is node \(core.node), not \(request.fencedNode)")
         }
-        guard let fence = service.cluster.fence else {
+        guard let fence = core.cluster.fence else {
             guard request.fencedNode.isEmpty else {
-                throw KMSError(.invalidKeyState, "node \(service.node) is not fenced: leave --from-fenced out")
+                throw KMSError(.invalidKeyState, "node \(core.node) is not fenced: leave --from-fenced out")
             }
             return
         }
         guard !request.fencedNode.isEmpty, request.placement.isEmpty else {
-            throw KMSError(.stale, "node \(service.node) serves nothing (\(fence))")
+            throw KMSError(.stale, "node \(core.node) serves nothing (\(fence))")
         }
         guard .now - started >= Self.patience else {
-            throw KMSError(.invalidKeyState, "node \(service.node) was starting a moment ago: try again in 5 s")
+            throw KMSError(.invalidKeyState, "node \(core.node) was starting a moment ago: try again in 5 s")
         }
-        if let last = service.cluster.diskAcceptance.lastFence, .now - last.at < Self.patience {
+        if let last = core.cluster.diskAcceptance.lastFence, .now - last.at < Self.patience {
             throw KMSError(
                 .invalidKeyState,
                 "node \(last.peer) runs, and has the later history: go on from there, and take this node back with "
-                    + "`claviger node rejoin \(service.node) --keep-stores`")
+                    + "`claviger node rejoin \(core.node) --keep-stores`")
         }
     }
 
     /// Nil for the directory.
     private func authorized(
-        _ request: RecoveryRequest, in context: RequestContext, record: inout AuditRecord
+        _ request: RecoveryRequest, call: inout Call
     ) throws(KMSError) -> PlacementRuntime? {
         guard !request.placement.isEmpty else {
-            if !request.revocations.isEmpty { try federation.authorize(.manageNodes, in: context, record: &record) }
-            try federation.authorize(.recoverPlacement, in: context, record: &record)
+            if !request.revocations.isEmpty { try core.authorizeInFederation(as: .manageNodes, call: &call) }
+            try core.authorizeInFederation(call: &call)
             return nil
         }
-        let name = try PlacementName(request.placement)
-        // A fenced replica serves no other call.
-        let runtime = if let held = service.placements[name] { held } else { try service.runtime(of: name) }
-        record.placement = runtime.name.rawValue
+        let runtime = try core.findPlacementEvenIfFenced(PlacementName(request.placement), call: &call)
         let target = AccessTarget(placement: runtime.name)
-        try service.authorize(.recoverPlacement, target, at: runtime, in: context, record: &record)
+        try core.authorize(target, call: &call)
         return runtime
     }
 
     private func survey(_ group: GroupID, named name: String) async throws(KMSError) -> SurvivorSurvey {
-        let survey = try await SurvivorSurvey(of: group, named: name, at: service)
+        let survey = try await SurvivorSurvey(of: group, named: name, at: core)
         guard !survey.hasMajority, !survey.survivors.isEmpty else {
             throw KMSError(.invalidKeyState, "\(name) has its majority, and needs no recovery")
         }
-        let silence = service.cluster.freshness(of: group) ?? .now - started
+        let silence = core.cluster.freshness(of: group) ?? .now - started
         guard !survey.survivors.contains(where: \.log.isLeader), silence >= Self.patience else {
             throw KMSError(
                 .invalidKeyState,
@@ -142,16 +141,16 @@ package final class RecoveryService: Sendable {
         }
         guard request.revocations.isEmpty else { throw KMSError(.invalidRequest, "only the directory has revocations") }
         if closes { try FeatureLevel.require(FeatureLevel.safeRestores, inForce: runtime.view.featureLevel) }
-        try await service.confirmDirectoryForRecovery()
+        try await core.cluster.confirmDirectoryForRecovery()
     }
 
     /// An epoch begins to wrap once a majority has its key, and that majority may be the lost one.
     private func missingEpochKey(at runtime: PlacementRuntime, _ survey: SurvivorSurvey) -> String? {
         let state = federation.directory
-        let stored = service.materials.epochs.list(of: runtime.name.rawValue).map(\.checkValue)
+        let stored = core.materials.epochs.list(of: runtime.name.rawValue).map(\.checkValue)
         for epoch in runtime.view.openEpochs where epoch.tenantKeys > 0 && !stored.contains(epoch.keyCheckValue) {
             let holders = epoch.receipts.compactMap { state.node(ReplicaID($0.replica).node)?.name }
-            if survey.survivors.contains(where: { $0.node != service.node && holders.contains($0.node) }) { continue }
+            if survey.survivors.contains(where: { $0.node != core.node && holders.contains($0.node) }) { continue }
             return "no survivor has the key of epoch \(epoch.number), which wraps \(epoch.tenantKeys) tenant keys: "
                 + "bring one of \(holders.joined(separator: ", ")) back, "
                 + "or empty the survivors' disks and restore a backup"
@@ -160,7 +159,7 @@ package final class RecoveryService: Sendable {
     }
 
     private func revocations(of request: RecoveryRequest) -> [Revocation] {
-        let now = service.wallClock()
+        let now = core.wallClock()
         return request.revocations.map { Revocation(subject: $0, reason: "repeated after a recovery", revokedAt: now) }
     }
 
@@ -169,7 +168,7 @@ package final class RecoveryService: Sendable {
         plan.survivors = survey.survivors
         plan.lost = survey.lost.map(\.node)
         plan.confirmedAt =
-            service.cluster.freshness(of: group).map { service.wallClock() - Int64($0 / .milliseconds(1)) } ?? 0
+            core.cluster.freshness(of: group).map { core.wallClock() - Int64($0 / .milliseconds(1)) } ?? 0
         plan.warnings = survey.silentLearners.map { node in
             "node \(node) does not answer and is not fenced; if it went on with the lost majority, its replica halts "
                 + "when it returns, and it has to rejoin"
@@ -194,7 +193,7 @@ package final class RecoveryService: Sendable {
         let log = survey.survivors[0].log
         var start = HistoryStart(after: Self.highestTerm(in: survey), lastIndex: log.last.index)
         if hasClaims {
-            start.term = try await service.claim(try claim(of: runtime.group, survey), in: context)
+            start.term = try await core.proposer.claim(try claim(of: runtime.group, survey), in: context)
         } else {
             try await fenceOneByOne(survey, in: context)
         }
@@ -211,7 +210,7 @@ package final class RecoveryService: Sendable {
     private func recoverDirectory(
         _ survey: SurvivorSurvey, _ request: RecoveryRequest, in context: RequestContext
     ) async throws(KMSError) {
-        let group = DirectoryController.group
+        let group = GroupID.directory
         let voters = await federation.members().voters
         var start = HistoryStart(after: Self.highestTerm(in: survey), lastIndex: survey.survivors[0].log.last.index)
         if hasClaims {
@@ -222,7 +221,7 @@ package final class RecoveryService: Sendable {
         }
         try await goOnAlone(with: group, start)
         do {
-            if !request.fencedNode.isEmpty { try await service.cluster.liftFence() }
+            if !request.fencedNode.isEmpty { try await core.cluster.liftFence() }
             if !hasClaims { try await fenceOneByOne(survey, in: context) }
         } catch {
             throw KMSError(
@@ -238,24 +237,24 @@ package final class RecoveryService: Sendable {
     }
 
     private func header(_ context: RequestContext) -> CommandHeader {
-        CommandHeader(proposedAt: service.wallClock(), principal: context.principal)
+        CommandHeader(proposedAt: core.wallClock(), principal: context.principal)
     }
 
     private func claim(of group: GroupID, _ survey: SurvivorSurvey) throws(KMSError) -> GroupClaim {
         var claim = GroupClaim(
-            group: group.rawValue, replica: service.cluster.replica.rawValue,
+            group: group.rawValue, replica: core.cluster.replica.rawValue,
             lastTerm: survey.survivors[0].log.last.term.rawValue, highestTerm: Self.highestTerm(in: survey).rawValue)
         for (_, replica) in survey.lost {
-            claim.lost.append(GroupClaim.LostReplica(replica: replica.rawValue, nextStore: try service.randomBytes(16)))
+            claim.lost.append(GroupClaim.LostReplica(replica: replica.rawValue, nextStore: try core.randomBytes(16)))
         }
         return claim
     }
 
     private func goOnAlone(with group: GroupID, _ start: HistoryStart) async throws(KMSError) {
         do throws(ClusterError) {
-            _ = try await service.cluster.forceSoleMember(of: group, start)
+            _ = try await core.cluster.forceSoleMember(of: group, start)
         } catch {
-            throw KeyService.kmsError(error, wasProposed: false)
+            throw KMSError(error, wasProposed: false)
         }
     }
 
@@ -273,7 +272,7 @@ package final class RecoveryService: Sendable {
 
     /// For a directory that takes no claims yet.
     private func fenceOneByOne(_ survey: SurvivorSurvey, in context: RequestContext) async throws(KMSError) {
-        try await service.confirmDirectoryForRecovery()
+        try await core.cluster.confirmDirectoryForRecovery()
         for (_, replica) in survey.lost {
             guard let node = federation.directory.node(replica.node), !node.isRemoved,
                 node.replica == replica.rawValue || !node.hasJoined

@@ -1,8 +1,10 @@
 import Cluster
+import FederationOperations
 import KeyModel
 import KeyReplication
 import Peering
 import Raft
+import ServiceCore
 
 /// What is left of a group, as one node finds it by asking every node that holds it or held it.
 struct SurvivorSurvey {
@@ -15,13 +17,13 @@ struct SurvivorSurvey {
     private(set) var hasMajority = false
 
     /// `name` names the group in errors.
-    init(of group: GroupID, named name: String, at service: KeyService) async throws(KMSError) {
-        let cluster = service.cluster
-        let state = service.directory.state
+    init(of group: GroupID, named name: String, at core: ServiceCore) async throws(KMSError) {
+        let cluster = core.cluster
+        let state = core.directory.state
         let isKept = cluster.publishedStatus(of: group)?.isFenced == true
         guard let status = await cluster.statuses().first(where: { $0.group == group }),
             isKept || status.stopped == nil && status.membership.contains(cluster.replica)
-        else { throw KMSError(.stale, "node \(service.node) has nothing left of \(name)") }
+        else { throw KMSError(.stale, "node \(core.node) has nothing left of \(name)") }
         let members = status.membership
         var working: [ReplicaID] = []
         for replica in Set(members.replicas).sorted() {
@@ -30,13 +32,13 @@ struct SurvivorSurvey {
             // A node that was fenced may be back as its next incarnation, with the replica that it had.
             let isOwn = replica.sharesNode(with: cluster.replica)
             let present = isOwn ? cluster.replica : max(replica, entry.map { ReplicaID($0.replica) } ?? replica)
-            let log = await LogReport.ask(present, about: group, from: service)
+            let log = await LogReport.ask(present, about: group, from: core)
             if let log, log.isFenced || present == replica {
                 if !survivors.contains(where: { $0.node == node }) { survivors.append((node, log)) }
                 if !log.isFenced { working.append(replica) }
             } else if let log, log.isLeader {
                 throw KMSError(.invalidKeyState, "\(name) has a leader at node \(node), and needs no recovery")
-            } else if log == nil, let entry, service.isReturningWithStores(entry) {
+            } else if log == nil, let entry, core.cluster.isReturningWithStores(entry) {
                 throw KMSError(
                     .invalidKeyState,
                     "node \(node) is coming back with its stores, which may be ahead: wait for it, or give them up "

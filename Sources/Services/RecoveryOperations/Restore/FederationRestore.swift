@@ -1,8 +1,10 @@
 import Audit
 import Cluster
+import FederationOperations
 package import KeyModel
 import KeyReplication
 import Raft
+import ServiceCore
 
 /// What a restore does with the federation's part of a backup.
 package struct FederationRestorePlan: Sendable {
@@ -21,13 +23,13 @@ package struct FederationRestorePlan: Sendable {
 /// Brings the revocations and policies of a backup into the directory, before the placement serves.
 struct FederationRestore: Sendable {
     let federation: FederationService
-    private var service: KeyService { federation.service }
+    private var core: ServiceCore { federation.core }
 
     /// Makes every check, and changes nothing. The right to restore a placement gives none over the federation.
     func plan(
         _ image: FederationImage, of backup: String, _ options: RestoreOptions, in context: RequestContext
     ) async throws(KMSError) -> FederationRestorePlan {
-        try await service.confirmDirectoryForRecovery()
+        try await core.cluster.confirmDirectoryForRecovery()
         let state = federation.directory
         guard let cluster = state.cluster else { throw KMSError(Refusal(.federationNotStarted)) }
         try FeatureLevel.require(FeatureLevel.safeRestores, inForce: cluster.featureLevel)
@@ -53,8 +55,7 @@ struct FederationRestore: Sendable {
     }
 
     private func require(_ action: Action, for part: String, in context: RequestContext) throws(KMSError) {
-        let request = AccessRequest(principal: context.principal, action: action, target: .cluster)
-        guard service.decide(request, by: service.directory.policies).isAllowed else {
+        guard core.access.allowsInFederation(action, to: context.principal) else {
             throw KMSError.denied(
                 action, on: .cluster, to: context.principal, detail: "restoring the backup with \(part) requires it")
         }
@@ -107,7 +108,7 @@ struct FederationRestore: Sendable {
         }
         var last: UInt64?
         for step in steps {
-            last = try await service.proposeToDirectory(step.body, in: context).token.index
+            last = try await core.proposer.proposeToDirectory(step.body, in: context).token.index
             try await record(step.effects, as: step.action, of: step.body, in: context)
         }
         if let last { await awaitHolders(of: runtime, having: LogIndex(last), in: context) }
@@ -117,18 +118,14 @@ struct FederationRestore: Sendable {
         _ effects: [String], as action: Action, of body: DirectoryCommand.Body, in context: RequestContext
     ) async throws(KMSError) {
         let records = effects.map { effect in
-            var record = service.record(action, in: context)
+            var record = core.begin(action, in: context).record
             record.decision = .allow
             record.rules = ["restore"]
             record.effect = effect
             if case .restorePolicy(let policy, _, _) = body { record.attachText(of: policy) }
             return record
         }
-        do {
-            _ = try await service.audit.append(records)
-        } catch {
-            throw KeyService.kmsError(error)
-        }
+        try await core.recorder.write(records)
     }
 
     /// A holder that does not answer has to catch up before it serves, and is not waited for.
@@ -136,7 +133,7 @@ struct FederationRestore: Sendable {
         for holder in runtime.view.holders {
             while context.remaining > .seconds(2), !Task.isCancelled,
                 let log = await LogReport.ask(
-                    ReplicaID(holder.replica), about: DirectoryController.group, from: service),
+                    ReplicaID(holder.replica), about: GroupID.directory, from: core),
                 log.commit < index
             {
                 try? await Task.sleep(for: .milliseconds(20))

@@ -1,13 +1,15 @@
 import Cluster
+import FederationOperations
 import KeyModel
 import KeyReplication
 import Raft
+import ServiceCore
 import Synchronization
 
 /// Gives a restore a working group. Where all replicas are empty, one of them begins the history anew, and the
 /// directory decides which.
 struct GroupFounder: Sendable {
-    let service: KeyService
+    let core: ServiceCore
 
     /// Makes every check that `prepare` makes, and changes nothing.
     func check(_ runtime: PlacementRuntime, for backup: HistoryPosition) async throws(KMSError) {
@@ -45,8 +47,8 @@ struct GroupFounder: Sendable {
     private func whileFounding<Value>(
         _ runtime: PlacementRuntime, _ body: () async throws -> Value
     ) async throws -> Value {
-        guard service.founding.withLock({ $0.insert(runtime.group).inserted }) else { throw Self.busy(service.node) }
-        defer { service.founding.withLock { _ = $0.remove(runtime.group) } }
+        guard core.founding.begin(runtime.group) else { throw Self.busy(core.node) }
+        defer { core.founding.end(runtime.group) }
         return try await body()
     }
 
@@ -61,11 +63,11 @@ struct GroupFounder: Sendable {
         }
     }
 
-    private var own: UInt64 { service.cluster.replica.rawValue }
+    private var own: UInt64 { core.cluster.replica.rawValue }
 
     private func confirmedDirectory() async throws(KMSError) -> DirectoryState {
-        try await service.confirmDirectoryForRecovery()
-        let state = service.directory.state
+        try await core.cluster.confirmDirectoryForRecovery()
+        let state = core.directory.state
         try FeatureLevel.require(FeatureLevel.keyLifecycle, inForce: state.cluster?.featureLevel ?? 0)
         return state
     }
@@ -74,19 +76,19 @@ struct GroupFounder: Sendable {
         _ runtime: PlacementRuntime, for backup: HistoryPosition, in context: RequestContext
     ) async throws(KMSError) {
         var term = Term(backup.term)
-        if service.directory.state.cluster?.featureLevel ?? 0 >= FeatureLevel.safeRestores {
+        if core.directory.state.cluster?.featureLevel ?? 0 >= FeatureLevel.safeRestores {
             let claim = GroupClaim(group: runtime.group.rawValue, replica: own, lastTerm: 0, highestTerm: backup.term)
-            term = try await service.claim(claim, in: context)
+            term = try await core.proposer.claim(claim, in: context)
             try await checkOthersAreEmpty(runtime, for: backup)
         } else {
             // An older directory takes no claim. Each node sets its flag before it asks, so one of two sees the other.
             try await checkOthersAreEmpty(runtime, for: backup, yieldsToFounders: true)
         }
         do throws(ClusterError) {
-            _ = try await service.cluster.forceSoleMember(
+            _ = try await core.cluster.forceSoleMember(
                 of: runtime.group, HistoryStart(after: term, lastIndex: .zero))
         } catch {
-            throw KeyService.kmsError(error, wasProposed: false)
+            throw KMSError(error, wasProposed: false)
         }
     }
 
@@ -97,7 +99,7 @@ struct GroupFounder: Sendable {
 
     /// The present incarnations of all nodes that hold the group or held it lately.
     private func replicas(of runtime: PlacementRuntime) -> [UInt64] {
-        let state = service.directory.state
+        let state = core.directory.state
         let group = state.group(runtime.group.rawValue)
         let all = Set((group?.previous ?? []) + (group?.replicas ?? []))
         return all.filter { state.node(replica: $0) != nil }.sorted()
@@ -108,8 +110,8 @@ struct GroupFounder: Sendable {
     ) async throws(KMSError) {
         var survivors: [(node: String, log: LogReport)] = []
         for replica in replicas(of: runtime) where replica != own {
-            let node = service.directory.state.node(replica: replica)?.name ?? ""
-            guard let log = await LogReport.ask(ReplicaID(replica), about: runtime.group, from: service) else {
+            let node = core.directory.state.node(replica: replica)?.name ?? ""
+            guard let log = await LogReport.ask(ReplicaID(replica), about: runtime.group, from: core) else {
                 throw KMSError(
                     .invalidKeyState,
                     "node \(node) does not say that its replica is empty: start it, and if it has lost its disk run "
@@ -130,14 +132,14 @@ struct GroupFounder: Sendable {
 
     /// A replica with a log but without a majority is a survivor, too.
     private func checkWorking(_ runtime: PlacementRuntime, for backup: HistoryPosition) async throws(KMSError) {
-        guard (try? await service.cluster.barrier(runtime.group, timeout: .seconds(5))) == nil else { return }
-        guard runtime.view.keyCount > 0, let log = await LogReport.own(runtime.group, at: service) else {
+        guard (try? await core.cluster.barrier(runtime.group, timeout: .seconds(5))) == nil else { return }
+        guard runtime.view.keyCount > 0, let log = await LogReport.own(runtime.group, at: core) else {
             throw KMSError(
                 .noLeader,
                 "placement \(runtime.name) has no majority: start its holders, or run `claviger placement recover "
                     + "\(runtime.name)` first")
         }
-        throw Self.survivorRefusal(service.node, log.position, backup: backup, of: runtime.name)
+        throw Self.survivorRefusal(core.node, log.position, backup: backup, of: runtime.name)
     }
 
     private static func survivorRefusal(
@@ -154,25 +156,28 @@ struct GroupFounder: Sendable {
     }
 
     private func hasFeatureLevel(_ runtime: PlacementRuntime) -> Bool {
-        runtime.view.featureLevel >= service.directory.state.cluster?.featureLevel ?? FeatureLevel.keyLifecycle
+        runtime.view.featureLevel >= core.directory.state.cluster?.featureLevel ?? FeatureLevel.keyLifecycle
     }
 
     private func isReady(_ runtime: PlacementRuntime) -> Bool {
         hasFeatureLevel(runtime)
-            && runtime.view.epochStatus.current.flatMap { try? service.materials.epochKey($0, at: runtime) } != nil
-            && service.directory.state.group(runtime.group.rawValue)?.isSettled == true
+            && runtime.view.epochStatus.current.flatMap { try? core.materials.epochKey($0, at: runtime) } != nil
+            && core.directory.state.group(runtime.group.rawValue)?.isSettled == true
     }
 }
 
-extension KeyService {
+extension ClusterNode {
     /// Throws, with the next step, unless the directory has a majority.
     func confirmDirectoryForRecovery() async throws(KMSError) {
-        guard (try? await cluster.barrier(DirectoryController.group, timeout: .seconds(5))) != nil else {
+        guard (try? await barrier(GroupID.directory, timeout: .seconds(5))) != nil else {
             throw KMSError(
                 .invalidKeyState, "the directory has no majority: run `claviger placement recover --directory` first")
         }
     }
 
+}
+
+extension Proposer {
     /// Asks the directory for the right to go on with a placement's group alone. Returns the term to go beyond.
     func claim(_ claim: GroupClaim, in context: RequestContext) async throws(KMSError) -> Term {
         guard case .group(let group) = try await proposeToDirectory(.claimGroup(claim), in: context).value,

@@ -3,6 +3,7 @@ import Backup
 import KeyCrypto
 import KeyModel
 import KeyReplication
+import ServiceCore
 
 /// One tenant or one key of a backup on its way into a running placement. Chunks come in the order of the manifest.
 actor PartialRestoreJob {
@@ -10,7 +11,7 @@ actor PartialRestoreJob {
     private static let wrapBytes = 8 << 10
     /// The most bytes of a key with its grants in one entry, which also carries the audit record.
     private static let entryBytes = 54 << 10
-    private static let mostTenantKeys = 1000
+    private static let maximumTenantKeys = 1000
 
     /// What has been read of the backup and is still needed.
     private struct Progress {
@@ -26,7 +27,7 @@ actor PartialRestoreJob {
     /// What was done to the keys after the backup, in order.
     private let changes: [KeyID: [RepeatedChange]]
     private let isRehearsal: Bool
-    private let service: KeyService
+    private let core: ServiceCore
     /// Nil after the last chunk, so that the backup's epoch keys do not stay in memory.
     private var source: RestoreSource?
     private var progress = Progress()
@@ -36,14 +37,14 @@ actor PartialRestoreJob {
 
     init(
         _ source: RestoreSource, scope: PartialRestore, changes: [RepeatedChange], isRehearsal: Bool,
-        at runtime: PlacementRuntime, of service: KeyService
+        at runtime: PlacementRuntime, of core: ServiceCore
     ) {
         self.source = source
         self.scope = scope
         self.changes = Dictionary(grouping: changes, by: \.key)
         self.isRehearsal = isRehearsal
         self.runtime = runtime
-        self.service = service
+        self.core = core
     }
 
     /// Takes the next chunk, or the last one once more. After a failure it goes on with the key that failed.
@@ -59,13 +60,13 @@ actor PartialRestoreJob {
         let whole = collect(items, isLast: isLast, into: &read)
         let isBounded =
             read.key?.versions.count ?? 0 <= Key.mostVersions && read.grants.count <= Grant.most
-            && read.tenant?.keys.count ?? 0 <= Self.mostTenantKeys
+            && read.tenant?.keys.count ?? 0 <= Self.maximumTenantKeys
         guard isBounded else { throw BackupError("a key or tenant of the backup is larger than any can be") }
         if reports.chunk != number { reports = (number, []) }
         for (key, grants) in whole.dropFirst(reports.keys.count) {
             let later = changes[key.id] ?? []
             var changed = key
-            for change in later { changed.redo(change, now: service.wallClock()) }
+            for change in later { changed.redo(change, now: core.wallClock()) }
             let kept = grants.filter { grant in !later.contains { $0.revokes(grant) } }
             let report = try await restore(changed, grants: kept, from: source, under: read.tenant, in: context)
             reports.keys.append(report)
@@ -108,7 +109,7 @@ actor PartialRestoreJob {
         } catch {
             throw BackupError("key \(saved.name) of the backup is malformed: \(error.message)")
         }
-        var report = RestoredKey(saved, in: runtime.view, now: service.wallClock())
+        var report = RestoredKey(saved, in: runtime.view, now: core.wallClock())
         let runs = Self.cut(report.wanted)
         var part = saved
         var kept: [Grant] = []
@@ -133,7 +134,7 @@ actor PartialRestoreJob {
         let policies = runtime.view.policies
         let decide = { (tags: [KeyTag]) in
             let target = AccessTarget(saved.name, tags: tags)
-            return self.service.decide(
+            return self.core.access.decide(
                 AccessRequest(principal: context.principal, action: .restoreBackup, target: target), by: policies)
         }
         let decision = decide(runtime.view.key(saved.id)?.key.tags ?? saved.tags)
@@ -150,34 +151,45 @@ actor PartialRestoreJob {
     private func add(
         _ run: Key, secrets: [SharedSecret?], grants: [Grant], rules: [String], in context: RequestContext
     ) async throws(KMSError) {
-        let service = service
-        let runtime = runtime
-        let backup = scope.backup
-        while true {
-            let tenantKey = try await service.ensureTenant(run.tenant, at: runtime, in: context)
+        try await core.tenantKeys.withCurrentKey(of: run.tenant, at: runtime, in: context) {
+            tenantKey throws(KMSError) in
+            var part = run
+            for (place, secret) in secrets.enumerated() {
+                guard let secret else { continue }
+                part.versions[place].wrapped = try KeyWrapper(core.materials, at: runtime).wrap(
+                    secret, as: part.versions[place].number, of: part.id, tenant: part.tenant, under: tenantKey,
+                    isChecked: true)
+            }
             do throws(KMSError) {
-                var part = run
-                for (place, secret) in secrets.enumerated() {
-                    guard let secret else { continue }
-                    part.versions[place].wrapped = try KeyWrapper(service.materials, at: runtime).wrap(
-                        secret, as: part.versions[place].number, of: part.id, tenant: part.tenant, under: tenantKey,
-                        isChecked: true)
-                }
-                return try await service.add(part, grants: grants, of: backup, rules: rules, at: runtime, in: context)
+                try await write(part, grants: grants, rules: rules, in: context)
             } catch {
                 // The permission does not cover this, so the next run must ask for a new one.
                 if error.code == .generationConflict { try? await endPermission(in: context) }
-                guard error.code == .stale, runtime.view.tenant(run.tenant)?.current?.number != tenantKey
-                else { throw error }
+                throw error
             }
+        }
+    }
+
+    /// Writes one part of a key, with an audit record that names it.
+    private func write(
+        _ part: Key, grants: [Grant], rules: [String], in context: RequestContext
+    ) async throws(KMSError) {
+        try await core.serve(.restoreBackup, in: context) { call in
+            call.allow(at: runtime, by: rules)
+            call.record.describe(part.name)
+            call.record.keyID = part.id.bytes
+            let numbers = part.versions.map { "\($0.number)" }.joined(separator: ",")
+            call.record.effect = "versions \(numbers) added from backup \(scope.backup)"
+            let step = RestoreStep.add(part, grants: grants, backup: scope.backup)
+            try await core.proposer.propose(.backup(.restoration(step)), idempotencyKey: [], call: &call)
         }
     }
 
     private func endPermission(in context: RequestContext) async throws(KMSError) {
         let granted = runtime.view.placement?.partialRestore
         guard granted?.tenant == scope.tenant, granted?.key == scope.key else { return }
-        try await service.submit(
-            repeatable: .restoration(.finishPartial(backup: scope.backup)), at: runtime, in: context)
+        try await core.proposer.proposeRepeatable(
+            .backup(.restoration(.finishPartial(backup: scope.backup))), at: runtime, in: context)
     }
 
     private static func cut(_ versions: [KeyVersion]) -> [[KeyVersion]] {
@@ -199,25 +211,6 @@ actor PartialRestoreJob {
         return grants.prefix { grant in
             room -= grant.bytes.count + 8
             return room >= 0
-        }
-    }
-}
-
-extension KeyService {
-    /// Writes one part of a key, with an audit record that names it.
-    fileprivate func add(
-        _ part: Key, grants: [Grant], of backup: String, rules: [String], at runtime: PlacementRuntime,
-        in context: RequestContext
-    ) async throws(KMSError) {
-        try await audited(.restoreBackup, in: context) { record in
-            record.describe(part.name)
-            record.keyID = part.id.bytes
-            record.decision = .allow
-            record.rules = rules
-            let numbers = part.versions.map { "\($0.number)" }.joined(separator: ",")
-            record.effect = "versions \(numbers) added from backup \(backup)"
-            let step = RestoreStep.add(part, grants: grants, backup: backup)
-            _ = try await change(.backup(.restoration(step)), at: runtime, [], context, &record)
         }
     }
 }

@@ -4,6 +4,7 @@ import KeyCrypto
 import KeyModel
 import KeyReplication
 import Raft
+import ServiceCore
 
 /// One backup on its way into a placement, or into a scratch copy. Chunks come in the order of the manifest.
 actor RestoreJob {
@@ -15,7 +16,7 @@ actor RestoreJob {
     let options: RestoreOptions
     /// Nil in a rehearsal, and below the feature level that counts attempts.
     let attempt: UInt64?
-    private let service: KeyService
+    private let core: ServiceCore
     /// With the key of its one epoch.
     private var scratch: (group: ScratchGroup, key: SharedSecret)?
     private var federationBytes: [UInt8] = []
@@ -25,20 +26,20 @@ actor RestoreJob {
 
     init(
         _ source: RestoreSource, options: RestoreOptions, attempt: UInt64?, into placement: Placement,
-        at runtime: PlacementRuntime, of service: KeyService
+        at runtime: PlacementRuntime, of core: ServiceCore
     ) throws {
         self.source = source
         self.runtime = runtime
         self.options = options
         self.attempt = attempt
-        self.service = service
+        self.core = core
         guard options.mode != .real else { return }
         let holder = Holder(
-            replica: service.cluster.replica.rawValue, node: service.node, region: service.region.name,
-            jurisdictions: service.region.jurisdictions, sealingKey: [0])
-        let group = try ScratchGroup(placement, in: service.region, holder: holder)
+            replica: core.cluster.replica.rawValue, node: core.node, region: core.region.name,
+            jurisdictions: core.region.jurisdictions, sealingKey: [0])
+        let group = try ScratchGroup(placement, in: core.region, holder: holder)
         try group.apply(.backup(.beginRestore(backup: source.manifest.id)))
-        scratch = (group, SharedSecret(try service.materials.hierarchy.generateKey()))
+        scratch = (group, SharedSecret(try core.materials.hierarchy.generateKey()))
     }
 
     private var view: KeyView { scratch?.group.view ?? runtime.view }
@@ -101,7 +102,7 @@ actor RestoreJob {
                 if let scratch { return try scratch.group.apply(.backup(.restore(adapted))) }
                 let command: BackupCommand =
                     attempt.map { .restoration(.load(adapted, attempt: $0)) } ?? .restore(adapted)
-                return try await service.submit(repeatable: command, at: runtime, in: context)
+                return try await core.proposer.proposeRepeatable(.backup(command), at: runtime, in: context)
             } catch {
                 guard view.epochStatus.current != epoch else { throw error }
             }
@@ -116,17 +117,17 @@ actor RestoreJob {
             return .approvers(approvers)
         case .lifecycle(let settings, _) where settings.auditRetention != nil && options.mode != .drill:
             // An older program could not read the entry, and would halt.
-            let level = service.directory.state.cluster?.featureLevel ?? 0
+            let level = core.directory.state.cluster?.featureLevel ?? 0
             try FeatureLevel.require(FeatureLevel.guardedEvidence, inForce: level)
             return item
         case .tenant(var tenant):
-            let key = try scratch?.key ?? service.materials.epochKey(epoch, at: runtime)
+            let key = try scratch?.key ?? core.materials.epochKey(epoch, at: runtime)
             for place in tenant.keys.indices {
                 let old = tenant.keys[place]
                 let secret = try source.open(old, of: tenant.name)
                 let scope = WrapScope(old.number, of: tenant.name, under: epoch, at: runtime)
                 tenant.keys[place].wrapped = WrappedKeyMaterial(
-                    bytes: try service.materials.hierarchy.wrap(secret.bytes, under: key.bytes, scope: scope),
+                    bytes: try core.materials.hierarchy.wrap(secret.bytes, under: key.bytes, scope: scope),
                     wrapping: .epoch(epoch))
                 _ = try source.open(tenant.keys[place], of: tenant.name, by: key)
             }
@@ -142,17 +143,5 @@ actor RestoreJob {
             _ = try source.open(version.number, of: key, under: view.tenant(key.tenant), by: epochKey)
             versions += 1
         }
-    }
-}
-
-extension KeyService {
-    /// Proposes a command that may stand in the log twice, and so needs no idempotency record.
-    func submit(
-        repeatable command: BackupCommand, at runtime: PlacementRuntime, in context: RequestContext
-    ) async throws(KMSError) {
-        let header = CommandHeader(proposedAt: wallClock(), principal: context.principal)
-        let payload = KeyCommandCodec.encode(KeyCommand(.backup(command), header: header))
-        let applied = try await Self.submit(payload, to: runtime.group, of: cluster, deadline: context.deadline)
-        _ = try Self.written(applied, at: runtime)
     }
 }

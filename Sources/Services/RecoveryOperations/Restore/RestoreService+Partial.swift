@@ -2,6 +2,7 @@ import Audit
 import Backup
 package import KeyModel
 import KeyReplication
+package import ServiceCore
 
 /// Restores one tenant or one key into a running placement.
 extension RestoreService {
@@ -14,22 +15,22 @@ extension RestoreService {
         _ file: [UInt8], shares: [[UInt8]], tenant: String, key: String, changes: [String] = [], isRehearsal: Bool,
         in context: RequestContext
     ) async throws(KMSError) -> StartedRestore {
-        try await audited(.restoreBackup, in: context) { record in
+        try await serve(.restoreBackup, in: context) { call in
             let manifest = try BackupManifest(file: file)
-            let runtime = try await service.confirmed(manifest.placement, in: context, record: &record)
+            let runtime = try await core.enterPlacement(manifest.placement, call: &call)
             let tenant = try TenantName(tenant)
             let name = key.isEmpty ? nil : try KeyName(placement: runtime.name, tenant: tenant, key: key)
             let scope = PartialRestore(backup: manifest.id, tenant: tenant, key: name)
-            let present = try authorize(scope, at: runtime, in: context, record: &record)
+            let present = try authorize(scope, at: runtime, call: &call)
             let changes = try Self.changes(changes, limit: Self.maximumChangeBytes)
             let released = try shares.map(EpochShare.init(file:))
             let custodians = Set(released.map(\.label.custodian)).sorted().joined(separator: ", ")
             let kind = isRehearsal ? "rehearsal of a partial restore" : "partial restore"
-            record.effect = "\(kind) from backup \(manifest.id) begun, shares: [\(custodians)]"
-            if !changes.isEmpty { record.notes.append("with \(changes.count) later changes") }
+            call.record.effect = "\(kind) from backup \(manifest.id) begun, shares: [\(custodians)]"
+            if !changes.isEmpty { call.record.notes.append("with \(changes.count) later changes") }
             let source = try RestoreSource(
-                file, shares: released, for: present.placement, at: runtime, of: service, nodeKeys: keys)
-            var started = StartedRestore(session: try service.randomBytes(16))
+                file, shares: released, for: present.placement, at: runtime, of: core, nodeKeys: keys)
+            var started = StartedRestore(session: try core.randomBytes(16))
             if !isGranted(scope, in: present, to: context.principal) {
                 if isRehearsal {
                     started.missingApprovals = try runtime.view.missingApprovals(for: context.principal) {
@@ -37,11 +38,11 @@ extension RestoreService {
                     }
                 } else {
                     let begin = BackupCommand.restoration(.beginPartial(scope))
-                    _ = try await service.change(.backup(begin), at: runtime, [], context, &record)
+                    try await core.proposer.propose(.backup(begin), idempotencyKey: [], call: &call)
                 }
             }
             let job = PartialRestoreJob(
-                source, scope: scope, changes: changes, isRehearsal: isRehearsal, at: runtime, of: service)
+                source, scope: scope, changes: changes, isRehearsal: isRehearsal, at: runtime, of: core)
             partialSessions.open(job, as: started.session, for: context)
             return started
         }
@@ -51,12 +52,12 @@ extension RestoreService {
     package func takePartial(
         _ chunk: [UInt8], as number: Int, of session: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> [RestoredKey] {
-        try await audited(.restoreBackup, in: context) { record in
+        try await serve(.restoreBackup, in: context) { call in
             let job = try partialSessions.find(session, for: context)
-            record.continueSession(at: job.runtime)
-            record.tenant = job.scope.tenant.rawValue
-            record.effect = "chunk \(number) of backup \(job.scope.backup)"
-            record.bytesIn = UInt64(chunk.count)
+            call.allow(at: job.runtime, by: ["session"])
+            call.record.tenant = job.scope.tenant.rawValue
+            call.record.effect = "chunk \(number) of backup \(job.scope.backup)"
+            call.record.bytesIn = UInt64(chunk.count)
             return try await job.take(chunk, as: number, in: context)
         }
     }
@@ -65,22 +66,22 @@ extension RestoreService {
     private func isGranted(_ scope: PartialRestore, in record: PlacementRecord, to principal: String) -> Bool {
         guard let granted = record.partialRestore else { return false }
         let isSame = granted.backup == scope.backup && granted.tenant == scope.tenant && granted.key == scope.key
-        let isRecent = (service.wallClock() - granted.grantedAt).magnitude < PartialRestore.lifetime / 2
+        let isRecent = (core.wallClock() - granted.grantedAt).magnitude < PartialRestore.lifetime / 2
         return isSame && isRecent && granted.requester == principal
     }
 
     /// The right on the tenant or the key is enough. The job asks again for each key, whose tags are not known here.
     private func authorize(
-        _ scope: PartialRestore, at runtime: PlacementRuntime, in context: RequestContext, record: inout AuditRecord
+        _ scope: PartialRestore, at runtime: PlacementRuntime, call: inout Call
     ) throws(KMSError) -> PlacementRecord {
-        record.tenant = scope.tenant.rawValue
+        call.record.tenant = scope.tenant.rawValue
         var target = AccessTarget(placement: runtime.name, tenant: scope.tenant)
         if let name = scope.key {
-            record.describe(name)
-            target = AccessTarget(name, tags: runtime.view.key(named: name)?.key.tags ?? [])
+            call.record.describe(name)
+            target = runtime.view.target(name)
         }
-        try requireOperator(at: runtime, in: runtime.view.rules.stage, context, record: &record)
-        try service.authorize(.restoreBackup, target, at: runtime, in: context, record: &record)
+        try requireOperator(in: runtime.view.rules.stage, call: &call)
+        try core.authorize(target, call: &call)
         try FeatureLevel.require(FeatureLevel.safeRestores, inForce: runtime.view.featureLevel)
         guard let present = runtime.view.placement else { throw KMSError(Refusal(.groupNotInitialized)) }
         if let refusal = present.restoreRefusal { throw KMSError(.invalidKeyState, refusal.message) }

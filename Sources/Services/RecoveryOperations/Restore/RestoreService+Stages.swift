@@ -1,6 +1,7 @@
 import Audit
 package import KeyModel
 import KeyReplication
+package import ServiceCore
 
 /// What a caller does with a placement that a restore or a recovery has closed.
 package enum StageRequest: Sendable {
@@ -36,31 +37,33 @@ extension RestoreService {
         _ placement: String, by request: StageRequest, attempt: UInt64, idempotencyKey: [UInt8],
         in context: RequestContext
     ) async throws(KMSError) -> RestoreState {
-        try await audited(.restoreBackup, in: context) { record in
-            let runtime = try await service.confirmed(placement, in: context, record: &record)
-            try authorize(request, at: runtime, in: context, record: &record)
+        try await serve(.restoreBackup, in: context) { call in
+            let runtime = try await core.enterPlacement(placement, call: &call)
+            try authorize(request, at: runtime, call: &call)
             try FeatureLevel.require(FeatureLevel.safeRestores, inForce: runtime.view.featureLevel)
             var step: RestoreStep?
             switch request {
-            case .describe: record.effect = "state of the restore read"
+            case .describe: call.record.effect = "state of the restore read"
             case .abandon:
-                record.effect = "restore abandoned"
-                try await service.abandon(attempt, for: nil, at: runtime, idempotencyKey, in: context, record: &record)
+                call.record.effect = "restore abandoned"
+                try await core.proposer.abandonRestore(
+                    attempt, for: nil, at: runtime, idempotencyKey: idempotencyKey, call: &call)
             case .redo(let texts):
                 let changes = try Self.changes(texts, limit: RepeatedChange.longestList)
-                try await closeIfHeld(runtime, attempt: attempt, in: context, record: &record)
-                record.effect =
+                try await closeIfHeld(runtime, attempt: attempt, call: &call)
+                call.record.effect =
                     RepeatedChange.effectPrefix + changes.map(\.text).joined(separator: RepeatedChange.separator)
                 step = .redo(changes, attempt: attempt)
             case .finishRedo:
-                record.effect = "redo ended"
+                call.record.effect = "redo ended"
                 step = .finishRedo(attempt: attempt)
             case .open:
-                record.effect = "placement opened"
+                call.record.effect = "placement opened"
                 step = .open(attempt: attempt)
             }
             if let step {
-                _ = try await service.change(.backup(.restoration(step)), at: runtime, idempotencyKey, context, &record)
+                try await core.proposer.propose(
+                    .backup(.restoration(step)), idempotencyKey: idempotencyKey, call: &call)
             }
             guard let present = runtime.view.placement else { throw KMSError(Refusal(.groupNotInitialized)) }
             var state = RestoreState(record: present, keys: runtime.view.keyCount)
@@ -85,28 +88,27 @@ extension RestoreService {
     }
 
     private func closeIfHeld(
-        _ runtime: PlacementRuntime, attempt: UInt64, in context: RequestContext, record: inout AuditRecord
+        _ runtime: PlacementRuntime, attempt: UInt64, call: inout Call
     ) async throws(KMSError) {
         guard let held = runtime.view.placement?.restoration, held.stage == .held, held.attempt == attempt else {
             return
         }
-        record.effect = "placement closed for the redo"
+        call.record.effect = "placement closed for the redo"
         let step = RestoreStep.close(held.origin, Restoration.Opening(redoes: true, holds: true))
-        _ = try await service.change(.backup(.restoration(step)), at: runtime, [], context, &record)
+        try await core.proposer.propose(.backup(.restoration(step)), idempotencyKey: [], call: &call)
     }
 
     /// No policy of a backup keeps an operator from opening the placement, since it might never be changed otherwise.
     private func authorize(
-        _ request: StageRequest, at runtime: PlacementRuntime, in context: RequestContext, record: inout AuditRecord
+        _ request: StageRequest, at runtime: PlacementRuntime, call: inout Call
     ) throws(KMSError) {
         if case .abandon = request {
-            try authorize(.restoreBackup, at: runtime, in: context, record: &record)
-        } else if service.isOperator(context.principal) {
-            record.decision = .allow
-            record.rules = ["operator"]
+            try authorize(.restoreBackup, at: runtime, call: &call)
+        } else if core.access.isOperator(call.context.principal) {
+            call.allow(by: "operator")
         } else {
             let isRecovery = runtime.view.placement?.restoration?.origin.isRecovery == true
-            try authorize(isRecovery ? .recoverPlacement : .restoreBackup, at: runtime, in: context, record: &record)
+            try authorize(isRecovery ? .recoverPlacement : .restoreBackup, at: runtime, call: &call)
         }
     }
 }

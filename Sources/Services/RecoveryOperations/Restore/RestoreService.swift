@@ -1,8 +1,10 @@
 import Audit
 import Backup
+package import FederationOperations
 package import KeyCrypto
 package import KeyModel
 import KeyReplication
+package import ServiceCore
 
 /// How a backup is to be restored into a whole placement.
 package struct RestoreOptions: Sendable {
@@ -61,7 +63,7 @@ package struct RestoredProtections: Sendable {
 
 /// Restores backups, and rehearses that. Shares come together here, inside the jurisdiction, and nowhere else.
 package final class RestoreService: Sendable {
-    let service: KeyService
+    let core: ServiceCore
     let keys: NodeKeys
     let partialSessions = Sessions<PartialRestoreJob>()
     private let founder: GroupFounder
@@ -69,10 +71,10 @@ package final class RestoreService: Sendable {
     private let sessions = Sessions<RestoreJob>()
 
     package init(federation: FederationService, keys: NodeKeys) {
-        service = federation.service
+        core = federation.core
         self.federation = FederationRestore(federation: federation)
         self.keys = keys
-        founder = GroupFounder(service: service)
+        founder = GroupFounder(core: core)
     }
 
     /// Ends forgotten sessions until cancelled.
@@ -85,7 +87,7 @@ package final class RestoreService: Sendable {
 
     /// The public key that shares are released to, if this node is to hold the placement.
     package func releaseKey(for placement: String) throws(KMSError) -> [UInt8] {
-        _ = try service.runtime(of: try PlacementName(placement))
+        _ = try core.runtime(of: try PlacementName(placement))
         return keys.publicKey
     }
 
@@ -93,20 +95,20 @@ package final class RestoreService: Sendable {
     package func begin(
         _ file: [UInt8], shares: [[UInt8]], options: RestoreOptions, in context: RequestContext
     ) async throws(KMSError) -> StartedRestore {
-        try await audited(options.action, in: context) { record in
+        try await serve(options.action, in: context) { call in
             let manifest = try BackupManifest(file: file)
-            let runtime = try service.runtime(of: try PlacementName(manifest.placement))
-            let placement = try authorize(options.action, at: runtime, in: context, record: &record)
+            let runtime = try await core.enter(.placement(PlacementName(manifest.placement)), call: &call)
+            let placement = try authorize(options.action, at: runtime, call: &call)
             let released = try shares.map(EpochShare.init(file:))
             let custodians = Set(released.map(\.label.custodian)).sorted().joined(separator: ", ")
             let kind = options.mode == .real ? "restore" : "rehearsal"
-            record.effect = "\(kind) of backup \(manifest.id) begun, shares: [\(custodians)]"
+            call.record.effect = "\(kind) of backup \(manifest.id) begun, shares: [\(custodians)]"
             let source = try RestoreSource(
-                file, shares: released, for: placement, at: runtime, of: service, nodeKeys: keys)
+                file, shares: released, for: placement, at: runtime, of: core, nodeKeys: keys)
             var started = StartedRestore()
             var attempt: UInt64?
             if options.mode != .drill { try await checkFeatureLevel(for: source, options) }
-            let start = { try await RestoreStart(source.origin, options, at: runtime, of: self.service, in: context) }
+            let start = { try await RestoreStart(source.origin, options, at: runtime, of: self.core, in: context) }
             switch options.mode {
             case .drill: break
             case .rehearsal:
@@ -115,24 +117,24 @@ package final class RestoreService: Sendable {
             case .real:
                 let step = try await founder.prepare(runtime, for: manifest.position, in: context) {
                     let start = try await start()
-                    if start.step != .redo { attempt = try await start.carryOut(in: context, record: &record) }
+                    if start.step != .redo { attempt = try await start.carryOut(call: &call) }
                     return start.step
                 }
                 if step == .redo { return started }
             }
-            started.session = try service.randomBytes(16)
+            started.session = try core.randomBytes(16)
             let job = try RestoreJob(
-                source, options: options, attempt: attempt, into: placement, at: runtime, of: service)
+                source, options: options, attempt: attempt, into: placement, at: runtime, of: core)
             sessions.open(job, as: started.session, for: context)
             return started
         }
     }
 
     private func checkFeatureLevel(for source: RestoreSource, _ options: RestoreOptions) async throws(KMSError) {
-        let level = { self.service.directory.state.cluster?.featureLevel ?? 0 }
+        let level = { self.core.directory.state.cluster?.featureLevel ?? 0 }
         let needsStages = options.replaces || options.opening.firstStage != nil || source.manifest.format > 1
         guard needsStages, level() < FeatureLevel.safeRestores else { return }
-        try await service.confirmDirectoryForRecovery()
+        try await core.cluster.confirmDirectoryForRecovery()
         try FeatureLevel.require(FeatureLevel.safeRestores, inForce: level())
     }
 
@@ -140,20 +142,20 @@ package final class RestoreService: Sendable {
     package func take(
         _ chunk: [UInt8], as number: Int, of session: [UInt8], in context: RequestContext
     ) async throws(KMSError) {
-        try await continued(session, in: context) { job, record in
-            record.effect = "chunk \(number) of backup \(job.source.manifest.id)"
-            record.bytesIn = UInt64(chunk.count)
+        try await continued(session, in: context) { job, call in
+            call.record.effect = "chunk \(number) of backup \(job.source.manifest.id)"
+            call.record.bytesIn = UInt64(chunk.count)
             try await job.take(chunk, as: number, in: context)
         }
     }
 
     /// Lets the placement serve, or enter its next stage.
     package func finish(_ session: [UInt8], in context: RequestContext) async throws(KMSError) -> FinishedRestore {
-        try await continued(session, in: context) { job, record in
+        try await continued(session, in: context) { job, call in
             try await job.checkWhole()
             let manifest = job.source.manifest
             let isReal = job.options.mode == .real
-            record.effect = "backup \(manifest.id) \(isReal ? "restored" : "rehearsed"): \(manifest.keys) keys"
+            call.record.effect = "backup \(manifest.id) \(isReal ? "restored" : "rehearsed"): \(manifest.keys) keys"
             var finished = FinishedRestore(versions: await job.versions)
             if job.options.mode == .rehearsal { finished.protections = await job.protections }
             if let image = try await job.federationImage(), job.options.mode != .drill {
@@ -164,7 +166,7 @@ package final class RestoreService: Sendable {
             if isReal {
                 let command: BackupCommand =
                     job.attempt.map { .restoration(.finish(job.options.opening, attempt: $0)) } ?? .finishRestore
-                _ = try await service.change(.backup(command), at: job.runtime, session, context, &record)
+                try await core.proposer.propose(.backup(command), idempotencyKey: session, call: &call)
             }
             sessions.close(session)
             return finished
@@ -172,23 +174,23 @@ package final class RestoreService: Sendable {
     }
 
     private func continued<Value: Sendable>(
-        _ session: [UInt8], in context: RequestContext, _ body: (RestoreJob, inout AuditRecord) async throws -> Value
+        _ session: [UInt8], in context: RequestContext, _ body: (RestoreJob, inout Call) async throws -> Value
     ) async throws(KMSError) -> Value {
         let found = Result { () throws(KMSError) in try sessions.find(session, for: context) }
-        return try await audited((try? found.get())?.options.action ?? .restoreBackup, in: context) { record in
+        return try await serve((try? found.get())?.options.action ?? .restoreBackup, in: context) { call in
             let job = try found.get()
-            record.continueSession(at: job.runtime)
-            return try await body(job, &record)
+            call.allow(at: job.runtime, by: ["session"])
+            return try await body(job, &call)
         }
     }
 
-    /// As the service's `audited`, and what is wrong with a backup is the caller's error.
-    func audited<Value: Sendable>(
-        _ action: Action, in context: RequestContext, _ body: (inout AuditRecord) async throws -> Value
+    /// As `ServiceCore.serve`, and what is wrong with a backup is the caller's error.
+    func serve<Value: Sendable>(
+        _ action: Action, in context: RequestContext, _ body: (inout Call) async throws -> Value
     ) async throws(KMSError) -> Value {
-        try await service.audited(action, in: context) { record in
+        try await core.serve(action, in: context) { call in
             do {
-                return try await body(&record)
+                return try await body(&call)
             } catch let error as BackupError {
                 throw KMSError(.invalidRequest, error.description)
             } catch let error as CodecError {
@@ -200,41 +202,30 @@ package final class RestoreService: Sendable {
     /// A replica without rows has no rule of its own, and goes by the directory's.
     @discardableResult
     func authorize(
-        _ action: Action, at runtime: PlacementRuntime, in context: RequestContext, record: inout AuditRecord
+        _ action: Action, at runtime: PlacementRuntime, call: inout Call
     ) throws(KMSError) -> Placement {
-        record.placement = runtime.name.rawValue
-        guard let placement = runtime.view.placement?.placement ?? service.directory.state.placement(runtime.name),
-            context.jurisdiction.map(placement.allowedJurisdictions.contains) ?? true
-        else { throw KMSError.denied(action, on: AccessTarget(placement: runtime.name), to: context.principal) }
-        var checked = context
-        checked.jurisdiction = nil
+        let target = AccessTarget(placement: runtime.name)
+        let principal = call.context.principal
+        guard let placement = runtime.view.placement?.placement ?? core.directory.state.placement(runtime.name),
+            call.context.jurisdiction.map(placement.allowedJurisdictions.contains) ?? true
+        else { throw KMSError.denied(action, on: target, to: principal) }
         let rules = runtime.view.rules
-        if rules.stage == .held { try requireOperator(at: runtime, in: .held, context, record: &record) }
+        if rules.stage == .held { try requireOperator(in: .held, call: &call) }
         // Policies that are half restored cannot be changed, so they must not lock out who would go on.
         let areIncomplete = rules.stage == .loading || rules.stage == .discarding
-        try service.authorize(
-            action, AccessTarget(placement: runtime.name), by: areIncomplete ? CompiledPolicies([]) : rules.policies,
-            in: checked, record: &record)
+        let request = AccessRequest(principal: principal, action: action, target: target)
+        let decision = core.access.decide(request, by: areIncomplete ? CompiledPolicies([]) : rules.policies)
+        try core.apply(decision, to: request, call: &call)
         return placement
     }
 
-    /// As the service's `checkOpen`, with a refusal that clients do not retry: these calls have minutes of time.
-    func requireOperator(
-        at runtime: PlacementRuntime, in stage: Restoration.Stage?, _ context: RequestContext, record: inout AuditRecord
-    ) throws(KMSError) {
+    /// As `ServiceCore.requireOpen`, with a refusal that clients do not retry: these calls have minutes of time.
+    func requireOperator(in stage: Restoration.Stage?, call: inout Call) throws(KMSError) {
         do {
-            try service.checkOpen(runtime, in: stage, to: context, record: &record)
+            try core.requireOpen(in: stage, call: &call)
         } catch {
-            throw KMSError(.permissionDenied, "\(context.principal) is refused \(record.action): \(error.message)")
+            throw KMSError(
+                .permissionDenied, "\(call.context.principal) is refused \(call.action.rawValue): \(error.message)")
         }
-    }
-}
-
-extension AuditRecord {
-    /// Notes that the call was allowed when its session began.
-    mutating func continueSession(at runtime: PlacementRuntime) {
-        placement = runtime.name.rawValue
-        decision = .allow
-        rules = ["session"]
     }
 }

@@ -3,6 +3,7 @@ import Bytes
 import KeyCrypto
 import KeyModel
 import KeyReplication
+import ServiceCore
 
 /// A backup whose epoch keys are at hand, and whose manifest they have authenticated.
 struct RestoreSource: Sendable {
@@ -15,10 +16,10 @@ struct RestoreSource: Sendable {
     /// Opens a backup by released shares, or without any by the epoch keys that this node still has.
     init(
         _ file: [UInt8], shares: [EpochShare], for placement: Placement, at runtime: PlacementRuntime,
-        of service: KeyService, nodeKeys: NodeKeys
+        of core: ServiceCore, nodeKeys: NodeKeys
     ) throws {
         let claimed = try BackupManifest(file: file)
-        guard claimed.cluster == Hexadecimal.encode(service.clusterID) else {
+        guard claimed.cluster == Hexadecimal.encode(core.clusterID) else {
             throw BackupError("the backup is of another federation: its keys are bound to cluster \(claimed.cluster)")
         }
         guard placement.allowedJurisdictions.allSatisfy(claimed.jurisdictions.contains) else {
@@ -29,21 +30,21 @@ struct RestoreSource: Sendable {
         }
         let keys = try claimed.epochs.map { epoch in
             // Who brings shares wants them tried.
-            try (shares.isEmpty ? Self.ownKey(of: epoch, in: claimed, at: service) : nil)
+            try (shares.isEmpty ? Self.ownKey(of: epoch, in: claimed, at: core) : nil)
                 ?? EpochShare.combine(shares, to: epoch, of: claimed, at: nodeKeys)
         }
         guard let last = keys.last else { throw BackupError("the manifest names no epoch") }
         cipher = BackupCipher(epochKey: last)
         manifest = try BackupManifest(file: file, authenticatedBy: cipher)
         epochKeys = Dictionary(zip(claimed.epochs.map { EpochNumber($0.number) }, keys)) { first, _ in first }
-        hierarchy = service.materials.hierarchy
+        hierarchy = core.materials.hierarchy
         self.runtime = runtime
     }
 
     private static func ownKey(
-        of epoch: BackupManifest.Epoch, in manifest: BackupManifest, at service: KeyService
+        of epoch: BackupManifest.Epoch, in manifest: BackupManifest, at core: ServiceCore
     ) -> SharedSecret? {
-        let store = service.materials.epochs
+        let store = core.materials.epochs
         let isStored = store.list().contains {
             $0.id.placement == manifest.placement && $0.id.epoch == epoch.number
                 && Hexadecimal.encode($0.checkValue) == epoch.checkValue

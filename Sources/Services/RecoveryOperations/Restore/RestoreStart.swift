@@ -1,6 +1,7 @@
 import Audit
 import KeyModel
 import KeyReplication
+import ServiceCore
 
 /// How a restore begins, given what the placement has. A rehearsal and the real run decide that alike.
 struct RestoreStart: Sendable {
@@ -22,19 +23,19 @@ struct RestoreStart: Sendable {
     private let origin: Restoration.Origin
     private let options: RestoreOptions
     private let runtime: PlacementRuntime
-    private let service: KeyService
+    private let core: ServiceCore
     /// Nil in a replica without rows.
     private let present: PlacementRecord?
 
     /// Throws where the backup cannot be restored now, and says what to do.
     init(
-        _ origin: Restoration.Origin, _ options: RestoreOptions, at runtime: PlacementRuntime, of service: KeyService,
+        _ origin: Restoration.Origin, _ options: RestoreOptions, at runtime: PlacementRuntime, of core: ServiceCore,
         in context: RequestContext
     ) async throws(KMSError) {
         self.origin = origin
         self.options = options
         self.runtime = runtime
-        self.service = service
+        self.core = core
         let record = try await Self.recordAtRest(of: runtime, in: context)
         present = record
         guard let record else {
@@ -135,25 +136,25 @@ struct RestoreStart: Sendable {
     }
 
     /// Closes the placement for the rows of the backup. Returns the attempt, at the feature level that counts them.
-    func carryOut(in context: RequestContext, record: inout AuditRecord) async throws(KMSError) -> UInt64? {
+    func carryOut(call: inout Call) async throws(KMSError) -> UInt64? {
         guard runtime.view.featureLevel >= FeatureLevel.safeRestores else {
             guard !options.replaces, options.opening.firstStage == nil else {
                 throw KMSError(Refusal(.upgradeNotFinished))
             }
-            _ = try await service.change(
-                .backup(.beginRestore(backup: origin.backup)), at: runtime, [], context, &record)
+            try await core.proposer.propose(
+                .backup(.beginRestore(backup: origin.backup)), idempotencyKey: [], call: &call)
             return nil
         }
         var seen = present?.restoration?.attempt ?? 0
         if step == .replace {
-            let effect = exchange(&record.effect, with: "rows given up for backup \(origin.backup)")
+            let effect = exchange(&call.record.effect, with: "rows given up for backup \(origin.backup)")
             let replacement = Restoration.Replacement(backup: origin.backup, position: origin.position)
-            try await service.abandon(seen, for: replacement, at: runtime, [], in: context, record: &record)
-            record.effect = effect
+            try await core.proposer.abandonRestore(seen, for: replacement, at: runtime, idempotencyKey: [], call: &call)
+            call.record.effect = effect
             seen = 0
         }
         let begin = RestoreStep.begin(origin, generation: options.generation, after: seen, options.opening)
-        _ = try await service.change(.backup(.restoration(begin)), at: runtime, [], context, &record)
+        try await core.proposer.propose(.backup(.restoration(begin)), idempotencyKey: [], call: &call)
         // The entry may stand in the log twice, so its index does not tell the attempt. Whoever took over since has
         // named this one, and the two then write the same rows.
         guard let restoration = runtime.view.placement?.restoration, restoration.origin == origin,
@@ -163,16 +164,16 @@ struct RestoreStart: Sendable {
     }
 }
 
-extension KeyService {
+extension Proposer {
     /// Gives the rows of a restore or a recovery up, and returns when the last one is gone.
-    func abandon(
+    func abandonRestore(
         _ attempt: UInt64, for replacement: Restoration.Replacement?, at runtime: PlacementRuntime,
-        _ idempotencyKey: [UInt8], in context: RequestContext, record: inout AuditRecord
+        idempotencyKey: [UInt8], call: inout Call
     ) async throws(KMSError) {
         let step = RestoreStep.abandon(attempt: attempt, replacement: replacement)
-        _ = try await change(.backup(.restoration(step)), at: runtime, idempotencyKey, context, &record)
+        try await propose(.backup(.restoration(step)), idempotencyKey: idempotencyKey, call: &call)
         while runtime.view.rules.stage == .discarding {
-            try await submit(repeatable: .restoration(.discard), at: runtime, in: context)
+            try await proposeRepeatable(.backup(.restoration(.discard)), at: runtime, in: call.context)
         }
     }
 }

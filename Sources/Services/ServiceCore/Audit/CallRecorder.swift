@@ -1,27 +1,77 @@
-import Audit
-import KeyModel
+package import Audit
+package import KeyModel
 import Synchronization
 
+/// Writes the records of calls to the audit log. While the log fails, every write throws `auditUnavailable`.
+///
 /// A plugin describes its key every two seconds. One record stands for many such calls, so that they do not fill the
 /// disk.
-extension KeyService {
-    /// Time between two records of the same call, in nanoseconds.
-    static let repeatWindow: UInt64 = 120_000_000_000
+package final class CallRecorder: Sendable {
+    /// The time between two records of the same call, in nanoseconds.
+    private static let repeatWindow: UInt64 = 120_000_000_000
 
-    /// Whether a call may be summed up with others: it only describes a key, and its caller gave it no request id by
-    /// which to search for its record.
-    func isSummedUp(_ action: Action, in context: RequestContext) -> Bool {
-        action == .describeKey && context.requestID.first == RequestContext.ownMark
+    private let audit: AuditLog
+    private let failures: FailureLog
+    private let repeats = Mutex(RepeatedCalls(window: CallRecorder.repeatWindow))
+
+    init(audit: AuditLog, failures: FailureLog) {
+        self.audit = audit
+        self.failures = failures
     }
 
-    /// Makes the record durable, unless it is one of a series that a later record stands for.
-    func writeSummedUp(_ record: AuditRecord) async throws(AuditError) {
-        // While the log takes nothing this call is refused like all others. No sum can stand for an effect, such as the
-        // digest of a signed receipt.
-        guard !audit.statistics.isFailing, record.effect.isEmpty else {
-            _ = try await audit.append([record])
-            return
+    /// What a commit takes whatever its size, in nanoseconds.
+    package var syncTime: Int64 { audit.syncNanoseconds }
+
+    /// Throws while no record can be written, so that work which would leave one does not begin.
+    package func requireWorking() throws(KMSError) {
+        if audit.statistics.isFailing { throw KMSError(.auditUnavailable, "the audit log cannot be written") }
+    }
+
+    /// Returns when the records are durable, or a later record will stand for them.
+    package func write(_ records: [AuditRecord]) async throws(KMSError) {
+        do throws(AuditError) {
+            if records.count == 1, maySumUp(records[0]) {
+                try await writeSummedUp(records[0])
+            } else {
+                _ = try await audit.append(records)
+            }
+        } catch {
+            throw Self.unavailable(error)
         }
+    }
+
+    /// Makes records durable without a task. The completion comes once, from any thread, with an error if none of
+    /// their calls may be answered.
+    package func write(_ records: [AuditRecord], completion: @escaping @Sendable (KMSError?) -> Void) {
+        let action = records.first?.action ?? ""
+        let requestID = records.first?.requestID ?? ""
+        audit.append(batch: records) { [failures] result in
+            switch result {
+            case .success: completion(nil)
+            case .failure(let cause):
+                let error = Self.unavailable(cause)
+                failures.report(error, during: action, requestID: requestID)
+                completion(error)
+            }
+        }
+    }
+
+    private static func unavailable(_ error: AuditError) -> KMSError {
+        KMSError(.auditUnavailable, "the audit log cannot be written; nothing is answered without it", cause: error)
+    }
+
+    // MARK: Repeated calls
+
+    private func maySumUp(_ record: AuditRecord) -> Bool {
+        // A caller who gives a request id may search for its record.
+        let isAnonymousRead =
+            record.action == Action.describeKey.rawValue && record.requestID.first == RequestContext.ownMark
+        // No sum can stand for an effect, such as the digest of a signed receipt. While the log fails, this call must
+        // be refused like all others.
+        return isAnonymousRead && record.effect.isEmpty && !audit.statistics.isFailing
+    }
+
+    private func writeSummedUp(_ record: AuditRecord) async throws(AuditError) {
         let now = monotonicNow()
         guard let entry = repeats.withLock({ $0.take(record, now: now) }) else { return }
         do throws(AuditError) {

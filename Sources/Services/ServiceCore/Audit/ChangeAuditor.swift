@@ -11,9 +11,9 @@ import Telemetry
 /// entry, so no caller waits for these rows; the log keeps each entry until its row is on disk.
 package final class ChangeAuditor: Sendable {
     /// Rows wait for others, since each commit is a sync: longer while changes keep coming, longest for a slow log.
-    private static let linger = (
-        quiet: Duration.milliseconds(25), busy: Duration.milliseconds(100), degraded: Duration.milliseconds(250)
-    )
+    private static let quietLinger = Duration.milliseconds(25)
+    private static let busyLinger = Duration.milliseconds(100)
+    private static let degradedLinger = Duration.milliseconds(250)
     /// After a pass with so many rows, changes count as coming on.
     private static let busyRows = 4
     /// A commit takes no further changes beyond this many: replies to calls wait behind it.
@@ -54,28 +54,28 @@ package final class ChangeAuditor: Sendable {
         var busyUntil = noted.time
         var timer: Task<Void, Never>?
         for await _ in signals.stream where !working.isEmpty {
-            var isInHaste = false
+            var hasMore = false
             repeat {
-                let pause =
-                    audit.isDegraded ? Self.linger.degraded : .now < busyUntil ? Self.linger.busy : Self.linger.quiet
-                if !isInHaste { try? await Task.sleep(for: pause) }
+                let linger = .now < busyUntil ? Self.busyLinger : Self.quietLinger
+                let pause = audit.isDegraded ? Self.degradedLinger : linger
+                if !hasMore { try? await Task.sleep(for: pause) }
                 guard !Task.isCancelled else { break }
                 let pass = await pass(on: cluster, skipping: written)
-                if pass.rows >= Self.busyRows { busyUntil = .now + Self.linger.busy }
-                isInHaste = pass.isInHaste
+                if pass.rows >= Self.busyRows { busyUntil = .now + Self.busyLinger }
+                hasMore = pass.hasMore
                 let sequence = audit.statistics.sequence
                 if .now - noted.time >= Self.cursorInterval || sequence - noted.sequence > Self.searchedRows / 2 {
                     noted = (.now, sequence)
                     await note(on: cluster)
                     timer.take()?.cancel()
                 }
-            } while isInHaste || working.contains(where: \.isBehind)
+            } while hasMore || working.contains(where: \.isBehind)
             if timer == nil, !working.isEmpty { timer = signal(at: noted.time + Self.cursorInterval) }
         }
         timer?.cancel()
         // Bounded, since the shard still applies entries. The next start takes what is left from the log.
         for _ in 0..<16 {
-            guard await pass(on: cluster, skipping: written).isInHaste else { break }
+            guard await pass(on: cluster, skipping: written).hasMore else { break }
         }
         await note(on: cluster)
     }
@@ -101,18 +101,21 @@ package final class ChangeAuditor: Sendable {
         return found ?? []
     }
 
-    /// Writes what waits in all replicas, in one commit unless it is much. It is in haste where it got on, and had to
+    /// Writes what waits in all replicas, in one commit unless it is much. `hasMore` says that it succeeded, and had to
     /// leave changes for the next pass.
     private func pass(
         on cluster: ClusterNode, skipping written: Set<AuditedChange>
-    ) async -> (rows: Int, isInHaste: Bool) {
-        var (commit, rows, isInHaste, hasFailed) = (Commit(), 0, false, false)
+    ) async -> (rows: Int, hasMore: Bool) {
+        var commit = Commit()
+        var rows = 0
+        var hasMore = false
+        var hasFailed = false
         for cursor in working {
             if cursor.isBehind {
                 await cluster.inspect(cursor.group) { cursor.catchUp(in: $0, limit: Self.commitRows) }
             }
             guard let taken = cursor.take(limit: Self.commitRows) else { continue }
-            isInHaste = isInHaste || !taken.isAll
+            hasMore = hasMore || !taken.isAll
             for batch in taken.batches { add(batch, of: cursor, to: &commit.rows, skipping: written) }
             commit.ends.append((cursor, taken.end))
             guard commit.rows.count >= Self.commitRows else { continue }
@@ -120,7 +123,7 @@ package final class ChangeAuditor: Sendable {
             if await !write(exchange(&commit, with: Commit())) { hasFailed = true }
         }
         if await !write(commit) { hasFailed = true }
-        return (rows + commit.rows.count, isInHaste && !hasFailed)
+        return (rows + commit.rows.count, hasMore && !hasFailed)
     }
 
     private func write(_ commit: Commit) async -> Bool {
@@ -186,7 +189,8 @@ package final class ChangeAuditor: Sendable {
         var record = AuditRecord(
             time: Timestamp.now().nanoseconds, action: action, decision: .allow, outcome: .done,
             node: configuration.node, region: configuration.region)
-        (record.placement, record.effect) = (placement, effect)
+        record.placement = placement
+        record.effect = effect
         return record
     }
 }

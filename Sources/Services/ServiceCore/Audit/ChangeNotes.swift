@@ -1,6 +1,6 @@
 import Audit
 import Bytes
-import KeyModel
+package import KeyModel
 import KeyReplication
 import Telemetry
 
@@ -78,7 +78,7 @@ extension ChangeFacts {
 extension AuditRecord {
     /// Adds the digest of a policy's text to the effect, and the text to the details. `text` may be empty where the
     /// policy has it as its document.
-    mutating func attachText(of policy: Policy, text: String = "") {
+    package mutating func attachText(of policy: Policy, text: String = "") {
         let text = text.isEmpty ? policy.document : text
         guard !text.isEmpty else {
             details = KeyCommand.Body.putPolicy(policy).auditDetails
@@ -97,10 +97,10 @@ extension AuditDetail {
 }
 
 /// How notes write values.
-enum NoteText {
+package enum NoteText {
     /// SHA-256 in hexadecimal digits.
-    static func digest(of bytes: [UInt8]) -> String {
-        (try? KeyService.digest(bytes)).map { Hexadecimal.encode($0) } ?? "unavailable"
+    package static func digest(of bytes: [UInt8]) -> String {
+        (try? sha256(of: bytes)).map { Hexadecimal.encode($0) } ?? "unavailable"
     }
 
     static func fingerprint(of publicKey: [UInt8], heldBy principal: String) -> String {
@@ -108,7 +108,9 @@ enum NoteText {
     }
 
     static func tags(_ tags: [KeyTag]) -> String { "tags " + list(tags.map { pair($0.key, $0.value) }) }
-    static func list(_ items: [String]) -> String { "[\(items.joined(separator: ", "))]" }
+
+    /// The items in brackets.
+    package static func list(_ items: [String]) -> String { "[\(items.joined(separator: ", "))]" }
     static func pair(_ key: String, _ value: String) -> String { "\(quoted(key))=\(quoted(value))" }
 
     /// RFC 3339 with milliseconds. A date that the state machine will refuse stays a number.

@@ -66,7 +66,9 @@ package struct RepeatedCalls: Sendable {
         defer { series[identity] = known }
         if let writtenAt = known.writtenAt, now &- writtenAt < window { return nil }
         let entry = Self.entry(known)
-        (known.writtenAt, known.since, known.count) = (now, record.time, 0)
+        known.writtenAt = now
+        known.since = record.time
+        known.count = 0
         return entry
     }
 

@@ -26,7 +26,9 @@ package struct TokenBuckets<Subject: Hashable & Sendable>: Sendable {
     /// Nanoseconds until the subject has a token; zero if it has one now.
     package mutating func wait(for subject: Subject, under limit: RateLimit, now: UInt64) -> UInt64 {
         guard let index = buckets.index(forKey: subject) else { return 0 }
-        let (old, rate, size) = (buckets.values[index], UInt64(max(1, limit.rate)), UInt64(limit.burst) * Self.token)
+        let old = buckets.values[index]
+        let rate = UInt64(max(1, limit.rate))
+        let size = UInt64(limit.burst) * Self.token
         let missing = min(old.missing(at: now), size)
         // Threads read the clock before they take the lock, so `now` may be behind.
         buckets.values[index] = Bucket(missing: missing, time: max(old.time, now), rate: rate)

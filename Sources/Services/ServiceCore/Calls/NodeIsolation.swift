@@ -44,7 +44,8 @@ package final class NodeIsolation: Sendable {
 
     /// Whole seconds until the node is in service again, rounded up.
     package var remainingSeconds: UInt32 {
-        let (until, now) = (refusedUntil.load(ordering: .relaxed), clock())
+        let until = refusedUntil.load(ordering: .relaxed)
+        let now = clock()
         return until > now ? UInt32(clamping: (until - now + 999_999_999) / 1_000_000_000) : 0
     }
 

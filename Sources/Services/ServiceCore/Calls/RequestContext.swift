@@ -6,9 +6,10 @@ package import KeyModel
 package struct RequestContext: Sendable {
     /// The caller's name for the call, or one that begins with `ownMark`.
     package var requestID: String
-    /// SPIFFE id of the caller, from its certificate.
+    /// The SPIFFE id of the caller.
     package var principal: String
-    /// The jurisdiction that the authority of that certificate is confined to, if any.
+    package var authentication: Authentication
+    /// The jurisdiction that the authority of the caller's certificate is confined to, if any.
     package var jurisdiction: String?
     package var source: String
     package var door: String
@@ -28,11 +29,13 @@ package struct RequestContext: Sendable {
     package static func ownID(_ name: String) -> String { "\(ownMark)\(name)" }
 
     package init(
-        requestID: String, principal: String, source: String, door: String, receivedAt: UInt64,
-        deadline: ContinuousClock.Instant, token: ConsistencyToken? = nil, jurisdiction: String? = nil
+        requestID: String, principal: String, authentication: Authentication = .clientCertificate, source: String,
+        door: String, receivedAt: UInt64, deadline: ContinuousClock.Instant, token: ConsistencyToken? = nil,
+        jurisdiction: String? = nil
     ) {
         self.requestID = requestID
         self.principal = principal
+        self.authentication = authentication
         self.jurisdiction = jurisdiction
         self.source = source
         self.door = door
@@ -42,7 +45,14 @@ package struct RequestContext: Sendable {
     }
 
     /// What is left of the caller's time, at least a millisecond.
-    var remaining: Duration { max(.milliseconds(1), deadline - .now) }
+    package var remaining: Duration { max(.milliseconds(1), deadline - .now) }
+}
+
+/// How a caller has proved who it is. The raw value stands in audit records.
+package enum Authentication: String, Sendable {
+    case clientCertificate = "mtls"
+    /// The node acts without a caller.
+    case ownStep = ""
 }
 
 /// Whether what a node does not find may exist all the same: a moment ago another holder may have made it.
@@ -88,5 +98,5 @@ package struct Written<Value: Sendable>: Sendable {
     }
 }
 
-/// Monotonic nanoseconds, for `RequestContext.receivedAt`.
+/// Nanoseconds of the monotonic clock by which all services and protocols measure time.
 package func monotonicNow() -> UInt64 { monotonicNanoseconds() }

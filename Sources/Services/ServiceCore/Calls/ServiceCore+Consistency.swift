@@ -1,32 +1,72 @@
-import Audit
 import Cluster
 package import KeyModel
 import KeyReplication
-import Raft
+package import Raft
 
-/// Another holder may have made a moment ago what this node does not find. So a quorum is asked before a caller is told
-/// that something does not exist; that is rare, and not urgent.
-extension KeyService {
-    /// Longest time that a "there is none" waits for a quorum.
-    private static let confirmationLimit = Duration.seconds(1)
+/// How recent the rows must be from which a call is answered. Each level includes the caller's consistency token.
+///
+/// Another holder may just have made a key that this node does not find. So no caller is told that a key does not exist
+/// before a quorum was asked.
+package enum Consistency: Sendable {
+    /// The rows of this replica. A missing key is looked for again if a quorum answers in time.
+    case local
+    /// As `local`, but only a quorum can say that a key is missing. A node that is cut off must not refuse a change
+    /// for what it has not heard of.
+    case localForChange
+    /// As `localForChange`, after a quorum read if a quorum answers in time.
+    case quorumIfAvailable
+    /// Everything that was acknowledged anywhere before the call.
+    case quorum
+    /// The rows of this replica, for the use of a key. The service calls `requireFresh`, and a missing key makes
+    /// the whole call run again.
+    case withinMaximumStaleness
+}
 
-    /// Brings these placements up to what was acknowledged anywhere when this was called, if a quorum answers within a
-    /// second and half of the caller's time. The context to ask again with says whether one did.
-    package func confirm(_ names: [PlacementName], in context: RequestContext) async -> RequestContext {
-        var context = context
-        context.confirmation = .confirmed
-        for name in names {
-            guard let runtime = placements[name] else { continue }
-            let limit = min(Self.confirmationLimit, context.remaining / 2)
-            if (try? await cluster.barrier(runtime.group, timeout: limit)) == nil {
-                context.confirmation = .unconfirmed
-            }
+/// The second check of a call, and the waits that it consists of.
+extension ServiceCore {
+    /// The longest wait for a quorum that a call can do without.
+    private static let optionalQuorumTimeout = Duration.seconds(1)
+
+    func catchUp(
+        with runtime: PlacementRuntime, for subject: CallSubject, reading consistency: Consistency, call: inout Call
+    ) async throws(KMSError) {
+        let context = call.context
+        try await waitForToken(of: context)
+        switch consistency {
+        case .withinMaximumStaleness: return
+        case .local, .localForChange: break
+        case .quorumIfAvailable: await tryQuorumRead(of: [runtime.name], in: context)
+        case .quorum:
+            // A caller whose certificate does not count here must not cause work at other nodes.
+            try requireJurisdiction(in: runtime.name, call: &call)
+            try await quorumRead(of: runtime, in: context)
         }
-        return context
+        guard case .key(.name(let name)) = subject, runtime.view.key(named: name) == nil else { return }
+        let isConfirmed = await tryQuorumRead(of: [runtime.name], in: context).confirmation == .confirmed
+        let needsCertainty = consistency == .localForChange || consistency == .quorumIfAvailable
+        if needsCertainty, !isConfirmed, runtime.view.key(named: name) == nil {
+            throw KMSError(.noLeader, "no quorum confirms now that placement \(runtime.name) has no such key")
+        }
     }
 
-    /// Waits until a quorum has confirmed what is applied here. Throws `noLeader` if none does in the caller's time.
-    func confirm(_ runtime: PlacementRuntime, in context: RequestContext) async throws(KMSError) {
+    /// Whether this node has applied what the caller has seen.
+    package func hasApplied(_ token: ConsistencyToken?) -> Bool {
+        guard let token, let status = cluster.publishedStatus(of: GroupID(token.group)) else { return true }
+        return status.applied.rawValue >= token.index
+    }
+
+    /// Waits until `hasApplied`, at most until the call's deadline.
+    package func waitForToken(of context: RequestContext) async throws(KMSError) {
+        guard let token = context.token, cluster.publishedStatus(of: GroupID(token.group)) != nil else { return }
+        do {
+            try await cluster.waitApplied(LogIndex(token.index), of: GroupID(token.group), timeout: context.remaining)
+        } catch {
+            throw KMSError(.stale, "this node has not caught up with what the caller has seen", cause: error)
+        }
+    }
+
+    /// Waits until this replica has all that was acknowledged. Throws `noLeader` if no quorum answers in time.
+    package func quorumRead(of runtime: PlacementRuntime, in context: RequestContext) async throws(KMSError) {
         do {
             _ = try await cluster.barrier(runtime.group, timeout: context.remaining)
         } catch {
@@ -34,51 +74,51 @@ extension KeyService {
         }
     }
 
-    /// The placement, as a quorum confirms it.
-    func confirmed(
-        _ placement: String, in context: RequestContext, record: inout AuditRecord
-    ) async throws(KMSError) -> PlacementRuntime {
-        let name = try PlacementName(placement)
-        record.placement = name.rawValue
-        let runtime = try runtime(of: name)
-        try checkJurisdiction(of: context, in: name, record: &record)
-        try await confirm(runtime, in: context)
-        return runtime
-    }
-
-    /// As `confirmed`, if the caller may do this to the whole placement.
-    func administered(
-        _ placement: String, _ action: Action, in context: RequestContext, record: inout AuditRecord
-    ) async throws(KMSError) -> PlacementRuntime {
-        let runtime = try await confirmed(placement, in: context, record: &record)
-        try authorize(action, AccessTarget(placement: runtime.name), at: runtime, in: context, record: &record)
-        return runtime
-    }
-
-    /// The key by its name; nil after a quorum was asked, too, where one answers.
-    func find(_ name: KeyName, at runtime: PlacementRuntime, in context: RequestContext) async -> Key? {
-        await look(for: name, at: runtime, in: context).key
-    }
-
-    /// The key that is to be changed; nil when a quorum says that there is none. Throws `noLeader` where none says so:
-    /// a node that is cut off must not refuse a change for what it has not heard of.
-    func findForChange(
-        _ name: KeyName, at runtime: PlacementRuntime, in context: RequestContext
-    ) async throws(KMSError) -> Key? {
-        let (key, isKnown) = await look(for: name, at: runtime, in: context)
-        guard isKnown else {
-            throw KMSError(.noLeader, "no quorum confirms now that placement \(runtime.name) has no such key")
+    /// As `quorumRead`, but gives up after a second or half of the caller's time. Returns the context for a retry,
+    /// which says whether a quorum answered.
+    @discardableResult
+    package func tryQuorumRead(of names: [PlacementName], in context: RequestContext) async -> RequestContext {
+        var context = context
+        context.confirmation = .confirmed
+        for name in names {
+            guard let runtime = placements[name] else { continue }
+            if await !tryQuorumRead(of: runtime.group, in: context) { context.confirmation = .unconfirmed }
         }
-        return key
+        return context
     }
 
-    /// The key, and whether what is said of it is known: it is here, or a quorum was asked.
-    private func look(
-        for name: KeyName, at runtime: PlacementRuntime, in context: RequestContext
-    ) async -> (key: Key?, isKnown: Bool) {
-        if let entry = runtime.view.key(named: name) { return (entry.key, true) }
-        let asked = await confirm([name.placement], in: context)
-        let key = runtime.view.key(named: name)?.key
-        return (key, key != nil || asked.confirmation == .confirmed)
+    /// As above for any group. Returns whether a quorum answered.
+    @discardableResult
+    package func tryQuorumRead(of group: GroupID, in context: RequestContext) async -> Bool {
+        let timeout = min(Self.optionalQuorumTimeout, context.remaining / 2)
+        return (try? await cluster.barrier(group, timeout: timeout)) != nil
+    }
+
+    /// Refuses the use of keys whose rows were confirmed too long ago, or whose plaintext this region may not see.
+    /// Returns the age of the rows. Times are monotonic nanoseconds.
+    package func requireFresh(_ runtime: PlacementRuntime, now: UInt64) throws(KMSError) -> UInt64 {
+        guard let record = runtime.view.placement else {
+            throw KMSError(.noLeader, "placement \(runtime.name) is being set up")
+        }
+        if let refusal = record.restoreRefusal { throw KMSError(refusal) }
+        guard let age = runtime.age(now: now), age <= UInt64(record.placement.maxStaleness) * 1_000_000 else {
+            throw KMSError(
+                .stale, "the state of placement \(runtime.name) was not confirmed within its maximum staleness")
+        }
+        guard record.placement.permitsPlaintext(region: region) || !locks.enforces(.admission) else {
+            throw KMSError(
+                .sovereigntyViolation, "plaintext of placement \(runtime.name) is not served in region \(region.name)",
+                cause: AllowedEndpoints(endpoints: endpoints(of: runtime.name)))
+        }
+        return age
+    }
+
+    /// Throws unless the placement has this feature level. A holder may lag behind an upgrade that the caller has
+    /// seen, so a quorum is asked first.
+    package func requireFeatureLevel(
+        _ level: UInt32, at runtime: PlacementRuntime, in context: RequestContext
+    ) async throws(KMSError) {
+        if runtime.view.featureLevel < level { try await quorumRead(of: runtime, in: context) }
+        try FeatureLevel.require(level, inForce: runtime.view.featureLevel)
     }
 }

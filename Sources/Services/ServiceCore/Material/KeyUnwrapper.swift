@@ -49,8 +49,9 @@ package final class KeyUnwrapper: Sendable {
         return secret
     }
 
-    /// Past the cache of versions.
-    func open(_ version: KeyVersion, of key: Key, at runtime: PlacementRuntime) throws(KMSError) -> SharedSecret {
+    /// Unwraps a version without the cache of versions.
+    package func open(_ version: KeyVersion, of key: Key, at runtime: PlacementRuntime) throws(KMSError) -> SharedSecret
+    {
         guard let wrapped = version.wrapped, let number = version.tenantKey else {
             throw KMSError(.invalidKeyState, "version \(version.number) of the key has no material any more")
         }
@@ -75,7 +76,7 @@ package final class KeyUnwrapper: Sendable {
     @discardableResult
     package func wipeIdle(now: UInt64) -> Int { versions.sweep(now: now) }
 
-    /// Does so until cancelled.
+    /// Wipes idle versions once a minute, until cancelled.
     package func wipeIdleKeys() async {
         await repeatUntilCancelled(every: .seconds(60)) { wipeIdle(now: monotonicNow()) }
     }
@@ -109,20 +110,21 @@ package final class KeyUnwrapper: Sendable {
     }
 
     /// Throws unless this node can open every tenant key: what it vouches for before an old epoch key goes.
-    func checkTenantKeys(at runtime: PlacementRuntime) async throws(KMSError) {
+    package func checkTenantKeys(at runtime: PlacementRuntime) async throws(KMSError) {
         for tenant in runtime.view.tenants {
             for key in tenant.keys { _ = try tenantSecret(tenant.name, key.number, at: runtime) }
             await Task.yield()
         }
     }
 
-    func epochKey(_ epoch: EpochNumber, at runtime: PlacementRuntime) throws(KMSError) -> SharedSecret {
+    /// Throws `sealed` while this node lacks the key.
+    package func epochKey(_ epoch: EpochNumber, at runtime: PlacementRuntime) throws(KMSError) -> SharedSecret {
         if let key = epochs.get(placement: runtime.name.rawValue, epoch: epoch.rawValue) { return key }
         throw KMSError(.sealed, "this node has not received epoch key \(epoch) of placement \(runtime.name) yet")
     }
 
     /// Removes one epoch key of a placement, or all, from disk and memory, and all that was opened with them.
-    func wipe(_ placement: PlacementName, epoch: EpochNumber? = nil) throws(CryptoError) {
+    package func wipe(_ placement: PlacementName, epoch: EpochNumber? = nil) throws(CryptoError) {
         let held = epochs.list().filter {
             $0.id.placement == placement.rawValue && $0.id.epoch == epoch?.rawValue ?? $0.id.epoch
         }

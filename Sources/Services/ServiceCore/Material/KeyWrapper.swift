@@ -79,7 +79,8 @@ package struct KeyWrapper: KeyWrapping, Sendable {
 }
 
 extension WrapScope {
-    init(
+    /// The scope of a version's wrap.
+    package init(
         _ key: KeyID, _ version: KeyVersionNumber, of tenant: TenantName, under tenantKey: TenantKeyNumber,
         at runtime: PlacementRuntime
     ) {
@@ -88,7 +89,9 @@ extension WrapScope {
             tenantKey: tenantKey.rawValue)
     }
 
-    init(_ key: TenantKeyNumber, of tenant: TenantName, under epoch: EpochNumber, at runtime: PlacementRuntime) {
+    /// The scope of a tenant key's wrap.
+    package init(_ key: TenantKeyNumber, of tenant: TenantName, under epoch: EpochNumber, at runtime: PlacementRuntime)
+    {
         self = .tenantKey(
             placement: runtime.name.rawValue, tenant: tenant.rawValue, tenantKey: key.rawValue, epoch: epoch.rawValue)
     }

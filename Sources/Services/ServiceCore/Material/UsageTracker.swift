@@ -1,20 +1,21 @@
-import KeyModel
+package import KeyModel
 import Synchronization
 
 /// The uses of keys at this node that its groups' logs do not have yet.
-final class UsageTracker: Sendable {
-    /// Of one key.
-    struct Unreported {
-        struct Caller: Hashable {
-            let version: KeyVersionNumber
-            let principal: String
+package final class UsageTracker: Sendable {
+    /// The uses of one key.
+    package struct Unreported: Sendable {
+        /// A principal with the version that it used.
+        package struct Caller: Hashable, Sendable {
+            package let version: KeyVersionNumber
+            package let principal: String
         }
 
-        let key: KeyID
+        package let key: KeyID
         /// The first of these uses, in milliseconds since 1970.
-        var since: Int64
-        var lastUses: [Caller: Int64] = [:]
-        var totals: [KeyUsage.Total] = []
+        package var since: Int64
+        package var lastUses: [Caller: Int64] = [:]
+        package var totals: [KeyUsage.Total] = []
         /// Whether the key has changed since the last `look`.
         fileprivate var isChanged = false
 
@@ -47,7 +48,9 @@ final class UsageTracker: Sendable {
     private let tables = Mutex<[PlacementName: Table]>([:])
 
     /// Counts one successful use; `now` is in milliseconds since 1970.
-    func note(_ key: Key, version: KeyVersionNumber, _ use: KeyUse, bytes: Int, principal: String, at now: Int64) {
+    package func note(
+        _ key: Key, version: KeyVersionNumber, _ use: KeyUse, bytes: Int, principal: String, at now: Int64
+    ) {
         tables.withLock {
             $0[key.placement, default: Table()].change(key.id, at: now) {
                 $0.lastUses[.init(version: version, principal: principal)] = now
@@ -57,21 +60,25 @@ final class UsageTracker: Sendable {
     }
 
     /// Fires the trigger when there are arrivals.
-    func watch(_ placement: PlacementName, by trigger: Trigger) {
+    package func watch(_ placement: PlacementName, by trigger: Trigger) {
         tables.withLock { $0[placement, default: Table()].trigger = trigger }
     }
 
-    func takeArrivals(in placement: PlacementName) -> [KeyID] {
+    /// The keys that have changed since they were looked at.
+    package func takeArrivals(in placement: PlacementName) -> [KeyID] {
         tables.withLock { tables in
             defer { tables[placement]?.arrivals = [] }
             return tables[placement]?.arrivals ?? []
         }
     }
 
-    func peek(_ key: KeyID, in placement: PlacementName) -> Unreported? { tables.withLock { $0[placement]?.keys[key] } }
+    /// Nil if the log has all uses of the key.
+    package func peek(_ key: KeyID, in placement: PlacementName) -> Unreported? {
+        tables.withLock { $0[placement]?.keys[key] }
+    }
 
     /// As `peek`; the key arrives again with its next change.
-    func look(at key: KeyID, in placement: PlacementName) -> Unreported? {
+    package func look(at key: KeyID, in placement: PlacementName) -> Unreported? {
         tables.withLock { tables in
             tables[placement]?.keys[key]?.isChanged = false
             return tables[placement]?.keys[key]
@@ -80,7 +87,7 @@ final class UsageTracker: Sendable {
 
     /// Takes the totals, so that they are reported once. The callers stay until `settle`: whoever asks meanwhile must
     /// not be told that there are none.
-    func begin(_ key: KeyID, in placement: PlacementName) -> Unreported? {
+    package func begin(_ key: KeyID, in placement: PlacementName) -> Unreported? {
         tables.withLock { tables in
             defer { tables[placement]?.keys[key]?.totals = [] }
             return tables[placement]?.keys[key]
@@ -88,7 +95,7 @@ final class UsageTracker: Sendable {
     }
 
     /// Forgets what the log has now, or takes the totals back.
-    func settle(_ report: Unreported, isLogged: Bool, in placement: PlacementName, now: Int64) {
+    package func settle(_ report: Unreported, isLogged: Bool, in placement: PlacementName, now: Int64) {
         tables.withLock { tables in
             var isEmpty = false
             tables[placement]?.change(report.key, at: now) { rest in
@@ -105,12 +112,13 @@ final class UsageTracker: Sendable {
     }
 
     /// Drops the uses, and keeps the trigger.
-    func clear(_ placement: PlacementName) {
+    package func clear(_ placement: PlacementName) {
         tables.withLock { tables in
             tables[placement]?.keys = [:]
             tables[placement]?.arrivals = []
         }
     }
 
-    func forget(_ placement: PlacementName) { tables.withLock { $0[placement] = nil } }
+    /// Drops the uses and the trigger of a placement that this node has left.
+    package func forget(_ placement: PlacementName) { tables.withLock { $0[placement] = nil } }
 }

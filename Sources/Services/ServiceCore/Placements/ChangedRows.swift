@@ -1,5 +1,5 @@
 package import Cluster
-import KeyModel
+package import KeyModel
 package import KeyReplication
 package import Raft
 package import Storage
@@ -8,12 +8,12 @@ import Synchronization
 /// Which keys and tenants of a placement were written, so that a controller need not walk all keys to find out.
 package final class ChangedRows: Sendable {
     /// What was written since it was last taken. An id may stand more than once.
-    struct Batch {
-        var keys: [KeyID] = []
+    package struct Batch: Sendable {
+        package var keys: [KeyID] = []
         /// Keys whose usage row was written.
-        var used: [KeyID] = []
+        package var used: [KeyID] = []
         /// Buckets of tenants, as they are stored.
-        var tenants: [[UInt8]] = []
+        package var tenants: [[UInt8]] = []
     }
 
     /// The first bytes of row keys: docs/reference/formats.md.
@@ -28,10 +28,10 @@ package final class ChangedRows: Sendable {
 
     /// Nil where changes were missed: at first, after `stop`, after a snapshot, and where too many waited. They are
     /// collected from this call on.
-    func take() -> Batch? { batch.withLock { exchange(&$0, with: Batch()) } }
+    package func take() -> Batch? { batch.withLock { exchange(&$0, with: Batch()) } }
 
     /// Collects nothing until the next `take`.
-    func stop() { batch.withLock { $0 = nil } }
+    package func stop() { batch.withLock { $0 = nil } }
 
     fileprivate func note(_ changes: TableChanges) {
         batch.withLock { stored in

@@ -31,7 +31,7 @@ package struct PeerBodyReader {
         guard reader.integer(UInt8.self) == 1 else { throw Self.malformed }
     }
 
-    static let malformed = KMSError(.invalidRequest, "a call between nodes is malformed")
+    package static let malformed = KMSError(.invalidRequest, "a call between nodes is malformed")
 
     /// Eight bytes as a number.
     package mutating func number() throws(KMSError) -> UInt64 {

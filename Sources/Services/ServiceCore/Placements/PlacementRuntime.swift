@@ -10,7 +10,7 @@ package final class PlacementRuntime: Sendable {
     package let group: GroupID
     package let view: KeyView
     package let status: PublishedGroupStatus
-    let changedRows: ChangedRows
+    package let changedRows: ChangedRows
     let limiter = Mutex(RateLimiter())
     private let isHeld = Mutex(true)
 
@@ -27,14 +27,25 @@ package final class PlacementRuntime: Sendable {
     }
 
     /// Runs what stores material of the placement, unless the node has let go of it: nothing may follow the wipe.
-    func whileHeld<Value: Sendable>(_ store: () throws -> Value) throws -> Value {
+    package func whileHeld<Value: Sendable>(_ store: () throws -> Value) throws -> Value {
         try isHeld.withLock { isHeld in
             guard isHeld else { throw KMSError(.stale, "this node holds placement \(name) no longer") }
             return try store()
         }
     }
 
-    func release() { isHeld.withLock { $0 = false } }
+    /// Makes `whileHeld` refuse from now on.
+    package func release() { isHeld.withLock { $0 = false } }
+
+    /// The token of what this replica has applied.
+    package var appliedToken: ConsistencyToken {
+        ConsistencyToken(group: group.rawValue, index: view.position.index.rawValue)
+    }
+
+    /// Puts a principal under the rate limit of scope `flagged` until `end`, in monotonic nanoseconds.
+    package func flag(_ principal: String, until end: UInt64) {
+        limiter.withLock { $0.flag(principal, until: end, now: monotonicNow()) }
+    }
 
     /// Uses that rate limits refused at this node.
     package var throttled: [RateLimit.Scope: UInt64] { limiter.withLock { $0.refusals } }
@@ -83,7 +94,8 @@ package final class PlacementTable: Sendable {
 
     private func set(_ runtime: PlacementRuntime?, for name: PlacementName) {
         let triggers = state.withLock { state in
-            (state.byName[name], state.sorted) = (runtime, nil)
+            state.byName[name] = runtime
+            state.sorted = nil
             return state.triggers
         }
         for trigger in triggers { trigger.fire() }

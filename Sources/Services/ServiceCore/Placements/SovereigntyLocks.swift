@@ -1,10 +1,8 @@
 package import KeyModel
 import KeyReplication
-package import Synchronization
 
-/// The five locks that keep a key inside its placement. Each is enough alone; tests open four and show that the fifth
-/// holds.
-package enum SovereigntyLocks: String, CaseIterable, Sendable {
+/// One of the five checks that keep a key inside its placement. Each is enough alone.
+package enum SovereigntyLock: String, CaseIterable, Sendable {
     /// At the call: the directory takes no group outside its placement, and nodes outside serve no plaintext.
     case admission
     /// In apply: `KeyReplica` refuses holders and members outside, alike on every replica.
@@ -15,23 +13,34 @@ package enum SovereigntyLocks: String, CaseIterable, Sendable {
     case receive
     /// Epoch keys exist at permitted holders only, so rows that stray are unreadable.
     case wrap
+}
 
-    /// For tests only: what is named here no longer checks. Empty in every program.
-    package static let opened = Mutex<Set<SovereigntyLocks>>([])
+/// The locks that a node enforces. Every program enforces all. Tests leave four out, and show that the fifth holds.
+package struct SovereigntyLocks: Sendable {
+    package static let all = SovereigntyLocks(without: [])
 
-    var isOpened: Bool { Self.opened.withLock { $0.contains(self) } }
+    private let disabled: Set<SovereigntyLock>
 
-    /// Whether a node whose certificate names `region` may hold the placement.
-    package func permits(region: String, of runtime: PlacementRuntime, in directory: DirectoryState) -> Bool {
+    package init(without disabled: Set<SovereigntyLock>) { self.disabled = disabled }
+
+    /// Whether the node makes this check.
+    package func enforces(_ lock: SovereigntyLock) -> Bool { !disabled.contains(lock) }
+
+    /// Whether the lock lets a node whose certificate names `region` hold the placement.
+    package func permit(
+        region: String, toHold runtime: PlacementRuntime, by lock: SovereigntyLock, in directory: DirectoryState
+    ) -> Bool {
         guard let placement = runtime.view.placement?.placement ?? directory.placement(runtime.name) else {
             return false
         }
-        return permits(region: region, placement: placement, in: directory)
+        return permit(region: region, toHold: placement, by: lock, in: directory)
     }
 
-    /// Whether a node whose certificate names `region` may hold the placement.
-    package func permits(region: String, placement: Placement, in directory: DirectoryState) -> Bool {
-        if isOpened { return true }
+    /// As above, for a placement of which this node may have no replica.
+    package func permit(
+        region: String, toHold placement: Placement, by lock: SovereigntyLock, in directory: DirectoryState
+    ) -> Bool {
+        guard enforces(lock) else { return true }
         guard let place = directory.region(named: region) else { return false }
         return placement.permits(region: place)
     }

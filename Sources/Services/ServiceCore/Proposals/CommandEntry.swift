@@ -1,48 +1,51 @@
 import Audit
-import Cluster
-import KeyModel
+package import Cluster
+package import KeyModel
 import KeyReplication
 import Raft
 
 /// A caller's command as it goes into the log.
-struct CommandEntry {
+package struct CommandEntry {
     /// Leaves room for the envelope in an entry of 64 KiB.
-    private static let longestWithRecord = 63 * 1024
+    private static let maximumBytesWithRecord = 63 * 1024
 
-    let payload: [UInt8]
+    package let payload: [UInt8]
+    private let runtime: PlacementRuntime
     private let carriesRecord: Bool
 
     /// Leaves the header's audit record out where the entry has no room for it.
-    init(_ body: KeyCommand.Body, header: CommandHeader) {
+    init(_ body: KeyCommand.Body, header: CommandHeader, at runtime: PlacementRuntime) {
         var header = header
         var payload = KeyCommandCodec.encode(KeyCommand(body, header: header))
-        if payload.count > Self.longestWithRecord {
+        if payload.count > Self.maximumBytesWithRecord {
             header.auditRecord = []
             payload = KeyCommandCodec.encode(KeyCommand(body, header: header))
         }
         self.payload = payload
+        self.runtime = runtime
         carriesRecord = !header.auditRecord.isEmpty
     }
 
+    var group: GroupID { runtime.group }
+
     /// What came of the entry, which also goes into the call's record. Throws the state machine's refusal.
     @inline(never)
-    func outcome(
-        _ applied: AppliedProposal, at runtime: PlacementRuntime, record: inout AuditRecord
-    ) throws(KMSError) -> Written<CommandOutcome> {
-        guard let outcome = applied.outcome as? CommandOutcome else {
-            throw KMSError(.internalError, "the write had an outcome of another kind")
-        }
-        let (group, index) = (runtime.group.rawValue, applied.position.index.rawValue)
-        let term = carriesRecord ? applied.position.term.rawValue : 0
+    package func outcome(_ applied: AppliedProposal, call: inout Call) throws(KMSError) -> Written<CommandOutcome> {
+        let outcome = try applied.commandOutcome()
+        let token = ConsistencyToken(group: group.rawValue, index: applied.position.index.rawValue)
         let refusal = outcome.refusal
-        record.notes += runtime.view.recentChanges.facts(at: index)?.auditNotes ?? []
-        if term != 0 || refusal == nil { record.change = AuditedChange(group: group, term: term, index: index) }
-        if let refusal {
-            if term != 0 { record.outcome = AuditOutcome(refusal.code) }
-            throw refusal
-        }
-        return Written(outcome, token: ConsistencyToken(group: group, index: index))
+        call.record.notes += runtime.view.recentChanges.facts(at: token.index)?.auditNotes ?? []
+        if carriesRecord { call.recordState = .inLogEntry(refusal.map { AuditOutcome($0.code) } ?? .done) }
+        if carriesRecord || refusal == nil { call.record.change = AuditedChange(seenByCallerAt: token) }
+        if let refusal { throw refusal }
+        return Written(outcome, token: token)
     }
+}
+
+extension AuditedChange {
+    /// A change in a record of the serving node. Readers tell it by the missing term from the record that every holder
+    /// takes from the log entry.
+    package init(seenByCallerAt token: ConsistencyToken) { self.init(group: token.group, term: 0, index: token.index) }
 }
 
 /// A call's record as a log entry carries it: one record of the released format, which holders of 0.2 copy as it is.

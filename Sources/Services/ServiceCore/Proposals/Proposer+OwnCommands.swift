@@ -1,38 +1,45 @@
-import Audit
 import Cluster
-import KeyModel
+package import KeyModel
 import KeyReplication
 
-/// What a node does of its own accord.
-extension KeyService {
-    /// Proposes once. Without an idempotency key, since thousands of them would push callers' records out.
-    @discardableResult
-    func maintain(_ runtime: PlacementRuntime, by body: KeyCommand.Body) async throws(KMSError) -> CommandOutcome? {
-        let command = KeyCommand(body, header: CommandHeader(proposedAt: wallClock(), principal: "node/\(node)"))
-        let outcome: CommandOutcome?
+/// The commands that a node proposes without a caller.
+extension Proposer {
+    private static let ownTimeout = Duration.seconds(5)
+
+    /// Proposes until the command has one outcome. `purpose` stands in its idempotency record.
+    package func proposeOwn(
+        _ body: KeyCommand.Body, at runtime: PlacementRuntime, purpose: String
+    ) async throws(KMSError) {
+        var header = ownHeader()
+        header.idempotency = try idempotency([], request: purpose)
+        try await propose(KeyCommand(body, header: header), at: runtime, deadline: .now + Self.ownTimeout)
+    }
+
+    /// Proposes once. The command has no idempotency key, since thousands of them would push callers' records out.
+    package func proposeOnce(_ body: KeyCommand.Body, at runtime: PlacementRuntime) async throws(KMSError) {
+        let payload = KeyCommandCodec.encode(KeyCommand(body, header: ownHeader()))
+        let applied: AppliedProposal
         do {
-            let payload = KeyCommandCodec.encode(command)
-            outcome =
-                try await cluster.propose(payload, to: runtime.group, timeout: .seconds(5)).outcome as? CommandOutcome
+            applied = try await core.cluster.propose(payload, to: runtime.group, timeout: Self.ownTimeout)
         } catch {
-            throw Self.kmsError(error, wasProposed: false)
+            throw KMSError(error, wasProposed: false)
         }
-        if let refusal = outcome?.refusal { throw refusal }
-        return outcome
+        if let refusal = (applied.outcome as? CommandOutcome)?.refusal { throw refusal }
     }
 
     /// As above for several commands, which enter the log in their order and share its syncs. Throws the first failure.
-    func maintain(_ runtime: PlacementRuntime, byAll bodies: [KeyCommand.Body], wrapGuard: UInt64 = 0)
-        async throws(KMSError)
-    {
-        let header = CommandHeader(proposedAt: wallClock(), principal: "node/\(node)", expectedGeneration: wrapGuard)
+    package func proposeOnce(
+        all bodies: [KeyCommand.Body], at runtime: PlacementRuntime, wrapGuard: UInt64 = 0
+    ) async throws(KMSError) {
+        var header = ownHeader()
+        header.expectedGeneration = wrapGuard
         let (results, sink) = AsyncStream<KMSError?>.makeStream()
         for body in bodies {
             let payload = KeyCommandCodec.encode(KeyCommand(body, header: header))
-            cluster.propose(payload, to: runtime.group, timeout: .seconds(5)) { result in
+            core.cluster.propose(payload, to: runtime.group, timeout: Self.ownTimeout) { result in
                 switch result {
                 case .success(let applied): sink.yield((applied.outcome as? CommandOutcome)?.refusal)
-                case .failure(let error): sink.yield(Self.kmsError(error, wasProposed: false))
+                case .failure(let error): sink.yield(KMSError(error, wasProposed: false))
                 }
             }
         }
@@ -41,19 +48,7 @@ extension KeyService {
         if let failure { throw failure }
     }
 
-    /// What would leave a record waits while none can be written.
-    func requireAudit() throws(KMSError) {
-        if audit.statistics.isFailing { throw KMSError(.auditUnavailable, "the audit log cannot be written") }
-    }
-
-    /// Runs a step that leaves an audit record.
-    func auditedByItself(
-        _ action: Action, at runtime: PlacementRuntime, _ body: (inout AuditRecord) async throws -> Void
-    ) async throws(KMSError) {
-        try await audited(action, in: ownContext) { record in
-            (record.placement, record.authentication) = (runtime.name.rawValue, "")
-            (record.decision, record.rules) = (.allow, ["lifecycle"])
-            try await body(&record)
-        }
+    private func ownHeader() -> CommandHeader {
+        CommandHeader(proposedAt: core.wallClock(), principal: "node/\(core.node)")
     }
 }

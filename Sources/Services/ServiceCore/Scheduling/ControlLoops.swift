@@ -1,5 +1,5 @@
 package import Cluster
-import KeyModel
+package import KeyModel
 import Raft
 import Synchronization
 
@@ -8,13 +8,13 @@ extension ClusterNode {
     /// when a peer comes or goes.
     package func watchDirectory(_ trigger: Trigger = Trigger(), andPeers: Bool = false) -> Trigger {
         watch { group in
-            if group.map({ $0 == DirectoryController.group }) ?? andPeers { trigger.fire() }
+            if group.map({ $0 == GroupID.directory }) ?? andPeers { trigger.fire() }
         }
         return trigger
     }
 }
 
-extension KeyService {
+extension ServiceCore {
     /// Runs a control loop for each placement while this node holds it, until cancelled. Its trigger fires when the
     /// placement's group changes, and with `followsDirectory` also when the directory's does.
     package func controlEach(
@@ -24,7 +24,7 @@ extension KeyService {
         let triggers = GroupTriggers()
         cluster.watch { group in
             guard let group else { return }
-            if group != DirectoryController.group { return triggers.fire(group) }
+            if group != GroupID.directory { return triggers.fire(group) }
             if followsDirectory { triggers.fireAll() }
         }
         await placements.runEach { runtime in
@@ -80,11 +80,13 @@ extension PlacementTable {
 
 /// Runs `body` for the items, at most `width` at a time, and begins no further one once a call has returned false.
 /// Returns the items that were not begun, and those whose call returned false.
-func runConcurrently<Item: Sendable>(
+package func runConcurrently<Item: Sendable>(
     _ items: [Item], width: Int, _ body: @escaping @Sendable (Item) async -> Bool
 ) async -> [Item] {
     await withTaskGroup(of: Item?.self) { group in
-        var (waiting, failed, running) = (items[...], [Item](), 0)
+        var waiting = items[...]
+        var failed = [Item]()
+        var running = 0
         while true {
             while running < width, failed.isEmpty, !Task.isCancelled, let item = waiting.popFirst() {
                 group.addTask { await body(item) ? nil : item }
@@ -94,5 +96,25 @@ func runConcurrently<Item: Sendable>(
             running -= 1
             if let result { failed.append(result) }
         }
+    }
+}
+
+/// Makes one pass of a control loop. An error is observed, and the pass is retried soon.
+package func attemptPass(
+    observe: (KMSError) -> Void, _ pass: () async throws(KMSError) -> NextPass
+) async -> NextPass {
+    do throws(KMSError) {
+        return try await pass()
+    } catch {
+        observe(error)
+        return .soon
+    }
+}
+
+/// Repeats a step that cannot fail until the task is cancelled.
+package func repeatUntilCancelled(every pause: @autoclosure () -> Duration, step: () async -> Void) async {
+    while !Task.isCancelled {
+        await step()
+        try? await Task.sleep(for: pause())
     }
 }

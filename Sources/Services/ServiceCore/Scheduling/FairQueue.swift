@@ -1,13 +1,15 @@
+import DequeModule
+
 /// Deficit round robin: flows take turns, and each gets the same cost served however much it has queued.
 package struct FairQueue<Flow: Hashable, Element> {
     fileprivate struct Backlog {
-        var entries = FIFO<(element: Element, cost: Int)>()
+        var entries = Deque<(element: Element, cost: Int)>()
         var deficit: Int
     }
 
     private let quantum: Int
     private var backlogs: [Flow: Backlog] = [:]
-    private var turns = FIFO<Flow>()
+    private var turns = Deque<Flow>()
     package private(set) var count = 0
 
     /// - Parameter quantum: the cost that a flow may spend in one turn.
@@ -39,7 +41,7 @@ package struct FairQueue<Flow: Hashable, Element> {
             backlogs.values[index].deficit -= cost
             backlogs.values[index].entries.removeFirst()
             count -= 1
-            if backlogs.values[index].entries.count == 0 {
+            if backlogs.values[index].entries.isEmpty {
                 backlogs.remove(at: index)
                 turns.removeFirst()
             }
@@ -51,31 +53,3 @@ package struct FairQueue<Flow: Hashable, Element> {
 
 extension FairQueue: Sendable where Flow: Sendable, Element: Sendable {}
 extension FairQueue.Backlog: Sendable where Element: Sendable {}
-
-/// A queue of two stacks. Unlike a slice it releases an element on removal, and elements may hold plaintext.
-package struct FIFO<Element> {
-    private var front: [Element] = []
-    private var back: [Element] = []
-
-    package init() {}
-
-    package var count: Int { front.count + back.count }
-    var first: Element? { front.last ?? back.first }
-
-    /// Adds a last element.
-    package mutating func append(_ element: Element) { back.append(element) }
-    /// Adds a first element.
-    package mutating func prepend(_ element: Element) { front.append(element) }
-
-    /// Nil if the queue is empty.
-    @discardableResult
-    package mutating func removeFirst() -> Element? {
-        if front.isEmpty {
-            swap(&front, &back)
-            front.reverse()
-        }
-        return front.popLast()
-    }
-}
-
-extension FIFO: Sendable where Element: Sendable {}

@@ -11,7 +11,7 @@ package enum NextPass: Sendable {
     case settled
 
     /// The earlier of the two.
-    func or(_ other: NextPass) -> NextPass {
+    package func or(_ other: NextPass) -> NextPass {
         switch (self, other) {
         case (.soon, _), (_, .settled): self
         case (_, .soon), (.settled, _): other

@@ -6,9 +6,9 @@ import Synchronization
 /// Threads for work that would hold up an event loop or the cooperative pool. Tenants take turns by cost.
 package final class WorkerPool: Sendable {
     /// For work of milliseconds. A pool is of the process, as the processors are.
-    static let operations = WorkerPool(threads: processors, tenantLimit: 96, limit: 1024)
+    package static let operations = WorkerPool(threads: processors, tenantLimit: 96, limit: 1024)
     /// For finding and testing the primes of RSA, which takes seconds: no signature waits behind that.
-    static let primes = WorkerPool(threads: processors / 2, tenantLimit: 8, limit: 64)
+    package static let primes = WorkerPool(threads: processors / 2, tenantLimit: 8, limit: 64)
 
     private static var processors: Int { min(sysconf(Int32(_SC_NPROCESSORS_ONLN)), 16) }
 
@@ -47,7 +47,8 @@ package final class WorkerPool: Sendable {
             await withCheckedContinuation { continuation in
                 let isQueued = submit(for: "\(key.placement)/\(key.tenant)", cost: cost) {
                     guard !cancellation.isCancelled else { return continuation.resume(returning: .failure(.abandoned)) }
-                    continuation.resume(returning: Result { try work(cancellation) }.mapError { KMSError($0) })
+                    continuation.resume(
+                        returning: Result { try work(cancellation) }.mapError { KMSError(fromCrypto: $0) })
                 }
                 if isQueued { return }
                 continuation.resume(returning: .failure(KMSError(.overloaded, "too many slow operations are waiting")))
@@ -76,5 +77,5 @@ package final class WorkerPool: Sendable {
 }
 
 extension KMSError {
-    static let abandoned = KMSError(.deadlineExceeded, "the caller has stopped waiting")
+    package static let abandoned = KMSError(.deadlineExceeded, "the caller has stopped waiting")
 }

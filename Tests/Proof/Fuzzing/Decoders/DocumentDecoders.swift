@@ -1,3 +1,4 @@
+import AccessOperations
 import Addressing
 import Authority
 import ClientAPI
@@ -10,7 +11,6 @@ import KeyModel
 import KeyReplication
 import KubernetesKMS
 import NIOSSL
-import NodeEndpoints
 import Peering
 import Sealing
 import Topology

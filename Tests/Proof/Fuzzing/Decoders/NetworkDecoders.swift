@@ -1,12 +1,13 @@
 import Adversary
 import ClientAPI
+import FederationOperations
 import FoundationEssentials
 import KeyCrypto
 import KeyModel
-import KeyOperations
 import NIOCore
 import NIOHPACK
 import Peering
+import ServiceCore
 import SwiftProtobuf
 import UnaryGRPC
 

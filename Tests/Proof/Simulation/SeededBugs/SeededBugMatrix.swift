@@ -34,7 +34,10 @@ package enum CheckLayer: String, CaseIterable, Codable, Sendable {
         case .simulation, .scenarios, .tests: true
         case .crashes, .bitrot: bug.modules.contains("Storage")
         case .storms: bug.modules.contains("Raft")
-        case .locks: ["Cluster", "KeyReplication", "KeyOperations"].contains(where: bug.modules.contains)
+        case .locks:
+            bug.modules.contains {
+                ["Cluster", "KeyReplication", "ServiceCore"].contains($0) || $0.hasSuffix("Operations")
+            }
         case .chaos: !bug.scenarios.isEmpty
         }
     }

@@ -25,8 +25,8 @@ enum Repository {
 
     /// The rooms, lowest first: what a module imports stands in its own room or in one before it.
     static let rooms = [
-        "Sources/Support", "Sources/Federation", "Sources/Consensus", "Sources/Keys", "Sources/Protocols",
-        "Sources/Programs", "Tests/Harness", "Tests/Proof",
+        "Sources/Support", "Sources/Federation", "Sources/Consensus", "Sources/Keys", "Sources/Services",
+        "Sources/Protocols", "Sources/Programs", "Tests/Harness", "Tests/Proof",
     ]
 
     /// The folders that hold only tests or their data, so that no module imports from them.

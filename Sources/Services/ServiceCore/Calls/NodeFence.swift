@@ -28,7 +28,7 @@ package final class NodeFence: Sendable {
             return state.nodes.last { $0.isRemoved && $0.name == name }?.number
         }
         knowledge.isConfirmed = { [weak cluster] in
-            let isFresh = cluster?.freshness(of: DirectoryController.group).map { $0 < .seconds(1) } ?? false
+            let isFresh = cluster?.freshness(of: GroupID.directory).map { $0 < .seconds(1) } ?? false
             return isFresh && directory.state.cluster?.featureLevel ?? 0 >= FeatureLevel.safeRestores
         }
         cluster.peerDisks.consult(knowledge)

@@ -1,4 +1,5 @@
-package import KeyOperations
+import DequeModule
+package import ServiceCore
 
 /// Fair queueing by windows: how many items each flow may have between admission and the end of their audit commit.
 ///
@@ -22,7 +23,7 @@ package struct FairWindows<Waiter: Sendable>: Sendable {
     }
 
     private struct State {
-        var queue = FIFO<Held>()
+        var queue = Deque<Held>()
         var inFlight = 0
         var outstanding = 0
         var heldBytes = 0
@@ -38,8 +39,8 @@ package struct FairWindows<Waiter: Sendable>: Sendable {
     package static var period: UInt64 { 10_000_000 }
     /// Shorter than a client's attempt, so that no work begins for a caller that is about to give up.
     package static var longestWait: UInt64 { 500_000_000 }
-    package static var mostBytesOfFlow: Int { 32 << 20 }
-    package static var mostBytes: Int { 128 << 20 }
+    package static var maximumBytesOfFlow: Int { 32 << 20 }
+    package static var maximumBytes: Int { 128 << 20 }
     /// The demand that is assumed of a tenant that is not steady, and for how long after its call.
     private static var rareDemand: Int { 256 }
     private static var rareMemory: UInt64 { 60_000_000_000 }
@@ -70,9 +71,9 @@ package struct FairWindows<Waiter: Sendable>: Sendable {
         let window = window(of: flow, now: now)
         var state = flows.removeValue(forKey: flow) ?? State()
         defer { flows[flow] = state }
-        let admitted = heldCalls > 0 && state.queue.count > 0 ? 0 : max(0, min(items, window - state.inFlight))
+        let admitted = heldCalls > 0 && !state.queue.isEmpty ? 0 : max(0, min(items, window - state.inFlight))
         if admitted < items {
-            guard state.heldBytes + bytes <= Self.mostBytesOfFlow, heldBytes + bytes <= Self.mostBytes else {
+            guard state.heldBytes + bytes <= Self.maximumBytesOfFlow, heldBytes + bytes <= Self.maximumBytes else {
                 return nil
             }
             let expiry = admitted == 0 ? now + Self.longestWait : nil
@@ -100,7 +101,7 @@ package struct FairWindows<Waiter: Sendable>: Sendable {
         state.outstanding -= items
         state.isActive = true
         var turns: [(waiter: Waiter, turn: Turn)] = []
-        while heldCalls > 0, state.inFlight < window, var held = state.queue.removeFirst() {
+        while heldCalls > 0, state.inFlight < window, var held = state.queue.popFirst() {
             if isCancelled(held.waiter) {
                 state.outstanding -= held.items
             } else if let expiry = held.expiry, expiry < now {
@@ -110,7 +111,8 @@ package struct FairWindows<Waiter: Sendable>: Sendable {
                 let admitted = min(held.items, window - state.inFlight)
                 state.inFlight += admitted
                 turns.append((held.waiter, .run(admitted)))
-                (held.items, held.expiry) = (held.items - admitted, nil)
+                held.items = held.items - admitted
+                held.expiry = nil
                 if held.items > 0 {
                     state.queue.prepend(held)
                     break
@@ -138,7 +140,8 @@ package struct FairWindows<Waiter: Sendable>: Sendable {
             let change = (state.isActive ? 1 : -2) - (state.outstanding > 0 ? 0 : 2 * skipped)
             state.steadiness = max(0, min(2 * Self.steady, state.steadiness + change))
             if state.peak > 0 { state.demand = state.peak }
-            (state.peak, state.isActive) = (state.outstanding, false)
+            state.peak = state.outstanding
+            state.isActive = false
             flows.values[index] = state
             if state.steadiness == 0, state.outstanding == 0 { idle.append(flow) }
             if case .tenant = flow, state.steadiness >= Self.steady { lightest.append((flow, state.demand)) }

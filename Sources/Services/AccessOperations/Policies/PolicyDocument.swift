@@ -12,8 +12,8 @@ import YAMLGuard
 ///         when: [{key: purpose, equals: backup}]
 package enum PolicyDocument {
     private static let limit = 64 * 1024
-    /// Of one text: who has more must write it anew anyhow.
-    private static let mostWarnings = 16
+    /// A text with more warnings has to be written anew anyhow.
+    private static let maximumWarnings = 16
 
     /// The policy, with the text where that is not too long to be kept. Throws `invalidRequest` with one sentence that
     /// says what is wrong.
@@ -41,7 +41,7 @@ package enum PolicyDocument {
     /// for which it would be refused today, and what a policy of this placement cannot decide. The placement is empty
     /// for a policy of the federation.
     package static func warnings(about policy: Policy, of placement: String) -> [String] {
-        let idle = written(policy)?.idle.prefix(mostWarnings).map { "\($0); the policy was stored without it" } ?? []
+        let idle = written(policy)?.idle.prefix(maximumWarnings).map { "\($0); the policy was stored without it" } ?? []
         return idle + policy.statements.flatMap { $0.defects(in: placement) }.map(\.sentence)
     }
 

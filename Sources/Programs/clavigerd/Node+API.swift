@@ -1,0 +1,43 @@
+import AccessOperations
+import EpochOperations
+import FederationOperations
+import KeyOperations
+import NodeEndpoints
+import ServiceCore
+import Serving
+import UnaryGRPC
+
+/// The gRPC services of the API port.
+extension Node {
+    /// The handlers of keys, and of who may use them.
+    static func keyHandlers(_ keys: KeyServices, core: ServiceCore) -> [any NativeHandler] {
+        [
+            KeyHandler(keys: keys.keys, rotations: keys.rotations, policies: PolicyService(core: core)),
+            OperationsHandler(service: keys.crypto, imports: keys.imports, exports: keys.exports),
+            LifecycleHandler(service: keys.lifecycle, turnover: TurnoverService(core: core)),
+            AccessHandler(
+                approvals: ApprovalService(core: core), grants: GrantService(core: core),
+                limits: LimitService(core: core)),
+        ]
+    }
+
+    static func federationHandler(
+        _ settings: NodeSettings, federation: FederationService, runner: CallRunner, certificateEnd: CertificateEnd,
+        reporter: HealthReporter
+    ) -> any NativeHandler {
+        FederationHandler(
+            federation: federation, version: version, startedAt: wallClock(), isDraining: { runner.isDraining },
+            certificateEnds: { certificateEnd.milliseconds }, host: { hostState(settings, federation.core.cluster) },
+            health: { reporter.report(for: $0, groups: $1) })
+    }
+
+    /// The handlers behind the runner, with Encrypt and Decrypt, and the health check.
+    static func services(
+        _ handlers: [any NativeHandler], crypto: CryptoService, core: ServiceCore, runner: CallRunner,
+        reporter: HealthReporter
+    ) -> [any UnaryService] {
+        var services: [any UnaryService] = [CryptoHandler(service: crypto, core: core, runner: runner)]
+        for handler in handlers { services.append(NativeService(handler, runner: runner)) }
+        return services + [HealthCheckHandler(beside: services) { reporter.isReady }]
+    }
+}

@@ -1,0 +1,21 @@
+package import ServiceCore
+
+/// The services of a node that work with keys.
+package struct KeyServices: Sendable {
+    package let keys: KeyService
+    package let crypto: CryptoService
+    package let rotations: RotationService
+    package let lifecycle: LifecycleService
+    package let imports: ImportService
+    package let exports: ExportService
+
+    package init(core: ServiceCore) {
+        let uses = KeyUses(core: core)
+        keys = KeyService(core: core)
+        crypto = CryptoService(uses: uses)
+        rotations = RotationService(core: core)
+        lifecycle = LifecycleService(core: core)
+        imports = ImportService(uses: uses, rotations: rotations)
+        exports = ExportService(uses: uses)
+    }
+}

@@ -1,0 +1,99 @@
+import Audit
+package import KeyModel
+import KeyReplication
+import Synchronization
+
+/// The last check of a call. The decision goes into the record, and the caller learns only that it was refused.
+extension ServiceCore {
+    /// Decides by the policies of the placement that the call has entered. `action` replaces the call's own.
+    package func authorize(
+        _ target: AccessTarget, as action: Action? = nil, context: [ContextEntry] = [], call: inout Call
+    ) throws(KMSError) {
+        let rules = try call.enteredPlacement().view.rules
+        try requireOpen(in: rules.stage, call: &call)
+        try authorize(target, as: action, context: context, by: rules.policies, call: &call)
+    }
+
+    /// Decides by the policies of the directory.
+    package func authorizeInFederation(as action: Action? = nil, call: inout Call) throws(KMSError) {
+        try requireDirectory()
+        try authorize(.cluster, as: action, by: directory.policies, call: &call)
+    }
+
+    /// Decides by the given policies, whatever the stage of a restore.
+    package func authorize(
+        _ target: AccessTarget, as action: Action? = nil, context: [ContextEntry] = [], by policies: CompiledPolicies,
+        call: inout Call
+    ) throws(KMSError) {
+        try requireJurisdiction(in: target.placement, call: &call)
+        let request = AccessRequest(
+            principal: call.context.principal, action: action ?? call.action, target: target, context: context)
+        try apply(access.decide(request, by: policies), to: request, call: &call)
+    }
+
+    /// Puts a decision into the record, and throws unless it allows the request.
+    package func apply(_ decision: AccessDecision, to request: AccessRequest, call: inout Call) throws(KMSError) {
+        call.record.rules = decision.statements
+        call.record.decision = decision.isAllowed ? .allow : .deny
+        guard decision.isAllowed else {
+            throw KMSError.denied(request.action, on: request.target, to: request.principal)
+        }
+    }
+
+    /// Allows a caller who has the role for `action` in the placement, and asks the policies about everybody else.
+    package func authorizeRoleOrPolicy(roleFor action: Action, call: inout Call) throws(KMSError) {
+        let runtime = try call.enteredPlacement()
+        guard let role = access.role(of: call.context.principal, for: action, at: runtime) else {
+            return try authorize(AccessTarget(placement: runtime.name), call: &call)
+        }
+        try requireJurisdiction(in: runtime.name, call: &call)
+        call.allow(by: role)
+    }
+
+    /// Refuses all but operators until the placement has opened after a restore or a recovery, because its policies
+    /// and grants may be ones that were withdrawn since.
+    package func requireOpen(in stage: Restoration.Stage?, call: inout Call) throws(KMSError) {
+        guard let stage, !access.isOperator(call.context.principal) else { return }
+        guard let placement = try call.enteredPlacement().view.placement else { return }
+        call.record.decision = .deny
+        call.record.rules = ["restore"]
+        throw KMSError(placement.refusal(in: stage))
+    }
+
+    /// The authority of a jurisdiction can give any name, so its names count only in placements that allow it.
+    package func requireJurisdiction(in name: PlacementName?, call: inout Call) throws(KMSError) {
+        guard let jurisdiction = call.context.jurisdiction, let name else { return }
+        guard let placement = placements[name]?.view.placement?.placement else {
+            throw KMSError(.noLeader, "placement \(name) is being set up")
+        }
+        if placement.allowedJurisdictions.contains(jurisdiction) { return }
+        call.record.rules = ["authority"]
+        throw KMSError(
+            .permissionDenied,
+            "\(call.context.principal) is refused \(call.record.action): certificates of the authority for "
+                + "\(jurisdiction) do not count in placement \(name), whatever `claviger policy explain` says of the "
+                + "name")
+    }
+
+    /// Counts one use against the placement's rate limits. It follows the authorization, so that no stranger can empty
+    /// a bucket. `now` is in monotonic nanoseconds.
+    package func throttle(tenant: TenantName?, key: KeyName?, now: UInt64, call: inout Call) throws(KMSError) {
+        let runtime = try call.admittedPlacement()
+        let limits = runtime.view.limits
+        guard !limits.isEmpty else { return }
+        let principal = call.context.principal
+        let refusal = runtime.limiter.withLock {
+            $0.admit(principal, tenant: tenant, key: key, under: limits, now: now)
+        }
+        guard let refusal else { return }
+        let limit = "the \(refusal.limit.scope.noun)'s limit of \(refusal.limit.rate) calls a second"
+        call.record.effect = "refused by \(limit)"
+        throw KMSError(
+            .quotaExceeded, "\(limit) is reached; try again in \(refusal.waitMilliseconds) ms", cause: refusal)
+    }
+}
+
+extension RateLimit.Scope {
+    /// What messages and records call the subject of such a limit.
+    package var noun: String { self == .flagged ? "flagged principal" : rawValue }
+}
