@@ -47,7 +47,7 @@ let package = Package(
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift.git", from: "0.2.0"),
     ],
     targets: [
-        // 0: C libraries, bytes, rules for names and places, hosts and ports, the gRPC layer
+        // 0: C libraries, bytes, rules for names and places, hosts and ports, TLS, the gRPC and HTTP layers
         .systemLibrary(name: "CRocksDB", pkgConfig: "rocksdb", providers: [.apt(["librocksdb-dev"])]),
         .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
         .systemLibrary(name: "CYAML", providers: [.apt(["libyaml-dev"])]),
@@ -69,17 +69,22 @@ let package = Package(
         .target(name: "Files"),
         .target(name: "HTTPClient", dependencies: ["Addressing", nio, nioHTTP1, nioPosix, nioSSL]),
         .target(name: "SQLite", dependencies: ["CSQLite"]),
+        .target(name: "Transport", dependencies: ["Addressing", "Files", nio, nioPosix, nioSSL, nioTLS]),
+        .target(name: "HTTPServer", dependencies: ["Addressing", "Transport", nio, nioHTTP1, deque]),
         .target(
             name: "UnaryGRPC",
-            dependencies: ["Bytes", "Addressing", "Files", nio, nioPosix, nioHTTP2, nioHPACK, nioSSL, nioTLS]),
+            dependencies: [
+                "Bytes", "Addressing", "Transport", nio, nioPosix, nioHTTP2, nioHPACK, nioSSL, nioTLS, deque,
+            ]),
 
         // 1: pure models, public messages, telemetry
         .target(name: "Raft", dependencies: ["Bytes"]),
         .target(name: "KeyModel", dependencies: ["Bytes", "Sovereignty", "Raft"]),
         .target(
-            name: "ClientAPI", dependencies: ["Sovereignty", "Addressing", "UnaryGRPC", nio, nioPosix, protobuf],
+            name: "ClientAPI",
+            dependencies: ["Sovereignty", "Addressing", "Transport", "UnaryGRPC", nio, nioPosix, protobuf],
             exclude: ["Protos"]),
-        .target(name: "EtcdClient", dependencies: ["UnaryGRPC", nio, protobuf], exclude: ["Protos"]),
+        .target(name: "EtcdClient", dependencies: ["Transport", "UnaryGRPC", nio, protobuf], exclude: ["Protos"]),
         .target(name: "Telemetry", dependencies: [logging]),
         // The archive, since machines that run programs need not have the library.
         .target(name: "YAMLGuard", dependencies: ["CYAML"], linkerSettings: [.linkedLibrary(":libyaml.a")]),
@@ -121,7 +126,7 @@ let package = Package(
         .target(
             name: "Peering",
             dependencies: [
-                "Addressing", "UnaryGRPC", "Raft", "Telemetry", "Wire", nio, nioPosix, nioSSL, nioTLS, logging,
+                "Addressing", "Transport", "Raft", "Telemetry", "Wire", nio, nioPosix, nioSSL, nioTLS, logging, deque,
             ]),
 
         // 4 and 5: groups, and the key state machine on them
@@ -194,45 +199,47 @@ let package = Package(
                 "Bytes", "Addressing", "UnaryGRPC", "KeyModel", "ClientAPI", "Telemetry", "Files", "Topology",
                 "Identity", "KeyOperations", "AuditFormats", "Compliance", "Raft", "Verification", "AccessOperations",
                 "AuditOperations", "ComplianceOperations", "EpochOperations", "FederationOperations",
-                "RecoveryOperations", "ServiceCore", "Serving", nio, nioPosix, nioHTTP1, protobuf, deque,
+                "RecoveryOperations", "ServiceCore", "Serving", "Sovereignty", "Transport", "YAMLGuard", "HTTPServer",
+                nio, nioPosix, nioHTTP1, protobuf, deque,
             ]),
         .target(
             name: "KubernetesKMS",
             dependencies: [
-                "Bytes", "Sovereignty", "Addressing", "Files", "UnaryGRPC", "ClientAPI", "Telemetry", "YAMLGuard", nio,
-                nioPosix, protobuf, crypto, logging,
+                "Bytes", "Sovereignty", "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "Telemetry",
+                "YAMLGuard", nio, nioPosix, protobuf, crypto, logging,
             ],
             exclude: ["Protos"]),
         .target(
             name: "Enrollment",
             dependencies: [
-                "Addressing", "Files", "UnaryGRPC", "Topology", "Identity", nio, nioPosix, protobuf, x509, asn1,
+                "Addressing", "Files", "Transport", "UnaryGRPC", "Topology", "Identity", nio, nioPosix, protobuf, x509,
+                asn1,
             ],
             exclude: ["Protos"]),
         .target(
             name: "Signer",
             dependencies: [
-                "Addressing", "Files", "UnaryGRPC", "ClientAPI", "Telemetry", "Topology", "Identity", "Authority",
-                "Enrollment", nio, nioPosix, protobuf, x509, asn1, logging,
+                "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "Telemetry", "Topology", "Identity",
+                "Authority", "Enrollment", nio, nioPosix, protobuf, x509, asn1, logging,
             ]),
         .target(name: "SealControl", dependencies: ["UnaryGRPC", nio, nioPosix, protobuf], exclude: ["Protos"]),
         .target(name: "ClientSigning", dependencies: ["ClientAPI", nio, crypto, asn1]),
         // Other packages depend on it, so neither it nor what it stands on may have unsafe flags.
         .target(
             name: "ClavigerClient",
-            dependencies: ["Addressing", "UnaryGRPC", "ClientAPI", "ClientSigning", "StreamEncryption", nio]),
+            dependencies: ["Addressing", "Transport", "ClientAPI", "ClientSigning", "StreamEncryption", nio]),
 
         .target(
             name: "FederationHarness",
             dependencies: [
-                "Files", "UnaryGRPC", "KeyModel", "ClientAPI", "EtcdClient", "Topology", "Identity", "LocalDeployment",
-                "KubernetesKMS", "TestSupport", nio, nioPosix, protobuf,
+                "Files", "Transport", "UnaryGRPC", "KeyModel", "ClientAPI", "EtcdClient", "Topology", "Identity",
+                "LocalDeployment", "KubernetesKMS", "TestSupport", nio, nioPosix, protobuf,
             ]),
 
         .target(
             name: "Adversary",
             dependencies: [
-                "Files", "UnaryGRPC", "Raft", "ClientAPI", "Wire", "Topology", "Identity", "Authority",
+                "Files", "Transport", "UnaryGRPC", "Raft", "ClientAPI", "Wire", "Topology", "Identity", "Authority",
                 "LocalDeployment", "KubernetesKMS", "FederationHarness", "TestSupport", nio, nioPosix, nioSSL, nioTLS,
                 protobuf,
             ]),
@@ -244,7 +251,8 @@ let package = Package(
                 "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Authority", "Storage", "Peering", "Cluster",
                 "KeyReplication", "KubernetesKMS", "Addressing", "Enrollment", "Sealing", "Adversary",
                 "InMemoryTables", "Backup", "Compliance", "KeyFormats", "StreamEncryption", "AccessOperations",
-                "FederationOperations", "ServiceCore", nio, nioHPACK, nioSSL, protobuf,
+                "FederationOperations", "ServiceCore", "Transport", "KeyOperations", "NodeEndpoints", nio, nioHPACK,
+                nioSSL, protobuf,
             ]),
 
         .target(
@@ -263,18 +271,17 @@ let package = Package(
                 "ProgramSupport", "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Storage", "Peering",
                 "Cluster", "KeyReplication", "KeyOperations", "NodeEndpoints", "Enrollment", "Sealing", "SealControl",
                 "Compliance", "Verification", "AccessOperations", "AuditOperations", "ComplianceOperations",
-                "EpochOperations", "FederationOperations", "RecoveryOperations", "ServiceCore", "Serving", nio,
-                nioPosix, protobuf, logging, lifecycle, signals, arguments,
+                "EpochOperations", "FederationOperations", "RecoveryOperations", "ServiceCore", "Serving", "Transport",
+                nio, nioPosix, protobuf, logging, lifecycle, signals, arguments,
             ]),
         .executableTarget(
             name: "claviger",
             dependencies: [
-                "Bytes", "Addressing", "Files", "UnaryGRPC", "ClientAPI", "ProgramSupport", "Topology", "Identity",
-                "Authority", "LocalDeployment", "Verification", "Sovereignty", "Telemetry", "Enrollment", "Signer",
-                "KeyCrypto", "SealControl", "AuditFormats", "Backup", "Compliance", "KeyModel", "ObjectStorage", nio,
-                protobuf, logging, arguments, asn1, nioPosix, nioSSL, "HTTPClient", "YAMLGuard", nioHTTP1,
-                "KeyFormats", "ClientSigning",
-                "StreamEncryption",
+                "Bytes", "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "ProgramSupport", "Topology",
+                "Identity", "Authority", "LocalDeployment", "Verification", "Sovereignty", "Telemetry", "Enrollment",
+                "Signer", "KeyCrypto", "SealControl", "AuditFormats", "Backup", "Compliance", "KeyModel",
+                "ObjectStorage", nio, protobuf, logging, arguments, asn1, nioPosix, nioSSL, "HTTPClient", "YAMLGuard",
+                nioHTTP1, "KeyFormats", "ClientSigning", "StreamEncryption",
             ]),
         .executableTarget(
             name: "claviger-kms-plugin",
@@ -295,21 +302,21 @@ let package = Package(
         .executableTarget(
             name: "claviger-bench",
             dependencies: [
-                "Addressing", "Files", "UnaryGRPC", "ClientAPI", "EtcdClient", "ProgramSupport", "Topology", "Identity",
-                "LocalDeployment", "FederationHarness", "Adversary", "TestSupport", nio, nioPosix, protobuf, arguments,
-                histogram, nioHPACK, nioHTTP2, nioSSL,
+                "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "EtcdClient", "ProgramSupport",
+                "Topology", "Identity", "LocalDeployment", "FederationHarness", "Adversary", "TestSupport", nio,
+                nioPosix, protobuf, arguments, histogram, nioHPACK, nioHTTP2, nioSSL,
             ]),
 
         // Tests, one target per module
         .target(
             name: "TestSupport",
-            dependencies: ["Files", "UnaryGRPC", "Topology", "LocalDeployment", crypto, x509, asn1],
+            dependencies: ["Files", "Transport", "Topology", "LocalDeployment", crypto, x509, asn1],
             exclude: ["interop"]),
         .target(name: "InMemoryTables", dependencies: ["KeyModel"]),
         .testTarget(
             name: "FederationHarnessTests",
             dependencies: [
-                "UnaryGRPC", "KeyModel", "ClientAPI", "Topology", "Identity", "Authority", "KubernetesKMS",
+                "Transport", "UnaryGRPC", "KeyModel", "ClientAPI", "Topology", "Identity", "Authority", "KubernetesKMS",
                 "FederationHarness", "Chaos", "TestSupport", nio, nioPosix, protobuf,
             ]),
         .testTarget(name: "BytesTests", dependencies: ["Bytes"]),
@@ -350,9 +357,16 @@ let package = Package(
                 "Raft", "Telemetry", "Wire", "Peering", "TestSupport", nio, nioPosix, nioSSL, nioTLS, logging,
             ]),
         .testTarget(
+            name: "TransportTests",
+            dependencies: ["Addressing", "Transport", "TestSupport", nio, nioPosix, nioEmbedded]),
+        .testTarget(
+            name: "HTTPServerTests",
+            dependencies: ["Addressing", "Transport", "HTTPServer", "TestSupport", nio, nioPosix, nioHTTP1, nioSSL]),
+        .testTarget(
             name: "UnaryGRPCTests",
             dependencies: [
-                "UnaryGRPC", "ClientAPI", "TestSupport", nio, nioPosix, nioHTTP2, nioHPACK, nioSSL, protobuf,
+                "Transport", "UnaryGRPC", "ClientAPI", "TestSupport", nio, nioPosix, nioHTTP2, nioHPACK, nioSSL,
+                protobuf,
             ],
             exclude: ["interop"]),
         .testTarget(
@@ -375,22 +389,24 @@ let package = Package(
             dependencies: [
                 "UnaryGRPC", "Raft", "KeyModel", "ClientAPI", "Telemetry", "Wire", "KeyCrypto", "Audit", "Storage",
                 "Peering", "Cluster", "KeyReplication", "KeyOperations", "NodeEndpoints", "TestSupport",
-                "AccessOperations", "EpochOperations", "FederationOperations", "ServiceCore", "Serving", nio, nioPosix,
-                protobuf, logging,
+                "AccessOperations", "EpochOperations", "FederationOperations", "ServiceCore", "Serving", "Transport",
+                nio, nioPosix, protobuf, logging,
             ]),
         .testTarget(
             name: "KubernetesKMSTests",
             dependencies: [
-                "UnaryGRPC", "ClientAPI", "YAMLGuard", "Topology", "Identity", "Authority", "KubernetesKMS",
-                "TestSupport", nio, nioPosix, protobuf, crypto, logging,
+                "Transport", "UnaryGRPC", "ClientAPI", "YAMLGuard", "Topology", "Identity", "Authority",
+                "KubernetesKMS", "TestSupport", nio, nioPosix, protobuf, crypto, logging,
             ],
             exclude: ["interop"]),
-        .testTarget(name: "AdversaryTests", dependencies: ["UnaryGRPC", "NodeEndpoints", "Adversary", nio, nioPosix]),
+        .testTarget(
+            name: "AdversaryTests",
+            dependencies: ["Transport", "UnaryGRPC", "NodeEndpoints", "Adversary", nio, nioPosix]),
         .testTarget(
             name: "IntegrationTests",
             dependencies: [
-                "Bytes", "Files", "UnaryGRPC", "Raft", "KeyModel", "ClientAPI", "KeyCrypto", "Audit", "Topology",
-                "Identity", "Authority", "LocalDeployment", "Verification", "Storage", "KeyReplication",
+                "Bytes", "Files", "Transport", "UnaryGRPC", "Raft", "KeyModel", "ClientAPI", "KeyCrypto", "Audit",
+                "Topology", "Identity", "Authority", "LocalDeployment", "Verification", "Storage", "KeyReplication",
                 "KubernetesKMS", "ClavigerClient", "FederationHarness", "Adversary", "TestSupport", nio, nioPosix,
                 protobuf, crypto,
             ],
@@ -424,9 +440,8 @@ let package = Package(
 // The folder of each target. An arrow between rooms points to one that stands above it here.
 let rooms: KeyValuePairs = [
     "Sources/Support": [
-        "Addressing", "Bytes", "CPlatform", "CSQLite", "CYAML", "Files", "HTTPClient", "ObjectStorage",
-        "ProgramSupport",
-        "SQLite", "Telemetry", "UnaryGRPC", "YAMLGuard",
+        "Addressing", "Bytes", "CPlatform", "CSQLite", "CYAML", "Files", "HTTPClient", "HTTPServer", "ObjectStorage",
+        "ProgramSupport", "SQLite", "Telemetry", "Transport", "UnaryGRPC", "YAMLGuard",
     ],
     "Sources/Federation": ["Authority", "Identity", "LocalDeployment", "Sovereignty", "Topology", "Verification"],
     "Sources/Consensus": ["CRocksDB", "Cluster", "Peering", "Raft", "Storage", "Wire"],
@@ -478,7 +493,8 @@ for target in package.targets where target.name == "Raft" {
 let waiting = [
     "AdversaryTests", "FederationHarnessTests", "IntegrationTests", "KeyOperationsTests", "KubernetesKMSTests",
     "LocalDeploymentTests", "NodeEndpointsTests", "ObjectStorageTests", "AuditTests", "BackupTests", "ComplianceTests",
-    "ChaosTests", "ReferenceTests", "PeeringTests", "SealingTests", "UnaryGRPCTests",
+    "ChaosTests", "ReferenceTests", "PeeringTests", "SealingTests", "UnaryGRPCTests", "TransportTests",
+    "HTTPServerTests",
 ]
 for target in package.targets where waiting.contains(target.name) {
     target.swiftSettings?.append(.unsafeFlags(["-Onone"]))

@@ -10,6 +10,8 @@ TIMED = (
     "KubernetesKMSTests",
     "PeeringTests",
     "UnaryGRPCTests",
+    "TransportTests",
+    "HTTPServerTests",
     "NodeEndpointsTests",
     "AdversaryTests",
     "AuditTests",

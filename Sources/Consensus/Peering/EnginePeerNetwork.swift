@@ -22,7 +22,8 @@ package class EnginePeerNetwork: PeerNetwork, @unchecked Sendable {
 
     /// Listens and begins to dial. The delegate is held weakly. Throws when the address cannot be had.
     package func start(delegate: any PeerNetworkDelegate) async throws {
-        let (engine, transport) = (self.engine, self.transport)
+        let engine = self.engine
+        let transport = self.transport
         let peers = self.peers.withLock { $0 }
         try await engine.loop.submit { [weak delegate] in
             engine.delegate = delegate

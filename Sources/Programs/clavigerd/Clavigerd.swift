@@ -6,7 +6,7 @@ import ProgramSupport
 import Sealing
 import ServiceLifecycle
 import Telemetry
-import UnaryGRPC
+import Transport
 import UnixSignals
 
 /// The node.

@@ -26,7 +26,7 @@ struct DescriptorPlan: Sendable {
         let share = limit / 4
         tables = share < Self.allTables ? max(32, share) : nil
         let reserve =
-            min(share, Self.allTables) + Self.files + Self.strangers + 4 * nodes + MetricsServer.mostConnections
+            min(share, Self.allTables) + Self.files + Self.strangers + 4 * nodes + MetricsServer.maximumConnections
             + 3 * (loops - 1)
         var server = UnaryServerConfiguration()
         let standard = server.maximumConnections

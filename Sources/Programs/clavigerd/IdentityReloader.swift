@@ -8,7 +8,7 @@ import ServiceCore
 import Synchronization
 import Telemetry
 import Topology
-import UnaryGRPC
+import Transport
 import UnixSignals
 
 /// Takes a renewed certificate, key or set of authorities into use while the node runs. Connections that are open stay

@@ -8,7 +8,7 @@ import Sealing
 import Storage
 import Telemetry
 import Topology
-import UnaryGRPC
+import Transport
 import Wire
 
 /// How each part is made from the settings.

@@ -16,6 +16,7 @@ import Serving
 import Synchronization
 import Telemetry
 import Topology
+import Transport
 import UnaryGRPC
 
 /// All parts of a node, put together from its settings. Starting and stopping them in order is `NodeService`'s part.

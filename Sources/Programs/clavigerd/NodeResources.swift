@@ -14,7 +14,7 @@ import ServiceCore
 import Storage
 import Telemetry
 import Topology
-import UnaryGRPC
+import Transport
 
 /// What a node opens at its start: its secrets, its store and audit log, the network, and the groups found on disk.
 struct NodeResources {

@@ -8,6 +8,7 @@ import Sealing
 import Synchronization
 import Telemetry
 import Topology
+import Transport
 import UnaryGRPC
 
 /// A node's keyring at work: its control socket, its regular proofs, and what logs, metrics and the audit say of it.

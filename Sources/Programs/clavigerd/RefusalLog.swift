@@ -1,7 +1,7 @@
 import Logging
 import Synchronization
 import Telemetry
-import UnaryGRPC
+import Transport
 
 /// Tells why callers got no connection. Anybody can be refused at any rate, so each host and reason is told once a
 /// minute.

@@ -2,7 +2,7 @@ import Addressing
 public import ClientAPI
 import FoundationEssentials
 import NIOCore
-import UnaryGRPC
+import Transport
 
 /// Encrypts, decrypts and manages keys of a Claviger federation.
 ///
@@ -35,7 +35,7 @@ public struct KeyClient: Sendable {
             throw ClientError(.invalidRequest, "\(error)")
         }
         // Nodes are of the trust domain of this program's own name, `spiffe://domain/path`.
-        let name = configuration.credentials.chain.first.flatMap { PeerIdentity.uri(of: $0) } ?? ""
+        let name = configuration.credentials.chain.first.flatMap { PeerCertificate.uri(of: $0) } ?? ""
         configuration.trustDomain = name.split(separator: "/").dropFirst().first.map(String.init) ?? ""
         client = try await ClientAPI.FailoverClient(configuration)
     }

@@ -6,6 +6,7 @@ import NIOCore
 import NIOPosix
 import SwiftProtobuf
 import Topology
+import Transport
 import UnaryGRPC
 import X509
 

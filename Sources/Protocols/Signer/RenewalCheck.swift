@@ -2,6 +2,7 @@ import Authority
 import ClientAPI
 import Identity
 import Topology
+import Transport
 import UnaryGRPC
 import X509
 

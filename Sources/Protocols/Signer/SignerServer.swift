@@ -10,6 +10,7 @@ import NIOPosix
 import Synchronization
 import Telemetry
 import Topology
+import Transport
 import UnaryGRPC
 
 /// An authority on the network: it gives nodes their first certificate for a token, and renews certificates.

@@ -132,7 +132,8 @@ private final class HTTPExchangeHandler: ChannelInboundHandler {
     ) throws -> EventLoopFuture<HTTPAnswer> {
         if let failure { throw failure }
         let promise = channel.eventLoop.makePromise(of: HTTPAnswer.self)
-        (self.promise, self.limit) = (promise, limit)
+        self.promise = promise
+        self.limit = limit
         deadline = .now() + Self.patience + .nanoseconds(Int64(body.count) * Self.nanosecondsPerByte)
         watch(on: channel.eventLoop)
         channel.write(HTTPClientRequestPart.head(head), promise: nil)

@@ -1,6 +1,7 @@
 package import NIOCore
 import SwiftProtobuf
 import Synchronization
+package import Transport
 package import UnaryGRPC
 
 #if canImport(FoundationEssentials)

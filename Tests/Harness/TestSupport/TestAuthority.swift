@@ -1,7 +1,7 @@
 import Crypto
 package import FoundationEssentials
 import SwiftASN1
-package import UnaryGRPC
+package import Transport
 import X509
 
 /// A certificate authority for tests only.

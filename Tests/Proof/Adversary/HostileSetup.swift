@@ -8,7 +8,7 @@ import NIOCore
 import NIOSSL
 import TestSupport
 package import Topology
-import UnaryGRPC
+import Transport
 
 /// Where an attack takes place: a local federation with a plugin. One node of it never ran: it was captured, and the
 /// attacker has its certificate.

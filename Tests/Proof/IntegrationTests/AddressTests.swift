@@ -9,6 +9,7 @@ import SwiftProtobuf
 import TestSupport
 import Testing
 import Topology
+import Transport
 import UnaryGRPC
 
 /// Where nodes are, and where they listen.

@@ -10,6 +10,7 @@ import Synchronization
 import TestSupport
 import Testing
 import Topology
+import Transport
 import UnaryGRPC
 
 /// What a node does with its descriptors: when there are few of them, and when it begins anew.

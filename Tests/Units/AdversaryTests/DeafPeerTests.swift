@@ -3,6 +3,7 @@ import NIOCore
 import NIOPosix
 import NodeEndpoints
 import Testing
+import Transport
 import UnaryGRPC
 
 /// Callers who ask and ask and never read an answer: the answers must not pile up in the server.

@@ -1,5 +1,5 @@
 import Testing
-import UnaryGRPC
+import Transport
 
 @Suite struct CertificateReminderTests {
     private let day: Int64 = 86_400

@@ -18,7 +18,8 @@ struct Liveness {
 
     /// - Parameter witness: when the peer was last heard on the witness; nil if this connection must speak for itself.
     mutating func check(at now: NIODeadline, witness: NIODeadline?, timing: PeeringTiming) -> Verdict {
-        let (probe, silence) = (TimeAmount(timing.probe), TimeAmount(timing.silence))
+        let probe = TimeAmount(timing.probe)
+        let silence = TimeAmount(timing.silence)
         if let witness, now < lastHeard + silence * Self.witnessedSilences {
             lastWitnessed = witness
             return .wait(until: now + probe)

@@ -1,6 +1,6 @@
 import NIOCore
 import Raft
-import UnaryGRPC
+import Transport
 import Wire
 
 /// One connection to a peer, from the first byte to the last, on any transport.
@@ -24,7 +24,6 @@ final class PeerConnection: @unchecked Sendable {
     private(set) var identity: PeerIdentity?
     private(set) var hello: PeerHello?
     private(set) var process: UInt64 = 0
-    let began = NIODeadline.now()
     private(set) var openedAt: NIODeadline?
     var calls = OutgoingCalls()
     /// Calls of the peer that run here.
@@ -32,8 +31,8 @@ final class PeerConnection: @unchecked Sendable {
     private var reader: FrameReader
     private var arrived: [PeerFrame] = []
     var liveness = Liveness()
-    /// Ends a handshake that takes too long.
-    private var timer: Scheduled<Void>?
+    /// The handshake lasts until the connection is open, so it covers TLS and the hello.
+    private var handshake: HandshakeLimit.Pending?
 
     init(engine: PeerEngine, dialed: PeerAddress?, purpose: ConnectionPurpose) {
         self.loop = engine.loop
@@ -41,8 +40,11 @@ final class PeerConnection: @unchecked Sendable {
         self.dialed = dialed
         self.purpose = purpose
         self.reader = FrameReader(limit: engine.configuration.limits.helloFrameBytes)
-        self.timer = loop.scheduleTask(in: TimeAmount(engine.configuration.timing.handshake)) {
-            self.refuse(Refused(reason: .handshakeTimeout, text: "the handshake took too long"))
+        let abort: HandshakeLimit.Abort = { self.abortHandshake(because: $0) }
+        if dialed == nil {
+            handshake = engine.handshakes.beginInbound(on: loop, abort: abort)
+        } else {
+            handshake = engine.handshakes.beginOutbound(on: loop, abort: abort)
         }
     }
 
@@ -161,6 +163,16 @@ final class PeerConnection: @unchecked Sendable {
         end(.closed, saying: .refusal(refused.text))
     }
 
+    private func abortHandshake(because violation: HandshakeLimit.Violation) {
+        switch violation {
+        case .timedOut:
+            refuse(Refused(reason: .handshakeTimeout, text: "the handshake took too long"))
+        case .evicted:
+            engine.meter.update { $0.refusals[.overload, default: 0] += 1 }
+            sever()
+        }
+    }
+
     /// A node that was removed is told so, since it may not know.
     private func refuse(_ refused: Refused, node name: String) {
         let isStranger = refused.reason == .unknownPeer || refused.reason == .replica
@@ -171,8 +183,8 @@ final class PeerConnection: @unchecked Sendable {
     private func finish(_ reason: PeerDisconnect, end: PipeEnd?) {
         let wasOpen = state == .open
         state = .ended
-        timer?.cancel()
-        timer = nil
+        handshake?.finish()
+        handshake = nil
         pipe = nil
         for task in serving.values { task.cancel() }
         serving.removeAll()
@@ -256,8 +268,8 @@ final class PeerConnection: @unchecked Sendable {
     private func open() {
         state = .open
         openedAt = .now()
-        timer?.cancel()
-        timer = nil
+        handshake?.finish()
+        handshake = nil
         let limits = engine.configuration.limits
         reader.limit = purpose == .consensus ? limits.consensusFrameBytes : limits.bulkFrameBytes
         engine.watchConnections()

@@ -1,6 +1,6 @@
 import Addressing
 import NIOCore
-import UnaryGRPC
+import Transport
 
 /// One secured byte stream to a peer. Used only on the network's event loop.
 protocol PeerPipe: AnyObject {

@@ -1,3 +1,4 @@
+import DequeModule
 import Raft
 import Synchronization
 import Wire
@@ -7,7 +8,7 @@ final class Outboxes: Sendable {
     /// What waits for one peer.
     private struct Box {
         var replica: ReplicaID
-        var frames: [PeerFrame] = []
+        var frames: Deque<PeerFrame> = []
         var bytes = 0
         /// Whether the event loop already knows that there is something to send.
         var isAnnounced = false
@@ -16,7 +17,8 @@ final class Outboxes: Sendable {
         mutating func put(_ new: [PeerFrame], limit: Int) -> Int {
             let size = new.reduce(0) { $0 + $1.estimatedBytes }
             if frames.isEmpty, size <= limit {
-                (frames, bytes) = (new, size)
+                frames = Deque(new)
+                bytes = size
                 return 0
             }
             var dropped = 0
@@ -34,16 +36,17 @@ final class Outboxes: Sendable {
 
         mutating func take(about wanted: Int) -> Batch {
             if bytes <= wanted {
-                defer { (frames, bytes, isAnnounced) = ([], 0, false) }
-                return Batch(frames: frames, bytes: bytes, isLast: true)
+                let batch = Batch(frames: frames, bytes: bytes, isLast: true)
+                frames = []
+                bytes = 0
+                isAnnounced = false
+                return batch
             }
             var batch = Batch(isLast: false)
-            for frame in frames {
-                guard batch.bytes < wanted else { break }
+            while batch.bytes < wanted, let frame = frames.popFirst() {
                 batch.frames.append(frame)
                 batch.bytes += frame.estimatedBytes
             }
-            frames.removeFirst(batch.frames.count)
             bytes -= batch.bytes
             return batch
         }
@@ -51,7 +54,7 @@ final class Outboxes: Sendable {
 
     /// Frames for one write, and their estimated bytes. After the last batch the next `put` announces the peer again.
     struct Batch {
-        var frames: [PeerFrame] = []
+        var frames: Deque<PeerFrame> = []
         var bytes = 0
         var isLast = true
     }

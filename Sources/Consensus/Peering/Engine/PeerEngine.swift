@@ -3,6 +3,7 @@ import NIOCore
 import Raft
 import Synchronization
 import Telemetry
+import Transport
 import Wire
 
 /// What a peer network does, apart from how bytes travel: dialing, sessions, queues and calls. The TLS network and the
@@ -18,6 +19,7 @@ final class PeerEngine: @unchecked Sendable {
     /// Tells this process from its predecessor on the same node.
     let process = UInt64.random(in: 1...UInt64.max)
     let outboxes: Outboxes
+    let handshakes: HandshakeLimit
     let meter = Meter()
     let handlers = Mutex<[PeerService: Handler]>([:])
 
@@ -39,6 +41,8 @@ final class PeerEngine: @unchecked Sendable {
         self.loop = loop
         self.logger = logger
         outboxes = Outboxes(limit: configuration.limits.queueBytes)
+        handshakes = HandshakeLimit(
+            maximumInbound: configuration.limits.pendingHandshakes, timeout: TimeAmount(configuration.timing.handshake))
         rules = AdmissionRules(trustDomain: configuration.trustDomain, own: configuration.hello, addresses: [:])
     }
 
@@ -162,18 +166,9 @@ final class PeerEngine: @unchecked Sendable {
 
     // MARK: For connections (on the loop)
 
-    /// A connection for a stream that a peer opened; nil while the network does not run. When too many are unfinished,
-    /// the oldest of them ends: a peer is through its handshake long before it is the oldest, and those who only sit
-    /// there cannot keep it out.
+    /// Makes the connection for a stream that a peer opened. Returns nil while the network does not run.
     func accept() -> PeerConnection? {
         guard isRunning else { return nil }
-        let unfinished = connections.values.filter { $0.dialed == nil && !$0.isOpen }
-        if unfinished.count >= configuration.limits.pendingHandshakes,
-            let oldest = unfinished.min(by: { $0.began < $1.began })
-        {
-            meter.update { $0.refusals[.overload, default: 0] += 1 }
-            oldest.sever()
-        }
         return register(PeerConnection(engine: self, dialed: nil, purpose: .consensus))
     }
 

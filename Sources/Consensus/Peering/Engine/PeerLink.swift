@@ -44,7 +44,9 @@ final class PeerLink {
     var target: PeerAddress {
         guard choice > 0 else { return address }
         var target = address
-        (target.host, target.port) = (address.alternatives[choice - 1].host, address.alternatives[choice - 1].port)
+        let alternative = address.alternatives[choice - 1]
+        target.host = alternative.host
+        target.port = alternative.port
         return target
     }
 

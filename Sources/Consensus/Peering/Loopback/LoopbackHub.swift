@@ -16,7 +16,11 @@ package final class LoopbackHub: @unchecked Sendable {
     struct Pair: Hashable {
         let low: String
         let high: String
-        init(_ a: String, _ b: String) { (low, high) = a < b ? (a, b) : (b, a) }
+
+        init(_ a: String, _ b: String) {
+            low = min(a, b)
+            high = max(a, b)
+        }
     }
 
     package init() { loop = MultiThreadedEventLoopGroup.singleton.next() }

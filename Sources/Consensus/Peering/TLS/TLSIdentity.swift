@@ -1,5 +1,4 @@
-import NIOSSL
-package import UnaryGRPC
+package import Transport
 
 /// A node's certificate chain, its key, and the authorities that it trusts.
 package struct TLSIdentity: Sendable {
@@ -21,19 +20,16 @@ package struct TLSIdentity: Sendable {
     func contexts() throws(PeeringError) -> TLSContexts {
         do {
             return TLSContexts(
-                server: try credentials.serverContext(protocols: []),
-                client: try credentials.clientContext(protocols: []), diagnosis: HandshakeDiagnosis(credentials),
-                admission: credentials.admission)
+                server: try TLSContext(server: credentials, protocols: []),
+                client: try TLSContext(client: credentials, protocols: []))
         } catch {
             throw .invalidConfiguration(error.message)
         }
     }
 }
 
-/// The TLS settings of both sides, made once per identity, and what explains their failures.
+/// The TLS settings for accepted and for dialed connections.
 struct TLSContexts: Sendable {
-    var server: NIOSSLContext
-    var client: NIOSSLContext
-    var diagnosis: HandshakeDiagnosis
-    var admission: (any ConnectionAdmission)?
+    var server: TLSContext
+    var client: TLSContext
 }

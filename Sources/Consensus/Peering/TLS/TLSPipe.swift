@@ -2,7 +2,7 @@ import Glibc
 import NIOCore
 import NIOSSL
 import NIOTLS
-import UnaryGRPC
+import Transport
 
 /// The end of a TLS channel's pipeline: gives its bytes to a connection, and writes for it.
 final class TLSPipe: ChannelInboundHandler, PeerPipe {
@@ -10,8 +10,7 @@ final class TLSPipe: ChannelInboundHandler, PeerPipe {
     typealias OutboundOut = ByteBuffer
 
     private let connection: PeerConnection
-    private let diagnosis: HandshakeDiagnosis
-    private let admission: (any ConnectionAdmission)?
+    private let tls: TLSContext
     private var context: ChannelHandlerContext?
     private var end = PipeEnd.lost
     private var isSecure = false
@@ -24,10 +23,9 @@ final class TLSPipe: ChannelInboundHandler, PeerPipe {
     private var isReading = false
     private var mustFlush = false
 
-    init(connection: PeerConnection, contexts: TLSContexts) {
+    init(connection: PeerConnection, tls: TLSContext) {
         self.connection = connection
-        diagnosis = contexts.diagnosis
-        admission = contexts.admission
+        self.tls = tls
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
@@ -47,29 +45,29 @@ final class TLSPipe: ChannelInboundHandler, PeerPipe {
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        if case TLSUserEvent.handshakeCompleted = event {
-            let pipeline = context.pipeline.syncOperations
-            guard let certificate = try? pipeline.nioSSL_peerCertificate(),
-                (try? pipeline.nioSSL_tlsVersion()) == .tlsv13
-            else {
-                end = .insecure(.certificateMissing)
-                context.close(promise: nil)
-                return
-            }
-            if let cause = refusal(of: context.channel) {
-                end = .insecure(cause)
-                connection.pipeEnded(end)
-                return sever()
-            }
-            isSecure = true
-            connection.secured(uri: UnaryGRPC.PeerIdentity.uri(of: certificate))
-        }
+        if case TLSUserEvent.handshakeCompleted = event { handshakeCompleted(context) }
+        // A connection between nodes has no requests to finish, and the peer dials again.
+        if event is ChannelShouldQuiesceEvent { sever() }
         context.fireUserInboundEventTriggered(event)
     }
 
+    private func handshakeCompleted(_ context: ChannelHandlerContext) {
+        guard let certificate = try? PeerCertificate.leaf(in: context.pipeline) else {
+            end = .insecure(.certificateMissing)
+            return context.close(promise: nil)
+        }
+        if let cause = refusal(of: context.channel) {
+            end = .insecure(cause)
+            connection.pipeEnded(end)
+            return sever()
+        }
+        isSecure = true
+        connection.secured(uri: PeerCertificate.uri(of: certificate))
+    }
+
     private func refusal(of channel: any Channel) -> ConnectionFailure.Cause? {
-        guard let admission else { return nil }
-        guard let secured = SecuredConnection(channel) else { return .certificateNameless }
+        guard let admission = tls.admission else { return nil }
+        guard let secured = try? SecuredConnection(channel) else { return .certificateNameless }
         do {
             _ = try admission.admit(secured)
             return nil
@@ -103,8 +101,9 @@ final class TLSPipe: ChannelInboundHandler, PeerPipe {
             if [ETIMEDOUT, EHOSTUNREACH, ENETUNREACH].contains(error.errnoCode) {
                 end = .unreachable(ConnectionFailure.Cause(connecting: error))
             }
-        } else if !isSecure || !hasHeard && !TLSErrorCodes(error).all.isEmpty {
-            end = .insecure(diagnosis.cause(of: error, in: context.pipeline))
+        } else {
+            let isLateRefusal = !hasHeard && !TLSErrorCodes(error).all.isEmpty
+            if !isSecure || isLateRefusal { end = .insecure(tls.diagnosis.cause(of: error, in: context.pipeline)) }
         }
         context.close(promise: nil)
     }
@@ -142,12 +141,5 @@ final class TLSPipe: ChannelInboundHandler, PeerPipe {
     }
 
     /// Closes below TLS, so that the peer gets no close_notify.
-    func sever() {
-        guard let context else { return }
-        let pipeline = context.pipeline.syncOperations
-        let below =
-            (try? pipeline.context(handlerType: NIOSSLServerHandler.self))
-            ?? (try? pipeline.context(handlerType: NIOSSLClientHandler.self))
-        (below ?? context).close(promise: nil)
-    }
+    func sever() { context?.channel.closeWithoutTLSShutdown() }
 }

@@ -3,7 +3,7 @@ import NIOCore
 import NIOPosix
 import NIOSSL
 import Synchronization
-import UnaryGRPC
+import Transport
 
 /// Streams over TCP and TLS 1.3.
 final class TLSTransport: PeerTransport {
@@ -11,10 +11,11 @@ final class TLSTransport: PeerTransport {
     let loop: any EventLoop
     private let timing: PeeringTiming
     private let contexts: Mutex<TLSContexts>
-    private let listeners = Mutex<[any Channel]>([])
+    private let listener: Listener
 
     init(timing: PeeringTiming, contexts: TLSContexts) {
         loop = group.next()
+        listener = Listener(group: loop, options: ListenerOptions(backlog: 256))
         self.timing = timing
         self.contexts = Mutex(contexts)
     }
@@ -23,40 +24,22 @@ final class TLSTransport: PeerTransport {
     func reload(_ fresh: TLSContexts) { contexts.withLock { $0 = fresh } }
 
     func listen(at address: HostPort, for engine: PeerEngine) async throws -> Int {
-        let bootstrap = ServerBootstrap(group: loop)
-            .serverChannelOption(.backlog, value: 256)
-            .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-            .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
-            .childChannelOption(Self.userTimeout, value: userTimeoutMilliseconds)
-            .childChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    guard let connection = engine.accept() else {
-                        throw PeeringError.refused("the network does not run")
-                    }
-                    // Who does not read what it asked for is not read either. Not for dialed connections: two ends that
-                    // both wait for the other to read would wait for ever.
-                    try channel.pipeline.syncOperations.addHandler(BackPressureHandler())
-                    let contexts = self.contexts.withLock { $0 }
-                    try channel.pipeline.syncOperations.addHandler(NIOSSLServerHandler(context: contexts.server))
-                    try channel.pipeline.syncOperations.addHandler(
-                        TLSPipe(connection: connection, contexts: contexts))
-                }
-            }
-        do {
-            let channel = try await bootstrap.bind(host: address.host, port: address.port).get()
-            listeners.withLock { $0.append(channel) }
-            return channel.localAddress?.port ?? address.port
-        } catch {
-            throw ListenError(address, code: (error as? IOError)?.errnoCode)
+        let bound = try await listener.listen(at: address) { channel in
+            try channel.syncOptions?.setOption(Self.userTimeout, value: self.userTimeoutMilliseconds)
+            guard let connection = engine.accept() else { throw PeeringError.refused("the network does not run") }
+            let tls = self.contexts.withLock { $0.server }
+            try channel.pipeline.syncOperations.addHandlers(
+                NIOSSLServerHandler(context: tls.ssl), TLSPipe(connection: connection, tls: tls))
         }
+        return bound.port ?? address.port
     }
 
-    func stopListening() async {
-        for listener in listeners.withLock({ exchange(&$0, with: []) }) { try? await listener.close().get() }
-    }
+    func stopListening() async { await listener.close() }
 
     func shutDown() async { try? await group.shutdownGracefully() }
 
+    /// Unlike an accepted connection, a dialed one keeps reading while its output waits. If both ends stopped reading,
+    /// each would wait for the other forever.
     func dial(_ address: PeerAddress, for connection: PeerConnection) {
         ClientBootstrap(group: loop)
             .connectTimeout(TimeAmount(timing.handshake))
@@ -64,11 +47,10 @@ final class TLSTransport: PeerTransport {
             .channelOption(Self.userTimeout, value: userTimeoutMilliseconds)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
-                    let contexts = self.contexts.withLock { $0 }
-                    try channel.pipeline.syncOperations.addHandler(
-                        NIOSSLClientHandler(context: contexts.client, serverHostname: nil))
-                    try channel.pipeline.syncOperations.addHandler(
-                        TLSPipe(connection: connection, contexts: contexts))
+                    let tls = self.contexts.withLock { $0.client }
+                    try channel.pipeline.syncOperations.addHandlers(
+                        NIOSSLClientHandler(context: tls.ssl, serverHostname: nil),
+                        TLSPipe(connection: connection, tls: tls))
                 }
             }
             .connect(host: address.host, port: address.port)

@@ -4,7 +4,7 @@ import ClientAPI
 import Identity
 import NIOCore
 import Topology
-import UnaryGRPC
+import Transport
 
 extension FailoverClient {
     /// A client that shows an identity, and accepts nodes of the same trust domain.

@@ -1,4 +1,5 @@
 import NIOCore
+import Transport
 import UnaryGRPC
 
 /// One call over several nodes: an attempt, the next one at once when it fails, a second one beside it when it is slow;

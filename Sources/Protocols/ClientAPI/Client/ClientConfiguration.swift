@@ -1,4 +1,5 @@
 package import NIOCore
+package import Transport
 package import UnaryGRPC
 
 /// How `FailoverClient` reaches a federation.

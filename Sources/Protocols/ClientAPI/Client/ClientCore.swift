@@ -1,5 +1,6 @@
 import NIOCore
 import SwiftProtobuf
+import Transport
 import UnaryGRPC
 
 /// What a client's calls share: the map of the federation, and connections to its nodes. Confined to the client's loop.

@@ -1,4 +1,5 @@
 import NIOCore
+import Transport
 import UnaryGRPC
 
 /// A client's connection to one node, and whether the node is avoided for now. Confined to the client's loop.

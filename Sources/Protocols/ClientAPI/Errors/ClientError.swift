@@ -1,3 +1,4 @@
+package import Transport
 package import UnaryGRPC
 
 /// Why a call failed.

@@ -4,7 +4,7 @@ import Files
 import Logging
 import Sovereignty
 import Telemetry
-import UnaryGRPC
+import Transport
 import YAMLGuard
 
 extension PluginConfiguration {

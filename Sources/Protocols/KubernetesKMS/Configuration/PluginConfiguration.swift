@@ -1,6 +1,6 @@
 package import ClientAPI
 package import Logging
-package import UnaryGRPC
+package import Transport
 package import YAMLGuard
 
 /// What `claviger-kms-plugin` reads from its file.

@@ -1,6 +1,7 @@
 package import Logging
 import Telemetry
-package import UnaryGRPC
+package import Transport
+import UnaryGRPC
 
 /// The whole plugin: connects, waits until the key is proved, serves, and ends cleanly.
 package struct PluginRuntime: Sendable {

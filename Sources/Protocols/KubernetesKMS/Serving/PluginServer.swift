@@ -2,6 +2,7 @@ package import Logging
 import NIOCore
 import NIOPosix
 import Telemetry
+package import Transport
 package import UnaryGRPC
 
 /// The plugin's unix socket.

@@ -1,7 +1,7 @@
 package import ClientAPI
 import NIOCore
 import Synchronization
-package import UnaryGRPC
+package import Transport
 
 /// The federation through `FailoverClient`. The client in use can be replaced while calls run.
 package final class ClientUpstream: KeyUpstream {

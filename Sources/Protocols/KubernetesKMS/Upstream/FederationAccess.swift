@@ -2,7 +2,7 @@ package import ClientAPI
 package import Logging
 import NIOCore
 import Telemetry
-package import UnaryGRPC
+package import Transport
 
 /// The plugin's connections to the federation, made anew when the identity on disk changes.
 package final class FederationAccess: Sendable {

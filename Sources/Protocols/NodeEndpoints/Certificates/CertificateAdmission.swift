@@ -3,7 +3,7 @@ package import Identity
 package import KeyModel
 import Synchronization
 import Topology
-package import UnaryGRPC
+package import Transport
 
 /// Which certificates a node accepts of those that TLS verifies: none that is revoked, and a node's only from an
 /// authority of its region. It knows the open connections, and ends those that would no longer be admitted.

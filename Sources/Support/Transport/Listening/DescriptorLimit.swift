@@ -1,17 +1,17 @@
 import Glibc
 
-/// How many descriptors this process may have: its connections, its files and all else.
+/// The number of file descriptors that this process may have open, for connections, files and everything else.
 package enum DescriptorLimit {
-    /// More than any of our programs uses.
-    private static let plenty: rlim_t = 65_536
+    /// No program of this package needs more descriptors.
+    private static let maximumNeeded: rlim_t = 65_536
 
-    /// Raises the soft limit as far as the hard one allows, and returns what it is then. The soft limit of 1,024 that
-    /// most starters leave is made for programs that call select(2).
+    /// Raises the soft limit as far as the hard limit allows, and returns the new soft limit. The usual soft limit of
+    /// 1,024 exists only for programs that call select(2).
     package static func raise() -> Int {
         let resource = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
         var limit = rlimit()
         guard getrlimit(resource, &limit) == 0 else { return 1024 }
-        let wanted = min(limit.rlim_max, plenty)
+        let wanted = min(limit.rlim_max, maximumNeeded)
         if limit.rlim_cur < wanted {
             var raised = limit
             raised.rlim_cur = wanted

@@ -1,12 +1,13 @@
+import Files
 import Glibc
 
-/// One process at a time looks at, makes and removes sockets in a directory. The kernel lets go when the holder dies,
-/// and no file is left behind.
+/// Lets one process at a time inspect, create and remove sockets in a directory. The kernel releases the lock when its
+/// holder exits, and the lock leaves no file behind.
 enum DirectoryLock {
-    /// Others hold it for the time of a few system calls; who holds it for seconds does something else with it.
-    private static let patience = Duration.seconds(5)
+    /// The lock is held for a few system calls. A process that holds it for seconds uses it for another purpose.
+    private static let timeout = Duration.seconds(5)
 
-    /// Runs `body` while nobody else holds the directory that `path` is in.
+    /// Runs `body` while holding the lock on the directory that contains `path`.
     static func holding<Result>(
         directoryOf path: String, _ body: () throws(TransportError) -> Result
     ) throws(TransportError) -> Result {
@@ -14,10 +15,10 @@ enum DirectoryLock {
         let descriptor = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard descriptor >= 0 else { throw TransportError("cannot open the directory \(directory): \(reason)") }
         defer { close(descriptor) }
-        let end = ContinuousClock.now + patience
+        let deadline = ContinuousClock.now + timeout
         while flock(descriptor, LOCK_EX | LOCK_NB) != 0 {
             let isTaken = errno == EWOULDBLOCK || errno == EINTR
-            guard isTaken, ContinuousClock.now < end else {
+            guard isTaken, ContinuousClock.now < deadline else {
                 throw TransportError(
                     "cannot lock the directory \(directory): \(isTaken ? "another process holds it" : reason)")
             }
@@ -26,5 +27,5 @@ enum DirectoryLock {
         return try body()
     }
 
-    private static var reason: String { String(cString: strerror(errno)) }
+    private static var reason: String { SystemError.phrase }
 }

@@ -1,17 +1,17 @@
 import Glibc
 
-/// The unix sockets that somebody in this network namespace listens on, as the kernel lists them (proc(5)).
+/// The Unix sockets on which a process of this network namespace listens, as the kernel lists them (proc(5)).
 enum ListeningSockets {
     static let path = "/proc/net/unix"
-    /// `__SO_ACCEPTCON` among the flags of a row: the socket takes connections.
-    private static let accepts: UInt32 = 1 << 16
+    /// The flag `__SO_ACCEPTCON` marks a socket that accepts connections.
+    private static let listeningFlag: UInt32 = 1 << 16
 
-    /// Whether somebody listens on the socket of this file. Nil where the list cannot be read.
+    /// Whether a process listens on the socket of this file. Nil if the list cannot be read.
     static func contain(_ file: stat) -> Bool? {
         guard let list = read() else { return nil }
         return paths(in: list).contains { path in
-            var seen = stat()
-            return lstat(path, &seen) == 0 && seen.st_dev == file.st_dev && seen.st_ino == file.st_ino
+            var status = stat()
+            return lstat(path, &status) == 0 && status.st_dev == file.st_dev && status.st_ino == file.st_ino
         }
     }
 
@@ -19,8 +19,10 @@ enum ListeningSockets {
     private static func paths(in list: String) -> [String] {
         list.split(separator: "\n").compactMap { row in
             let fields = row.split(separator: " ", maxSplits: 7)
-            guard fields.count == 8, let flags = UInt32(fields[3], radix: 16), flags & accepts != 0 else { return nil }
-            return fields[7].hasPrefix("/") ? String(fields[7]) : nil
+            guard fields.count == 8, let flags = UInt32(fields[3], radix: 16) else { return nil }
+            let isListening = flags & listeningFlag != 0
+            let isInFilesystem = fields[7].hasPrefix("/")
+            return isListening && isInFilesystem ? String(fields[7]) : nil
         }
     }
 

@@ -1,9 +1,10 @@
+import Files
 import Glibc
 
-/// A listening unix socket with explicit owner and mode, set before anyone can connect.
+/// The path, mode and owner of a listening Unix socket. Mode and owner are set before anybody can connect.
 package struct UnixSocketOptions: Sendable {
     package var path: String
-    /// Permission bits; never for others.
+    /// The permission bits. They must not give access to others.
     package var mode: UInt32
     package var owner: UInt32?
     package var group: UInt32?
@@ -16,17 +17,18 @@ package struct UnixSocketOptions: Sendable {
     }
 }
 
+/// A listening Unix socket, and the identity of the file that was created for it.
 struct UnixSocket {
     let descriptor: CInt
     let path: String
     private let device: UInt64
     private let inode: UInt64
 
-    /// Connections that wait to be accepted.
-    static let backlog: CInt = 1024
+    /// The number of connections that may wait to be accepted.
+    private static let backlog: CInt = 1024
 
-    /// Takes the path and listens. All under the directory's lock: another plugin that starts at the same time would
-    /// take a socket that is bound but does not listen yet for one that was left behind.
+    /// Creates the socket under its directory's lock. Without the lock, another process that starts at the same time
+    /// could take a socket that is bound but does not listen yet for a stale one.
     init(listening options: UnixSocketOptions) throws(TransportError) {
         let path = options.path
         guard path.hasPrefix("/") else {
@@ -37,19 +39,18 @@ struct UnixSocket {
             throw TransportError("socket path \(path) is too long")
         }
         guard options.mode & ~0o770 == 0 else { throw TransportError("socket mode must not give access to others") }
-        let (descriptor, seen) = try DirectoryLock.holding(directoryOf: path) { () throws(TransportError) in
+        let created = try DirectoryLock.holding(directoryOf: path) { () throws(TransportError) in
             try Self.reclaim(path)
             return try Self.make(options)
         }
         self.path = path
-        self.descriptor = descriptor
-        device = UInt64(seen.st_dev)
-        inode = UInt64(seen.st_ino)
+        descriptor = created.descriptor
+        device = UInt64(created.file.st_dev)
+        inode = UInt64(created.file.st_ino)
     }
 
-    /// Binds, sets mode and owner, and only then listens: until it does, a connect is refused, so nobody comes in
-    /// before they are in place.
-    private static func make(_ options: UnixSocketOptions) throws(TransportError) -> (CInt, stat) {
+    /// Binds the socket, sets its mode and owner, and only then listens, so that nobody connects before they are set.
+    private static func make(_ options: UnixSocketOptions) throws(TransportError) -> (descriptor: CInt, file: stat) {
         let path = options.path
         let fd = socket(AF_UNIX, CInt(SOCK_STREAM.rawValue) | CInt(SOCK_CLOEXEC.rawValue), 0)
         guard fd >= 0 else { throw failure("socket", path) }
@@ -63,21 +64,21 @@ struct UnixSocket {
         }
         guard withAddress(path, { bind(fd, $0, $1) }) == 0 else { throw failure("bind", path) }
         isBound = true
-        // The mode first: after a change of owner it takes a privilege.
+        // The mode is set first, because changing it requires a privilege once the owner has changed.
         guard chmod(path, options.mode) == 0 else { throw failure("chmod", path) }
         if options.owner != nil || options.group != nil {
             guard lchown(path, options.owner ?? .max, options.group ?? .max) == 0 else { throw failure("chown", path) }
         }
-        guard let seen = look(path) else { throw failure("stat", path) }
+        guard let status = fileStatus(path) else { throw failure("stat", path) }
         guard listen(fd, backlog) == 0 else { throw failure("listen", path) }
         isDone = true
-        return (fd, seen)
+        return (fd, status)
     }
 
     /// Whether the file at the path is still the one that was made for this socket.
     var isInPlace: Bool {
-        guard let seen = Self.look(path) else { return false }
-        return UInt64(seen.st_dev) == device && UInt64(seen.st_ino) == inode
+        guard let status = Self.fileStatus(path) else { return false }
+        return UInt64(status.st_dev) == device && UInt64(status.st_ino) == inode
     }
 
     /// Removes the file if it is still ours.
@@ -89,27 +90,27 @@ struct UnixSocket {
         do throws(TransportError) {
             try DirectoryLock.holding(directoryOf: path, removal)
         } catch {
-            // Better without the lock than not at all.
+            // Removing the file without the lock is better than leaving it.
             try? removal()
         }
     }
 
-    /// Takes away a socket that nobody answers on; leaves everything else alone and says why.
+    /// Removes a socket on which no process listens. Throws if anything else is at the path.
     private static func reclaim(_ path: String) throws(TransportError) {
-        guard let seen = look(path) else {
+        guard let status = fileStatus(path) else {
             guard errno == ENOENT else { throw failure("stat", path) }
             return
         }
-        guard seen.st_mode & S_IFMT == S_IFSOCK else { throw TransportError("\(path) exists and is not a socket") }
-        guard try !isServed(path, seen) else { throw TransportError("\(path) is in use by a running process") }
-        guard let again = look(path), again.st_ino == seen.st_ino, again.st_dev == seen.st_dev else {
+        guard status.st_mode & S_IFMT == S_IFSOCK else { throw TransportError("\(path) exists and is not a socket") }
+        guard try !isServed(path, status) else { throw TransportError("\(path) is in use by a running process") }
+        guard let again = fileStatus(path), again.st_ino == status.st_ino, again.st_dev == status.st_dev else {
             throw TransportError("\(path) changed while it was being reclaimed")
         }
         guard unlink(path) == 0 else { throw failure("unlink", path) }
     }
 
-    /// Whether a process listens on the socket file: a connect tells, or where this process may not connect, the
-    /// kernel's list.
+    /// Whether a process listens on the socket file. A connect shows that. If this process may not connect, the
+    /// kernel's list of sockets decides.
     private static func isServed(_ path: String, _ file: stat) throws(TransportError) -> Bool {
         let probe = socket(
             AF_UNIX, CInt(SOCK_STREAM.rawValue) | CInt(SOCK_CLOEXEC.rawValue) | CInt(SOCK_NONBLOCK.rawValue), 0)
@@ -123,7 +124,7 @@ struct UnixSocket {
         case EACCES, EPERM:
             guard let isListed = ListeningSockets.contain(file) else {
                 throw TransportError(
-                    "\(path) belongs to another user, and whether a process listens there cannot be seen in "
+                    "\(path) belongs to another user, and whether a process listens there cannot be status in "
                         + "\(ListeningSockets.path); remove it if none does")
             }
             return isListed
@@ -131,9 +132,9 @@ struct UnixSocket {
         }
     }
 
-    private static func look(_ path: String) -> stat? {
-        var seen = stat()
-        return lstat(path, &seen) == 0 ? seen : nil
+    private static func fileStatus(_ path: String) -> stat? {
+        var status = stat()
+        return lstat(path, &status) == 0 ? status : nil
     }
 
     private static func withAddress(_ path: String, _ body: (UnsafePointer<sockaddr>, socklen_t) -> CInt) -> CInt {
@@ -145,7 +146,7 @@ struct UnixSocket {
         }
     }
 
-    private static func failure(_ what: String, _ path: String) -> TransportError {
-        TransportError("\(what) \(path): \(String(cString: strerror(errno)))")
+    private static func failure(_ operation: String, _ path: String) -> TransportError {
+        TransportError("\(operation) \(path): \(SystemError.phrase)")
     }
 }

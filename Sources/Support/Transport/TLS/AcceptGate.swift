@@ -1,41 +1,30 @@
 import NIOCore
 import NIOTLS
 
-/// Holds a fresh TLS connection back until its handshake shows who is there; then puts HTTP/2 in place and leaves.
+/// Waits for the TLS handshake of an accepted connection, identifies the caller, installs the protocol's handlers, and
+/// then removes itself from the pipeline.
 final class AcceptGate: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
 
-    private let timeout: TimeAmount
-    private let diagnosis: HandshakeDiagnosis
-    private let admitsAnonymous: Bool
-    private let admit: (ChannelHandlerContext, String?) throws -> Void
+    /// How long a caller whose certificate is not admitted has to send a request and read the reason.
+    private static let refusedConnectionLifetime = TimeAmount.seconds(1)
+
+    private let tls: TLSContext
+    private let applicationProtocol: TLSAcceptor.ApplicationProtocol
+    private let handshake: HandshakeLimit.Pending
+    private let install: TLSAcceptor.Install
     private let onRefusal: (ConnectionFailure) -> Void
-    private var timer: Scheduled<Void>?
-    private var isRefused = false
+    private var hasReportedFailure = false
 
-    /// - Parameter onRefusal: told why a caller that speaks TLS got no further.
     init(
-        timeout: TimeAmount, diagnosis: HandshakeDiagnosis, admitsAnonymous: Bool,
-        admit: @escaping (ChannelHandlerContext, String?) throws -> Void,
-        onRefusal: @escaping (ConnectionFailure) -> Void
+        tls: TLSContext, applicationProtocol: TLSAcceptor.ApplicationProtocol, handshake: HandshakeLimit.Pending,
+        install: @escaping TLSAcceptor.Install, onRefusal: @escaping (ConnectionFailure) -> Void
     ) {
-        self.timeout = timeout
-        self.diagnosis = diagnosis
-        self.admitsAnonymous = admitsAnonymous
-        self.admit = admit
+        self.tls = tls
+        self.applicationProtocol = applicationProtocol
+        self.handshake = handshake
+        self.install = install
         self.onRefusal = onRefusal
-    }
-
-    func handlerAdded(context: ChannelHandlerContext) {
-        let channel = context.channel
-        timer = context.eventLoop.scheduleTask(in: timeout) { channel.close(promise: nil) }
-    }
-
-    func handlerRemoved(context: ChannelHandlerContext) { timer?.cancel() }
-
-    func channelInactive(context: ChannelHandlerContext) {
-        timer?.cancel()
-        context.fireChannelInactive()
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
@@ -43,26 +32,43 @@ final class AcceptGate: ChannelInboundHandler, RemovableChannelHandler {
             return context.fireUserInboundEventTriggered(event)
         }
         do {
-            var identity: String?
-            do throws(ConnectionFailure.Cause) {
-                identity = try PeerIdentity.check(context.pipeline, negotiated: negotiated)
-            } catch {
-                guard error == .certificateMissing, admitsAnonymous else { throw error }
+            guard applicationProtocol.accepts(negotiated: negotiated) else {
+                throw ConnectionFailure.Cause.otherProtocol
             }
-            try admit(context, identity)
+            let caller = try identifyCaller(on: context.channel)
+            handshake.finish()
+            try install(context.channel, caller)
             context.pipeline.syncOperations.removeHandler(self, promise: nil)
         } catch {
-            refuse(context, error)
+            fail(context, with: error)
         }
     }
 
-    func errorCaught(context: ChannelHandlerContext, error: any Error) { refuse(context, error) }
+    func errorCaught(context: ChannelHandlerContext, error: any Error) { fail(context, with: error) }
 
-    private func refuse(_ context: ChannelHandlerContext, _ error: any Error) {
-        let isReasoned = error is ConnectionFailure.Cause || !TLSErrorCodes(error).all.isEmpty
-        if isReasoned, !isRefused {
-            isRefused = true
-            let cause = diagnosis.cause(of: error, in: context.pipeline)
+    private func identifyCaller(on channel: any Channel) throws(ConnectionFailure.Cause) -> TLSCaller {
+        let connection: SecuredConnection
+        do throws(ConnectionFailure.Cause) {
+            connection = try SecuredConnection(channel)
+        } catch {
+            guard error == .certificateMissing, tls.admitsAnonymous else { throw error }
+            return .anonymous
+        }
+        do throws(AdmissionRefusal) {
+            return .admitted(connection, jurisdiction: try tls.admission?.admit(connection))
+        } catch {
+            onRefusal(ConnectionFailure(from: channel.remoteAddress, cause: .notAdmitted(reason: error.reason)))
+            channel.eventLoop.scheduleTask(in: Self.refusedConnectionLifetime) { connection.abort() }
+            return .refused(connection, error)
+        }
+    }
+
+    /// Closes the connection. A caller that only disconnects, such as a TCP health check, is not reported.
+    private func fail(_ context: ChannelHandlerContext, with error: any Error) {
+        let hasKnownCause = error is ConnectionFailure.Cause || !TLSErrorCodes(error).all.isEmpty
+        if hasKnownCause, !hasReportedFailure {
+            hasReportedFailure = true
+            let cause = tls.diagnosis.cause(of: error, in: context.pipeline)
             onRefusal(ConnectionFailure(from: context.remoteAddress, cause: cause))
         }
         context.close(promise: nil)

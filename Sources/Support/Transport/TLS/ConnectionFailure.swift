@@ -1,9 +1,9 @@
 import Addressing
 import Files
 
-/// Why there is no connection to another program: the address that was tried, and what was in the way.
+/// Why there is no connection to another program: the address that was tried, and the cause.
 ///
-/// Judged by error codes and by the dates of certificates. Safe to log.
+/// The cause is derived from error codes and from the dates of certificates. The description is safe to log.
 package struct ConnectionFailure: Error, Hashable, Sendable, CustomStringConvertible {
     /// `HOST:PORT`, or the path of a socket.
     package var address: String
@@ -16,18 +16,18 @@ package struct ConnectionFailure: Error, Hashable, Sendable, CustomStringConvert
 
     package var description: String { "\(address): \(cause)" }
 
-    /// `HOST:PORT`; an IPv6 address stands in brackets.
+    /// Formats `HOST:PORT`, with an IPv6 address in brackets.
     package static func address(_ host: String, _ port: Int) -> String {
         "\(HostPort(host: host, port: port))"
     }
 
-    /// One text for several, in which addresses with the same cause stand together.
+    /// Describes several failures in one text, which groups the addresses that have the same cause.
     package static func summary(of failures: [ConnectionFailure]) -> String {
         var groups: [(cause: Cause, addresses: [String])] = []
         for failure in failures {
-            if let place = groups.firstIndex(where: { $0.cause == failure.cause }) {
-                if !groups[place].addresses.contains(failure.address) {
-                    groups[place].addresses.append(failure.address)
+            if let index = groups.firstIndex(where: { $0.cause == failure.cause }) {
+                if !groups[index].addresses.contains(failure.address) {
+                    groups[index].addresses.append(failure.address)
                 }
             } else {
                 groups.append((failure.cause, [failure.address]))
@@ -38,14 +38,14 @@ package struct ConnectionFailure: Error, Hashable, Sendable, CustomStringConvert
 }
 
 extension ConnectionFailure {
-    /// What was in the way. "Own" is of the side that tells it; the other side is "it".
+    /// What prevented a connection. "Own" refers to the side that reports it. Messages call the other side "it".
     package enum Cause: Error, Hashable, Sendable {
-        // The way there
+        // The network
         case refused
         case timedOut
         case hostUnknown
         case network(errno: Int32)
-        /// Connected, and then no answer in time.
+        /// The connection was made, but the other side did not respond in time.
         case silent
         /// The other side ended the connection without a reason.
         case closed
@@ -60,30 +60,30 @@ extension ConnectionFailure {
         case certificateNotBegun(at: Int64, today: Int64)
         /// `file` holds the authorities that are trusted; empty if they came from no file.
         case authorityUnknown(file: String)
-        /// All authorities that are trusted have ended.
+        /// All trusted authorities have expired.
         case authorityEnded(file: String, at: Int64, today: Int64)
         case certificateMissing
-        /// Not exactly one URI name.
+        /// The certificate does not have exactly one URI name.
         case certificateNameless
         case otherTrustDomain(identity: String, expected: String)
         case otherIdentity(String)
-        /// Verified by TLS, and refused by a `ConnectionAdmission`.
+        /// TLS verified the certificate, but a `ConnectionAdmission` refused it.
         case notAdmitted(reason: String)
-        /// A caller that got through TLS and then left without a word: it wants somebody else.
+        /// A caller completed the handshake and disconnected without a request. It probably expects another server.
         case declined(by: String)
 
-        // What speaks there
+        // The protocol
         case notTLS
         case otherProtocol
-        /// Any other failure of TLS: the library's code for it.
+        /// Any other TLS failure, with the library's error code.
         case handshake(code: UInt32)
     }
 }
 
 extension ConnectionFailure.Cause: CustomStringConvertible {
-    package var description: String { way ?? own ?? other ?? protocolText }
+    package var description: String { networkText ?? ownCertificateText ?? otherCertificateText ?? protocolText }
 
-    private var way: String? {
+    private var networkText: String? {
         switch self {
         case .refused: "nothing listens there"
         case .timedOut: "no answer in time"
@@ -95,28 +95,28 @@ extension ConnectionFailure.Cause: CustomStringConvertible {
         }
     }
 
-    private var own: String? {
+    private var ownCertificateText: String? {
         switch self {
         case .ownCertificateEnded(let term, let today):
-            "\(term.name) ended on \(CertificateTerm.text(term.ends)); \(Self.clock(today))"
+            "\(term.name) ended on \(CertificateTerm.text(term.ends)); \(Self.clockText(today))"
         case .ownCertificateNotBegun(let term, let today):
-            "\(term.name) begins only on \(CertificateTerm.text(term.begins)); \(Self.clock(today))"
+            "\(term.name) begins only on \(CertificateTerm.text(term.begins)); \(Self.clockText(today))"
         case .ownCertificateRefused(let term, let alert):
-            "it refuses \(term.name): \(Self.refusal(alert, term))"
+            "it refuses \(term.name): \(Self.refusalText(alert: alert, term: term))"
         default: nil
         }
     }
 
-    private var other: String? {
+    private var otherCertificateText: String? {
         switch self {
         case .certificateEnded(let end, let today):
-            "its certificate ended on \(CertificateTerm.text(end)); \(Self.clock(today))"
+            "its certificate ended on \(CertificateTerm.text(end)); \(Self.clockText(today))"
         case .certificateNotBegun(let begin, let today):
-            "its certificate begins only on \(CertificateTerm.text(begin)); \(Self.clock(today))"
+            "its certificate begins only on \(CertificateTerm.text(begin)); \(Self.clockText(today))"
         case .authorityUnknown(let file):
             "its certificate was not issued by \(file.isEmpty ? "a trusted authority" : "an authority in \(file)")"
         case .authorityEnded(let file, let end, let today):
-            "\(file.isEmpty ? "the authorities" : file) ended on \(CertificateTerm.text(end)); \(Self.clock(today))"
+            "\(file.isEmpty ? "the authorities" : file) ended on \(CertificateTerm.text(end)); \(Self.clockText(today))"
         case .certificateMissing: "it shows no certificate"
         case .certificateNameless: "its certificate does not have exactly one URI name"
         case .otherTrustDomain(let identity, let expected):
@@ -138,12 +138,12 @@ extension ConnectionFailure.Cause: CustomStringConvertible {
         }
     }
 
-    private static func clock(_ today: Int64) -> String {
+    private static func clockText(_ today: Int64) -> String {
         "the clock here says \(CertificateTerm.text(today).prefix(10))"
     }
 
-    /// The alerts of RFC 8446, section 6.2, that speak of a certificate.
-    private static func refusal(_ alert: UInt8, _ term: CertificateTerm) -> String {
+    /// Explains an alert that refuses a certificate (RFC 8446, section 6.2).
+    private static func refusalText(alert: UInt8, term: CertificateTerm) -> String {
         switch alert {
         case TLSAlert.unknownAuthority, TLSAlert.decryptError: "it does not know the authority that issued it"
         case TLSAlert.certificateExpired:

@@ -3,13 +3,13 @@ package import NIOCore
 import NIOPosix
 import NIOSSL
 
-/// Finds out why a connection failed, from the error and from what this side shows and trusts.
+/// Finds out why a connection failed, from the error and from this side's certificate and trusted authorities.
 package struct HandshakeDiagnosis: Sendable {
     /// This side's certificate.
     package let own: CertificateTerm
-    /// Where the trusted authorities are; empty if they came from no file.
+    /// The file of the trusted authorities. Empty if they were not read from a file.
     private let authorityFile: String
-    /// When the last of them ends.
+    /// When the last trusted authority expires.
     private let authoritiesEnd: Int64
 
     package init(_ credentials: TLSCredentials) {
@@ -18,8 +18,8 @@ package struct HandshakeDiagnosis: Sendable {
         authoritiesEnd = credentials.trustRoots.map { Int64($0.notValidAfter) }.max() ?? .max
     }
 
-    /// The cause of an error in a TLS channel, before or after the handshake: in TLS 1.3 a client learns only after its
-    /// own end of it that its certificate was refused.
+    /// Returns the cause of an error in a TLS channel. The error may follow the handshake, because a TLS 1.3 client
+    /// learns only after its part of the handshake that its certificate was refused.
     package func cause(
         of error: any Error, in pipeline: ChannelPipeline, now: Int64 = CertificateTerm.now
     ) -> ConnectionFailure.Cause {
@@ -30,7 +30,7 @@ package struct HandshakeDiagnosis: Sendable {
         return cause(of: codes, certificate: handler?.peerCertificate, now: now)
     }
 
-    /// The cause of an end without a reason: who shows a certificate out of its term need not look further.
+    /// Returns the cause of a close without a reason. If this side's certificate is not valid now, that is the cause.
     package func closed(at now: Int64 = CertificateTerm.now) -> ConnectionFailure.Cause {
         own.problem(at: now) ?? .closed
     }
@@ -39,16 +39,17 @@ package struct HandshakeDiagnosis: Sendable {
         of codes: TLSErrorCodes, certificate: NIOSSLCertificate?, now: Int64
     ) -> ConnectionFailure.Cause {
         if let alert = codes.alert {
-            if TLSAlert.ofCertificates.contains(alert) {
+            if TLSAlert.certificateRefusals.contains(alert) {
                 return own.problem(at: now) ?? .ownCertificateRefused(own, alert: alert)
             }
             return alert == TLSAlert.noApplicationProtocol ? .otherProtocol : .handshake(code: codes.all[0])
         }
         if codes.isCertificateMissing { return .certificateMissing }
-        if codes.isNoTLS { return .notTLS }
+        if codes.isNotTLS { return .notTLS }
         guard codes.isCertificateRefused, let certificate else { return .handshake(code: codes.all[0]) }
-        let today = CertificateTerm.day(now)
-        let (begin, end) = (Int64(certificate.notValidBefore), Int64(certificate.notValidAfter))
+        let today = CertificateTerm.startOfDay(now)
+        let begin = Int64(certificate.notValidBefore)
+        let end = Int64(certificate.notValidAfter)
         if now >= end { return .certificateEnded(at: end, today: today) }
         if now < begin { return .certificateNotBegun(at: begin, today: today) }
         if now >= authoritiesEnd { return .authorityEnded(file: authorityFile, at: authoritiesEnd, today: today) }
@@ -57,14 +58,14 @@ package struct HandshakeDiagnosis: Sendable {
 }
 
 extension ConnectionFailure {
-    /// Of a caller.
+    /// Describes the failure of an accepted connection.
     package init(from caller: SocketAddress?, cause: Cause) {
         self.init(address: Self.address(caller?.ipAddress ?? "unknown", caller?.port ?? 0), cause: cause)
     }
 }
 
 extension ConnectionFailure.Cause {
-    /// The cause of a connection that was never made, by the type and number of NIO's error.
+    /// Derives the cause of a failed connect from the type and the error number of NIO's error.
     package init(connecting error: any Error) {
         var errors = [error]
         if let all = error as? NIOConnectionError {
@@ -75,7 +76,7 @@ extension ConnectionFailure.Cause {
             }
         }
         let numbers = errors.compactMap { ($0 as? IOError)?.errnoCode }
-        // Where a name has several addresses, the one that was reached tells most.
+        // If a host name has several addresses, the error of an address that was reached is the most useful.
         if numbers.contains(ECONNREFUSED) {
             self = .refused
         } else if let number = numbers.first(where: { $0 != ETIMEDOUT }) {

@@ -4,20 +4,20 @@ import Glibc
 import NIOCore
 package import NIOSSL
 
-/// What this side shows and whom it trusts.
+/// The certificate chain and key that this process presents, and the authorities that it trusts.
 package struct TLSCredentials: Sendable {
     package var trustRoots: [NIOSSLCertificate]
     package var chain: [NIOSSLCertificate]
-    /// Nil for a client that shows nothing.
+    /// Nil for a client without a certificate.
     package var privateKey: NIOSSLPrivateKey?
-    /// Whether a server lets in clients without a certificate. One that is shown is verified all the same.
+    /// Whether a server accepts clients without a certificate. A certificate that is presented is still verified.
     package var admitsAnonymous = false
-    /// Who has the last word on the certificates of callers and of other nodes.
+    /// Checks the certificates of callers and of other nodes after TLS has verified them.
     package var admission: (any ConnectionAdmission)?
-    /// The files that these were read from. A client looks at them again whenever it connects, so that a renewed
-    /// identity needs no restart; nil: the same credentials for ever.
+    /// The files that the credentials were read from. A client checks them whenever it connects, so that a renewed
+    /// identity needs no restart. Nil means that the credentials never change.
     package var files: IdentityFiles?
-    /// The identity directory, for messages. Nil: none.
+    /// The identity directory that messages name, if there is one.
     package var directory: String?
 
     package init(trustRoots: [NIOSSLCertificate], chain: [NIOSSLCertificate], privateKey: NIOSSLPrivateKey) {
@@ -26,38 +26,42 @@ package struct TLSCredentials: Sendable {
         self.privateKey = privateKey
     }
 
-    /// Reads `ca.pem`, `cert.pem` and `key.pem` of an identity directory. Throws which file cannot be used, and why.
+    /// Reads `ca.pem`, `cert.pem` and `key.pem` of an identity directory. An error names the file and its problem.
     package init(directory: String) throws(TransportError) {
         files = IdentityFiles(directory: directory)
         self.directory = directory
-        trustRoots = try Self.read("\(directory)/ca.pem", "a certificate") { try NIOSSLCertificate.fromPEMBytes($0) }
-        chain = try Self.read("\(directory)/cert.pem", "a certificate") { try NIOSSLCertificate.fromPEMBytes($0) }
-        privateKey = try Self.read("\(directory)/key.pem", "a private key without a passphrase") {
+        trustRoots = try Self.read("\(directory)/ca.pem", expecting: "a certificate") {
+            try NIOSSLCertificate.fromPEMBytes($0)
+        }
+        chain = try Self.read("\(directory)/cert.pem", expecting: "a certificate") {
+            try NIOSSLCertificate.fromPEMBytes($0)
+        }
+        privateKey = try Self.read("\(directory)/key.pem", expecting: "a private key without a passphrase") {
             try NIOSSLPrivateKey(bytes: $0, format: .pem)
         }
-        guard let leaf = chain.first, PeerIdentity.uri(of: leaf) != nil else {
+        guard let leaf = chain.first, PeerCertificate.uri(of: leaf) != nil else {
             throw TransportError("\(directory)/cert.pem: \(ConnectionFailure.Cause.certificateNameless)")
         }
     }
 
     private static func read<Content>(
-        _ path: String, _ kind: String, _ body: ([UInt8]) throws -> Content
+        _ path: String, expecting kind: String, parse: ([UInt8]) throws -> Content
     ) throws(TransportError) -> Content {
         guard access(path, R_OK) == 0 else {
             throw TransportError("\(path): cannot be read: \(SystemError.phrase(for: errno))")
         }
         do {
             let bytes = Array(try Data(contentsOf: URL(filePath: path)))
-            // The parser passes over a line that does not begin with "-----BEGIN", and so over a byte-order mark and
-            // the certificate behind it. Comments between certificates may be in any encoding.
+            // The parser skips a line that does not begin with "-----BEGIN", so a byte-order mark would hide the first
+            // certificate. Decoding may fail, because comments between certificates can have any encoding.
             let text = try? TextFile.decode(bytes, source: path, droppingMark: true)
-            return try body(text.map { Array($0.utf8) } ?? bytes)
+            return try parse(text.map { Array($0.utf8) } ?? bytes)
         } catch {
             throw TransportError("\(path): this is not \(kind) in PEM")
         }
     }
 
-    /// The same from PEM text.
+    /// Parses credentials from PEM texts.
     package init(caPEM: [UInt8], certificatePEM: [UInt8], keyPEM: [UInt8]) throws(TransportError) {
         do {
             trustRoots = try NIOSSLCertificate.fromPEMBytes(caPEM)
@@ -68,7 +72,7 @@ package struct TLSCredentials: Sendable {
         }
     }
 
-    /// For a client that has no certificate yet.
+    /// Makes credentials for a client that has no certificate yet.
     package init(anonymousTrusting caPEM: [UInt8]) throws(TransportError) {
         chain = []
         do {
@@ -78,74 +82,55 @@ package struct TLSCredentials: Sendable {
         }
     }
 
-    /// When the certificate begins and ends.
+    /// The validity period of the certificate.
     package var term: CertificateTerm {
         CertificateTerm(
             file: directory.map { "\($0)/cert.pem" } ?? "", begins: chain.first.map { Int64($0.notValidBefore) } ?? 0,
             ends: chain.first.map { Int64($0.notValidAfter) } ?? .max)
     }
 
-    /// For accepted connections: TLS 1.3, and a certificate of a trusted authority is required. `protocols` are offered
-    /// by ALPN.
+    /// Makes the settings for accepted connections. They require TLS 1.3 and, unless `admitsAnonymous` is set, a
+    /// certificate from a trusted authority. `protocols` are offered by ALPN.
     package func serverContext(protocols: [String] = ["h2"]) throws(TransportError) -> NIOSSLContext {
         guard let privateKey else { throw TransportError("a server needs a certificate") }
         var configuration = TLSConfiguration.makeServerConfiguration(
             certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(privateKey))
         configuration.certificateVerification = admitsAnonymous ? .optionalVerification : .noHostnameVerification
-        return try context(&configuration, protocols)
+        return try makeContext(&configuration, protocols: protocols)
     }
 
-    /// The same for connections that this side makes.
+    /// Makes the settings for connections that this process makes. `protocols` are offered by ALPN.
     package func clientContext(protocols: [String] = ["h2"]) throws(TransportError) -> NIOSSLContext {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.certificateChain = chain.map { .certificate($0) }
         configuration.privateKey = privateKey.map { .privateKey($0) }
-        // Names are ours (one URI), so the chain is checked here and the name after the handshake.
+        // An identity is a URI and not a host name, so the name is checked after the handshake.
         configuration.certificateVerification = .noHostnameVerification
-        return try context(&configuration, protocols)
+        return try makeContext(&configuration, protocols: protocols)
     }
 
-    /// Every key that authorities put into certificates; the library leaves the last two out unless told.
-    private static let signatures: [SignatureAlgorithm] = [
+    /// The algorithms for every kind of key that authorities certify. The library omits the last two by default.
+    private static let signatureAlgorithms: [SignatureAlgorithm] = [
         .ecdsaSecp256R1Sha256, .rsaPssRsaeSha256, .rsaPkcs1Sha256, .ecdsaSecp384R1Sha384, .rsaPssRsaeSha384,
         .rsaPkcs1Sha384, .rsaPssRsaeSha512, .rsaPkcs1Sha512, .ecdsaSecp521R1Sha512, .ed25519,
     ]
 
-    private func context(
-        _ configuration: inout TLSConfiguration, _ protocols: [String]
+    private func makeContext(
+        _ configuration: inout TLSConfiguration, protocols: [String]
     ) throws(TransportError) -> NIOSSLContext {
         configuration.minimumTLSVersion = .tlsv13
-        configuration.verifySignatureAlgorithms = Self.signatures
+        configuration.verifySignatureAlgorithms = Self.signatureAlgorithms
         configuration.applicationProtocols = protocols
         do {
             configuration.trustRoots = .certificates(try trustRoots.map(TrustAnchor.make))
             return try NIOSSLContext(configuration: configuration)
         } catch {
-            // The key was read before: what the library cannot load here does not fit.
-            var isForeignKey = TLSErrorCodes(error).isForeignKey
-            if case NIOSSLError.failedToLoadPrivateKey = error { isForeignKey = true }
-            let place = directory.map { "\($0)/key.pem: " } ?? ""
+            // The key was already parsed, so a failure to load it means that it does not match the certificate.
+            var isKeyMismatch = TLSErrorCodes(error).isKeyMismatch
+            if case NIOSSLError.failedToLoadPrivateKey = error { isKeyMismatch = true }
+            let prefix = directory.map { "\($0)/key.pem: " } ?? ""
             throw TransportError(
-                isForeignKey ? "\(place)the key does not belong to the certificate" : "cannot set up TLS: \(error)")
-        }
-    }
-}
-
-/// The state of the three files of an identity directory: another inode, size or time means other content.
-package struct IdentityFiles: Hashable, Sendable {
-    package let directory: String
-    private var marks: [[Int]]
-
-    /// Nil while a file is missing or cannot be looked at, as in the middle of a renewal.
-    package init?(directory: String) {
-        self.directory = directory
-        marks = []
-        for name in ["ca.pem", "cert.pem", "key.pem"] {
-            var seen = stat()
-            guard stat("\(directory)/\(name)", &seen) == 0 else { return nil }
-            marks.append([
-                Int(seen.st_dev), Int(seen.st_ino), Int(seen.st_size), seen.st_mtim.tv_sec, seen.st_mtim.tv_nsec,
-            ])
+                isKeyMismatch ? "\(prefix)the key does not belong to the certificate" : "cannot set up TLS: \(error)")
         }
     }
 }

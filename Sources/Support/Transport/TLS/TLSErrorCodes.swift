@@ -1,6 +1,6 @@
 import NIOSSL
 
-/// Alerts of RFC 8446, section 6, that are told apart here.
+/// The TLS alerts that a diagnosis distinguishes (RFC 8446, section 6).
 enum TLSAlert {
     static let badCertificate: UInt8 = 42
     static let unsupportedCertificate: UInt8 = 43
@@ -9,27 +9,45 @@ enum TLSAlert {
     static let certificateUnknown: UInt8 = 46
     static let unknownAuthority: UInt8 = 48
     static let accessDenied: UInt8 = 49
-    /// Of a certificate: its signature is not that of the authority with the name of its issuer.
+    /// For a certificate, this alert means that the authority with its issuer's name did not sign it.
     static let decryptError: UInt8 = 51
     static let certificateRequired: UInt8 = 116
     static let noApplicationProtocol: UInt8 = 120
 
-    /// Those by which a peer turns a certificate away.
-    static let ofCertificates: Set<UInt8> = [
+    /// The alerts with which the other side refuses a certificate.
+    static let certificateRefusals: Set<UInt8> = [
         badCertificate, unsupportedCertificate, certificateRevoked, certificateExpired, certificateUnknown,
         unknownAuthority, accessDenied, decryptError, certificateRequired,
     ]
 }
 
-/// The numbers of a failure of TLS, as BoringSSL packs them: the library in the upper eight bits, the reason in the
-/// lower twelve (openssl/err.h).
+/// The error codes of a TLS failure. BoringSSL packs the library into the upper 8 bits of a code, and the reason into
+/// the lower 12 bits (openssl/err.h).
 package struct TLSErrorCodes: Hashable, Sendable {
     package private(set) var all: [UInt32] = []
 
-    private static let ssl: UInt32 = 16
-    private static let x509: UInt32 = 11
+    private enum Library {
+        static let x509: UInt32 = 11
+        static let ssl: UInt32 = 16
+    }
 
-    /// Empty for anything that is no error of the TLS library.
+    private enum SSLReason {
+        static let certificateVerifyFailed: UInt32 = 125
+        static let httpsProxyRequest: UInt32 = 155
+        static let httpRequest: UInt32 = 156
+        static let peerDidNotReturnACertificate: UInt32 = 192
+        static let wrongVersionNumber: UInt32 = 247
+        static let certificateAndPrivateKeyMismatch: UInt32 = 274
+        /// A received alert is reported as its number plus 1000.
+        static let alerts: Range<UInt32> = 1000..<1256
+    }
+
+    private enum X509Reason {
+        static let keyTypeMismatch: UInt32 = 115
+        static let keyValuesMismatch: UInt32 = 116
+    }
+
+    /// The list of codes is empty for an error that does not come from the TLS library.
     package init(_ error: any Error) {
         let inner: BoringSSLError? =
             switch error {
@@ -47,22 +65,32 @@ package struct TLSErrorCodes: Hashable, Sendable {
         error.description.split(separator: " ", maxSplits: 2).dropFirst().first.flatMap { UInt32($0) }
     }
 
-    private var reasons: [UInt32] { all.filter { $0 >> 24 == Self.ssl }.map { $0 & 0xFFF } }
+    private func reasons(of library: UInt32) -> [UInt32] { all.filter { $0 >> 24 == library }.map { $0 & 0xFFF } }
 
-    /// What the other side said before it ended the connection: its alerts are the reasons from 1000 on.
-    var alert: UInt8? { reasons.lazy.filter { (1000..<1256).contains($0) }.map { UInt8($0 - 1000) }.first }
+    private func hasAny(_ wanted: UInt32..., of library: UInt32) -> Bool {
+        reasons(of: library).contains { wanted.contains($0) }
+    }
 
-    /// CERTIFICATE_VERIFY_FAILED
-    var isCertificateRefused: Bool { reasons.contains(125) }
+    /// The alert that the other side sent before it closed the connection.
+    var alert: UInt8? {
+        let reason = reasons(of: Library.ssl).first { SSLReason.alerts.contains($0) }
+        return reason.map { UInt8($0 - SSLReason.alerts.lowerBound) }
+    }
 
-    /// PEER_DID_NOT_RETURN_A_CERTIFICATE
-    var isCertificateMissing: Bool { reasons.contains(192) }
+    /// Whether this side could not verify the other side's certificate.
+    var isCertificateRefused: Bool { hasAny(SSLReason.certificateVerifyFailed, of: Library.ssl) }
 
-    /// HTTPS_PROXY_REQUEST, HTTP_REQUEST, WRONG_VERSION_NUMBER: the bytes are no TLS record.
-    var isNoTLS: Bool { !Set(reasons).isDisjoint(with: [155, 156, 247]) }
+    /// Whether the other side presented no certificate.
+    var isCertificateMissing: Bool { hasAny(SSLReason.peerDidNotReturnACertificate, of: Library.ssl) }
 
-    /// KEY_VALUES_MISMATCH or KEY_TYPE_MISMATCH of a certificate, or CERTIFICATE_AND_PRIVATE_KEY_MISMATCH
-    var isForeignKey: Bool {
-        reasons.contains(274) || all.contains { $0 >> 24 == Self.x509 && [115, 116].contains($0 & 0xFFF) }
+    /// Whether the received bytes are not a TLS record.
+    var isNotTLS: Bool {
+        hasAny(SSLReason.httpsProxyRequest, SSLReason.httpRequest, SSLReason.wrongVersionNumber, of: Library.ssl)
+    }
+
+    /// Whether the private key does not belong to the certificate.
+    var isKeyMismatch: Bool {
+        hasAny(SSLReason.certificateAndPrivateKeyMismatch, of: Library.ssl)
+            || hasAny(X509Reason.keyTypeMismatch, X509Reason.keyValuesMismatch, of: Library.x509)
     }
 }

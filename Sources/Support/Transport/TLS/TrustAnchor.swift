@@ -1,11 +1,11 @@
 import FoundationEssentials
 import NIOSSL
 
-/// A certificate that is trusted as it stands, whoever issued it (RFC 5280, section 6.1.1): many are given only the
-/// authority that issues their certificates, and not the one above it.
+/// Makes a certificate trusted regardless of its issuer (RFC 5280, section 6.1.1). Many operators receive only the
+/// intermediate authority that issues their certificates, and not the root above it.
 ///
-/// The TLS library takes for an anchor what signed itself, or what carries settings of trust: OpenSSL's `TRUSTED
-/// CERTIFICATE`, which is the certificate followed by the uses that it is trusted for.
+/// The TLS library accepts an anchor only if it is self-signed or has trust settings. OpenSSL's format `TRUSTED
+/// CERTIFICATE` carries them: the certificate is followed by the uses that it is trusted for.
 enum TrustAnchor {
     /// SEQUENCE { SEQUENCE { serverAuth, clientAuth } }
     private static let uses: [UInt8] =

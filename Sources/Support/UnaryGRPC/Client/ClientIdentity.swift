@@ -1,7 +1,7 @@
 import NIOCore
 import NIOPosix
-import NIOSSL
 import Synchronization
+import Transport
 
 /// The TLS context of a client's next connection.
 ///
@@ -9,19 +9,8 @@ import Synchronization
 /// block: a renewed certificate, key or trust root is in use from the next connection on. Files that are missing, half
 /// written or do not fit together change nothing.
 final class ClientIdentity: Sendable {
-    /// What a connection is made with, and what explains its failure.
-    struct Context: Sendable {
-        var tls: NIOSSLContext
-        var diagnosis: HandshakeDiagnosis
-
-        init(_ credentials: TLSCredentials) throws(TransportError) {
-            tls = try credentials.clientContext()
-            diagnosis = HandshakeDiagnosis(credentials)
-        }
-    }
-
     private struct State {
-        var context: Context
+        var context: TLSContext
         /// What the context was made from. Nil: not from files, so there is nothing to look at again.
         var files: IdentityFiles?
     }
@@ -29,23 +18,27 @@ final class ClientIdentity: Sendable {
     private let state: Mutex<State>
 
     init(_ credentials: TLSCredentials) throws(TransportError) {
-        state = Mutex(State(context: try Context(credentials), files: credentials.files))
+        state = Mutex(State(context: try Self.makeContext(credentials), files: credentials.files))
+    }
+
+    private static func makeContext(_ credentials: TLSCredentials) throws(TransportError) -> TLSContext {
+        try TLSContext(client: credentials, protocols: [grpcApplicationProtocol])
     }
 
     /// Answers on `loop`, at once where there are no files.
-    func context(on loop: any EventLoop) -> EventLoopFuture<Context> {
-        let (context, files) = state.withLock { ($0.context, $0.files) }
-        guard let files else { return loop.makeSucceededFuture(context) }
+    func context(on loop: any EventLoop) -> EventLoopFuture<TLSContext> {
+        let current = state.withLock { $0 }
+        guard let files = current.files else { return loop.makeSucceededFuture(current.context) }
         return NIOThreadPool.singleton.runIfActive(eventLoop: loop) { self.renewed(files.directory) }
-            .flatMapErrorThrowing { _ in context }
+            .flatMapErrorThrowing { _ in current.context }
     }
 
-    private func renewed(_ directory: String) -> Context {
-        let (context, files) = state.withLock { ($0.context, $0.files) }
+    private func renewed(_ directory: String) -> TLSContext {
+        let current = state.withLock { $0 }
         // The look comes before the reading: what changes in between is seen at the next connection.
-        guard let now = IdentityFiles(directory: directory), now != files,
-            let new = try? Context(TLSCredentials(directory: directory))
-        else { return context }
+        guard let now = IdentityFiles(directory: directory), now != current.files,
+            let new = try? Self.makeContext(TLSCredentials(directory: directory))
+        else { return current.context }
         state.withLock { $0 = State(context: new, files: now) }
         return new
     }

@@ -2,11 +2,12 @@ import NIOCore
 import NIOHTTP2
 import NIOSSL
 import NIOTLS
+import Transport
 
 /// Puts TLS, the check of the server's name and HTTP/2 into a client channel.
 struct ClientInstaller: Sendable {
     let target: UnaryTarget
-    let tls: ClientIdentity.Context?
+    let tls: TLSContext?
 
     func install(
         _ channel: any Channel, _ connection: ClientConnection, onRefusal: @escaping (ConnectionFailure.Cause) -> Void
@@ -19,7 +20,7 @@ struct ClientInstaller: Sendable {
                 try self.installHTTP2(channel, connection)
             }, onRefusal: onRefusal)
         try channel.pipeline.syncOperations.addHandlers(
-            NIOSSLClientHandler(context: tls.tls, serverHostname: nil), gate)
+            NIOSSLClientHandler(context: tls.ssl, serverHostname: nil), gate)
     }
 
     private func installHTTP2(_ channel: any Channel, _ connection: ClientConnection) throws {
@@ -58,7 +59,8 @@ private final class ServerGate: ChannelInboundHandler, RemovableChannelHandler {
             return context.fireUserInboundEventTriggered(event)
         }
         do {
-            let identity = try PeerIdentity.check(context.pipeline, negotiated: negotiated)
+            guard negotiated == grpcApplicationProtocol else { throw ConnectionFailure.Cause.otherProtocol }
+            let identity = try PeerCertificate.uri(in: context.pipeline)
             try admit(context.channel, identity)
             isAdmitted = true
         } catch {

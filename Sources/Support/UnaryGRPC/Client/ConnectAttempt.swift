@@ -1,4 +1,5 @@
 import NIOCore
+import Transport
 
 /// The end of one attempt to connect, whichever comes first: the server's SETTINGS, a failure, or the time limit.
 /// Confined to its loop.

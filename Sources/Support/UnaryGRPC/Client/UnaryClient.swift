@@ -1,9 +1,11 @@
 import Addressing
+import DequeModule
 package import NIOCore
 import NIOHTTP2
 import NIOPosix
 import NIOSSL
 import Synchronization
+package import Transport
 
 /// Calls one server over one connection that is made when needed and again when lost. Never repeats a call: that is for
 /// its user, who learns from `GRPCStatus.wasProcessed` whether repeating is safe.
@@ -28,7 +30,7 @@ package final class UnaryClient: @unchecked Sendable {
 
     private var link = Link.idle
     private var draining: [ObjectIdentifier: ClientConnection] = [:]
-    private var queue: [OutgoingCall] = []
+    private var queue: Deque<OutgoingCall> = []
     private var open: [UInt64: OutgoingCall] = [:]
     private var backoff: TimeAmount
     /// Why there is no connection, since the last one could not be made. On the loop.
@@ -182,12 +184,7 @@ package final class UnaryClient: @unchecked Sendable {
     private func drainQueue() {
         guard case .ready(let connection) = link, !queue.isEmpty else { return }
         let now = NIODeadline.now()
-        var taken = 0
-        while taken < queue.count, connection.hasRoom {
-            connection.start(queue[taken], now: now)
-            taken += 1
-        }
-        queue.removeFirst(taken)
+        while connection.hasRoom, let call = queue.popFirst() { connection.start(call, now: now) }
     }
 
     private func end(_ number: UInt64, _ status: GRPCStatus) {
@@ -274,7 +271,7 @@ package final class UnaryClient: @unchecked Sendable {
         }
     }
 
-    private func dial(_ connection: ClientConnection, _ attempt: ConnectAttempt, _ tls: ClientIdentity.Context?) {
+    private func dial(_ connection: ClientConnection, _ attempt: ConnectAttempt, _ tls: TLSContext?) {
         // The time may have passed, or the client been closed, while the identity was looked at.
         guard attempt.isUnderWay, case .connecting = link else { return attempt.fail(.closed) }
         let installer = ClientInstaller(target: target, tls: tls)

@@ -1,4 +1,5 @@
 package import NIOCore
+package import Transport
 
 /// Where a client connects and whom it accepts there.
 package enum UnaryTarget: Sendable {

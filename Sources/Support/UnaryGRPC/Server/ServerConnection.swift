@@ -132,6 +132,7 @@ final class ServerConnection: ChannelInboundHandler {
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if event as? ChannelEvent == .inputClosed { closeNow() }
+        if event is ChannelShouldQuiesceEvent { drain() }
     }
 
     // MARK: - Requests

@@ -1,5 +1,6 @@
 import Addressing
 package import NIOCore
+package import Transport
 
 /// Who is at the other end of a connection. One object per connection.
 package final class UnaryPeer: Sendable {

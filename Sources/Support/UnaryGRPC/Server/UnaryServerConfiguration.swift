@@ -1,4 +1,5 @@
 package import NIOCore
+import Transport
 
 /// Limits and times of a server. The defaults suit a node's API port.
 package struct UnaryServerConfiguration: Sendable {
@@ -41,7 +42,9 @@ package struct UnaryServerConfiguration: Sendable {
     package init() {}
 
     /// Sockets that a server with these limits has open at most: connections, handshakes, and some on their way out.
-    package var maximumSockets: Int { maximumConnections + maximumHandshakes + max(8, maximumConnections / 8) }
+    package var maximumSockets: Int {
+        ListenerOptions.socketsNeeded(connections: maximumConnections, handshakes: maximumHandshakes)
+    }
 
     /// Lowers the limits until the server has at most so many sockets open; a few remain in any case.
     package mutating func fit(sockets: Int) {

@@ -7,6 +7,7 @@ package import NIOCore
 import NIOPosix
 import TestSupport
 package import Topology
+import Transport
 package import UnaryGRPC
 
 /// A federation of real processes on this machine, for those who call it and those who hurt it.

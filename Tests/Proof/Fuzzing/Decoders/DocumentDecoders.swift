@@ -14,7 +14,7 @@ import NIOSSL
 import Peering
 import Sealing
 import Topology
-import UnaryGRPC
+import Transport
 import YAMLGuard
 
 /// What people write, and what names them.
@@ -260,7 +260,7 @@ enum CertificateDecoders {
         examine: { input in
             let summary = FuzzedDecoder.decoded(input) { try CertificateSummary(pem: pem(of: $0), path: "c") }
             let uri = FuzzedDecoder.decoded(input) { bytes in
-                PeerIdentity.uri(of: try NIOSSLCertificate(bytes: bytes, format: .der))
+                PeerCertificate.uri(of: try NIOSSLCertificate(bytes: bytes, format: .der))
             }
             guard let identity = summary?.identity else { return .refused }
             try NodeNames.compare(identity)

@@ -7,6 +7,7 @@ import NIOCore
 import NIOPosix
 import SwiftProtobuf
 import TestSupport
+import Transport
 import UnaryGRPC
 
 /// Three members of etcd on this machine, with its default timers: the measure for replicated writes.

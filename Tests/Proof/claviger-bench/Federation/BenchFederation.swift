@@ -9,7 +9,7 @@ import NIOCore
 import ProgramSupport
 import TestSupport
 import Topology
-import UnaryGRPC
+import Transport
 
 /// The federation that is measured.
 struct BenchFederation: Sendable {

@@ -9,6 +9,7 @@ import SwiftProtobuf
 import Synchronization
 import TestSupport
 import Topology
+import Transport
 import UnaryGRPC
 
 /// Three nodes that share one memory and answer as a federation would, over mutual TLS; a environment for loads.

@@ -3,6 +3,7 @@ import Foundation
 import NIOPosix
 import Synchronization
 import Testing
+import Transport
 import UnaryGRPC
 
 @Suite(.timeLimit(.minutes(2))) struct StormTests {

@@ -2,6 +2,7 @@ import ClientAPI
 import KubernetesKMS
 import Logging
 import Testing
+import Transport
 import UnaryGRPC
 import YAMLGuard
 

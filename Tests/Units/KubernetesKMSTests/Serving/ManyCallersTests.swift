@@ -5,6 +5,7 @@ import NIOPosix
 import Synchronization
 import TestSupport
 import Testing
+import Transport
 import UnaryGRPC
 
 /// Many calls, hostile neighbours, restarts and rotations, all over the socket.

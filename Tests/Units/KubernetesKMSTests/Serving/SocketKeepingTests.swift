@@ -3,6 +3,7 @@ import KubernetesKMS
 import Logging
 import TestSupport
 import Testing
+import Transport
 import UnaryGRPC
 
 @Suite(.timeLimit(.minutes(1))) struct SocketKeepingTests {

@@ -11,6 +11,7 @@ import SwiftProtobuf
 import Synchronization
 import TestSupport
 import Topology
+import Transport
 import UnaryGRPC
 
 /// A federation of one node on TCP with mutual TLS, and the identity of its caller on disk.

@@ -3,6 +3,7 @@ import KubernetesKMS
 import NIOCore
 import NIOPosix
 import SwiftProtobuf
+import Transport
 import UnaryGRPC
 
 /// A plugin on a real unix socket, and calls as an API server makes them.

@@ -5,6 +5,7 @@ import Logging
 import Synchronization
 import TestSupport
 import Testing
+import Transport
 import UnaryGRPC
 
 /// The plugin on a real client, over mutual TLS.

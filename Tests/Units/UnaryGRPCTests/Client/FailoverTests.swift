@@ -3,6 +3,7 @@ import NIOCore
 import Synchronization
 import TestSupport
 import Testing
+import Transport
 import UnaryGRPC
 
 @Suite(.timeLimit(.minutes(2))) struct FailoverTests {

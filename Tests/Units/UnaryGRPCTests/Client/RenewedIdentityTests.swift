@@ -2,6 +2,7 @@ import Foundation
 import NIOCore
 import TestSupport
 import Testing
+import Transport
 import UnaryGRPC
 
 /// Clients whose identity is on disk, while it changes there.

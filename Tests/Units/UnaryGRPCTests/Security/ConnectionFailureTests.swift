@@ -5,6 +5,7 @@ import NIOSSL
 import Synchronization
 import TestSupport
 import Testing
+import Transport
 import UnaryGRPC
 
 /// Every way in which a client gets no connection has a cause of its own, on both sides.

@@ -2,6 +2,7 @@ import Foundation
 import NIOCore
 import TestSupport
 import Testing
+import Transport
 import UnaryGRPC
 
 /// Identities that `openssl` made, as SPIRE, step-ca or a company's authority give them out, on real connections.

@@ -2,6 +2,7 @@ import NIOCore
 import NIOPosix
 import Synchronization
 import TestSupport
+import Transport
 import UnaryGRPC
 
 /// The echo service on a free TCP port. It ends with its last holder.

@@ -4,6 +4,7 @@ import NIOSSL
 import Synchronization
 import TestSupport
 import Testing
+import Transport
 import UnaryGRPC
 
 /// Peers that break the rules. The server stays and serves others.

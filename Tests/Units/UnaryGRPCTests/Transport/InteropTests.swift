@@ -2,6 +2,7 @@ import Foundation
 import Synchronization
 import TestSupport
 import Testing
+import Transport
 import UnaryGRPC
 
 /// The C core of gRPC, through Python's grpcio, judges the server.

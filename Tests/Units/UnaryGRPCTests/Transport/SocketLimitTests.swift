@@ -1,4 +1,5 @@
 import Testing
+import Transport
 import UnaryGRPC
 
 @Suite(.timeLimit(.minutes(1))) struct SocketLimitTests {

@@ -1,6 +1,7 @@
 import Foundation
 import NIOCore
 import Testing
+import Transport
 import UnaryGRPC
 
 @Suite(.timeLimit(.minutes(1))) struct UnixSocketTests {

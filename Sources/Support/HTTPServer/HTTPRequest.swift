@@ -1,0 +1,59 @@
+package import NIOCore
+package import NIOHTTP1
+package import Transport
+
+/// A request as the client sent it. Nothing is decoded or normalized, because signatures cover the original text.
+package struct HTTPRequest: Sendable {
+    package let method: HTTPMethod
+    /// The request target: usually a percent-encoded path, and possibly a query.
+    package let target: String
+    package let version: HTTPVersion
+    /// The headers in their original order, including repeated names. Trailers are dropped.
+    package let headers: HTTPHeaders
+    /// The body without chunked coding. It is still empty in `HTTPService.screen`.
+    package internal(set) var body = ByteBuffer()
+    package let caller: HTTPCaller
+    /// Whether another request may follow on the connection.
+    let allowsNextRequest: Bool
+
+    init(head: HTTPRequestHead, caller: HTTPCaller) {
+        method = head.method
+        target = head.uri
+        version = head.version
+        headers = head.headers
+        self.caller = caller
+        // The server switches to no other protocol, but NIO's decoder stops after a request that asks for one.
+        let asksForUpgrade = head.method == .CONNECT || head.headers.contains(name: "upgrade")
+        allowsNextRequest = head.isKeepAlive && !asksForUpgrade
+    }
+
+    /// The target up to its first `?`, still percent-encoded.
+    package var path: String { String(decoding: target.utf8.prefix { $0 != Self.querySeparator }, as: UTF8.self) }
+
+    /// The target after its first `?`, still percent-encoded. Nil if there is no `?`.
+    package var query: String? {
+        guard let separator = target.utf8.firstIndex(of: Self.querySeparator) else { return nil }
+        return String(decoding: target.utf8[separator...].dropFirst(), as: UTF8.self)
+    }
+
+    private static let querySeparator = UInt8(ascii: "?")
+
+    /// The length that the client has announced. Nil for a chunked body and for a request without a body.
+    var announcedBodyBytes: UInt64? { headers.first(name: "content-length").flatMap { UInt64($0) } }
+
+    /// Whether the client waits for `100 Continue` before it sends the body (RFC 9110, section 10.1.1).
+    var expectsContinue: Bool {
+        version == .http1_1 && headers[canonicalForm: "expect"].contains { $0.lowercased() == "100-continue" }
+    }
+}
+
+/// The client at the other end of a connection.
+package struct HTTPCaller: Sendable {
+    package let address: SocketAddress?
+    /// Whether the connection uses TLS.
+    package let isEncrypted: Bool
+    /// The client's certificate, which TLS has verified and the server's admission has accepted. Nil without one.
+    package internal(set) var certificate: SecuredConnection?
+    /// The jurisdiction that the certificate's authority is confined to, if any.
+    package internal(set) var jurisdiction: String?
+}

@@ -1,0 +1,35 @@
+package import NIOCore
+package import NIOHTTP1
+
+/// A complete response. The server sets `Content-Length` and `Connection`, and omits the body for a HEAD request.
+///
+/// A header that would break the framing, such as a value with a line break, is never sent: the connection closes.
+package struct HTTPResponse: Sendable {
+    package var status: HTTPResponseStatus
+    package var headers: HTTPHeaders
+    package var body: ByteBuffer
+
+    package init(status: HTTPResponseStatus, headers: HTTPHeaders = [:], body: ByteBuffer = ByteBuffer()) {
+        self.status = status
+        self.headers = headers
+        self.body = body
+    }
+
+    /// Makes a response whose body is a text in UTF-8.
+    package init(status: HTTPResponseStatus, text: String, contentType: String = "text/plain") {
+        self.init(status: status, headers: ["content-type": contentType], body: ByteBuffer(string: text))
+    }
+
+    /// Returns the head with its framing headers.
+    func head(version: HTTPVersion, isLast: Bool) -> HTTPResponseHead {
+        var headers = headers
+        headers.replaceOrAdd(name: "content-length", value: "\(body.readableBytes)")
+        headers.remove(name: "connection")
+        if isLast {
+            headers.add(name: "connection", value: "close")
+        } else if version == .http1_0 {
+            headers.add(name: "connection", value: "keep-alive")
+        }
+        return HTTPResponseHead(version: version, status: status, headers: headers)
+    }
+}
