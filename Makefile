@@ -33,12 +33,15 @@ LAYERS ?=
 DIST ?= .build/dist
 ROOT ?= /var/tmp/claviger-debian-12
 STEPS ?=
+BEFORE ?=
+AFTER ?= $(QUICK)
+MESSAGES ?= yes
 export INSTALL ?= yes
 export DEBUG_INFO ?= no
 
 .PHONY: help deps deps-test deps-python deps-protos deps-lint deps-interop deps-chaos deps-bench released
 .PHONY: build build-tests programs quick-programs quick-tests test demo demo-kubernetes up down status
-.PHONY: verify verify-all conformance sim mutants fuzz bench chaos check fmt lint protos tidy clean
+.PHONY: verify verify-all conformance sim mutants fuzz bench chaos compare-calls check fmt lint protos tidy clean
 .PHONY: package test-package test-kubernetes test-monitoring
 
 # Builds share one folder, and tests need the machine to themselves.
@@ -215,6 +218,17 @@ bench: build ## measure BENCH (crypto, writes, failover, killloop, hostile, fair
 
 chaos: build deps-chaos ## play SET (short, full) of the scenarios RUNS times each (STORY=names for some), and write REPORT
 	$(BIN)/claviger-chaos run $(if $(STORY),$(STORY),--set $(SET)) --runs $(RUNS) --report $(REPORT) --commit $$($(COMMIT))
+
+CALLS := .build/recorded-calls
+RECORDED_CALLS := PYTHONPATH=tools $(PYTHON)/bin/python -m recorded_calls
+
+compare-calls: deps-python $(if $(filter $(QUICK),$(AFTER)),quick-programs) ## compare replies and audit records with those of the programs in BEFORE
+	@test -n '$(BEFORE)' || { echo "compare-calls: set BEFORE to the folder with the earlier programs"; exit 2; }
+	@tools/install-python $(PYTHON) --requirement tools/requirements-interop.txt
+	@mkdir -p $(CALLS)
+	$(RECORDED_CALLS) record '$(BEFORE)' $(CALLS)/before.json
+	$(RECORDED_CALLS) record '$(AFTER)' $(CALLS)/after.json
+	$(RECORDED_CALLS) compare $(CALLS)/before.json $(CALLS)/after.json $(if $(filter no,$(MESSAGES)),--ignore-messages)
 
 check: lint tidy ## formatting, linters, generated code and the rules of the tree
 	@tools/protos check

@@ -1,0 +1,38 @@
+"""What callers compute themselves: the signatures of an approver, and wrapped key material."""
+
+from cryptography.hazmat.primitives import hashes, keywrap, serialization
+from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa, utils
+
+from local_federation import RunError
+from local_federation.federation import TRUST_DOMAIN
+from recorded_calls.api import Fields
+
+# The key is fixed, so that the digests that cover it are equal in all recordings. It guards nothing real.
+_APPROVER_KEY = ec.derive_private_key(0xC1A716E5, ec.SECP256R1())
+_APPROVER_POINT = _APPROVER_KEY.public_key().public_bytes(
+    serialization.Encoding.X962, serialization.PublicFormat.UncompressedPoint
+)
+APPROVER: Fields = {"principal": f"spiffe://{TRUST_DOMAIN}/operator/dora", "public_key": _APPROVER_POINT}
+
+
+def vote(placement: str, request: bytes, *, approves: bool = True) -> Fields:
+    """Returns the approver's VoteRequest."""
+    text = f"claviger-approval-v1 {'approve' if approves else 'reject'} {request.hex()}"
+    numbers = utils.decode_dss_signature(_APPROVER_KEY.sign(text.encode(), ec.ECDSA(hashes.SHA256())))
+    return {
+        "placement": placement,
+        "id": request,
+        "approves": approves,
+        "public_key": _APPROVER_POINT,
+        "signature": b"".join(number.to_bytes(32) for number in numbers),
+    }
+
+
+def wrap(material: bytes, *, public_key: bytes) -> bytes:
+    """Wraps material for an import, as CKM_RSA_AES_KEY_WRAP does."""
+    recipient = serialization.load_der_public_key(public_key)
+    if not isinstance(recipient, rsa.RSAPublicKey):
+        raise RunError("The wrapping key is not an RSA key.")
+    transport_key = bytes(range(32))
+    oaep = padding.OAEP(mgf=padding.MGF1(hashes.SHA256()), algorithm=hashes.SHA256(), label=None)
+    return recipient.encrypt(transport_key, oaep) + keywrap.aes_key_wrap_with_padding(transport_key, material)
