@@ -55,13 +55,15 @@ extension CertificateAuthority {
     ) throws(LocatedError) -> Certificate {
         let summary = CertificateSummary(former)
         guard let identity = summary.identity, !summary.isAuthority, !identity.isSigner else {
-            throw LocatedError("", "the certificate is not that of a node or a caller")
+            throw LocatedError("", "the certificate belongs to neither a node nor a caller")
         }
         guard let issuer = bundle.issuer(of: former) else {
-            throw LocatedError("", "\(identity) is not of an authority that this one trusts; see 'claviger ca trust'")
+            throw LocatedError(
+                "", "\(identity) was not issued by an authority that this authority trusts; see 'claviger ca trust'")
         }
         guard issuer.scope == scope || issuer.scope == .federation else {
-            throw LocatedError("", "\(identity) is of the authority for \(issuer.scope); this one is for \(scope)")
+            throw LocatedError(
+                "", "\(identity) was issued by the authority for \(issuer.scope), but this authority is for \(scope)")
         }
         let term = Int((summary.notAfter.timeIntervalSince(summary.notBefore) / 86_400).rounded())
         // A term that the end of its authority has cut says nothing of what was wanted.

@@ -38,7 +38,7 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
         throws(LocatedError) -> CertificateAuthority
     {
         guard SPIFFEID.isTrustDomain(trustDomain) else {
-            throw LocatedError("", "'\(trustDomain)' is not a trust domain: a-z, 0-9, '.', '-' and '_'")
+            throw LocatedError("", "'\(trustDomain)' is not a valid trust domain: use only a-z, 0-9, '.', '-' and '_'")
         }
         let key = P256.Signing.PrivateKey()
         let publicKey = Certificate.PublicKey(key.publicKey)
@@ -94,7 +94,7 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
     ) throws(LocatedError) -> Certificate {
         try checkMayIssue(identity)
         guard (1...Self.authorityDays).contains(days) else {
-            throw LocatedError("", "\(days) days are not from 1 to \(Self.authorityDays)")
+            throw LocatedError("", "a lifetime of \(days) days is not in the range 1 to \(Self.authorityDays)")
         }
         let end = min(now + TimeInterval(days) * Self.day, certificate.notValidAfter)
         guard end > now else { throw LocatedError("", "the \(self) has expired") }
@@ -178,6 +178,6 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
     private static func pem(_ key: P256.Signing.PrivateKey) -> String { key.pemRepresentation + "\n" }
 
     private static func signing<Result>(_ subject: String, _ make: () throws -> Result) throws(LocatedError) -> Result {
-        do { return try make() } catch { throw LocatedError("", "\(subject) could not be made: \(error)") }
+        do { return try make() } catch { throw LocatedError("", "\(subject) could not be created: \(error)") }
     }
 }

@@ -65,7 +65,8 @@ package enum AuthorityScope: Hashable, Sendable, CustomStringConvertible {
         guard let known = jurisdictions(region) else { return "the region of \(uri) is not known here" }
         if coversNode(under: known) { return nil }
         return
-            "the authority for \(self) cannot vouch for \(uri): that takes one for \(known.joined(separator: " or "))"
+            "the authority for \(self) cannot vouch for \(uri): that requires an authority for "
+            + "\(known.joined(separator: " or "))"
     }
 
     /// What is left below an authority with the other scope.

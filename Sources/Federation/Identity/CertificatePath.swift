@@ -21,7 +21,7 @@ struct CertificatePath {
         let outdated = (intermediates + authorities).filter { $0.isAuthority && !Self.term($0).contains(now) }
         let ends = outdated.map(\.notValidAfter).min() ?? leaf.notValidAfter
         return ends <= now
-            ? "was issued by an authority that ended on \(ends.formatted(.iso8601))"
+            ? "was issued by an authority that expired on \(ends.formatted(.iso8601))"
             : "was issued by an authority that is not valid yet"
     }
 
@@ -50,7 +50,7 @@ struct CertificatePath {
         }
         guard let usages = try? leaf.extensions.extendedKeyUsage else { return nil }
         guard usages.contains(.serverAuth), usages.contains(.clientAuth) else {
-            return "may not be used by a node: its extended key usage needs both serverAuth and clientAuth"
+            return "may not be used by a node: its extended key usage must include both serverAuth and clientAuth"
         }
         return nil
     }

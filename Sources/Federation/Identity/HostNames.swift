@@ -27,7 +27,8 @@ package struct HostNames: Hashable, Sendable, CustomStringConvertible {
     package init(dns: [String], addresses: [String]) throws(LocatedError) {
         self.init(checkedDNS: try dns.map(Self.checkedName), addresses: try addresses.map(Self.checkedAddress))
         guard all.count <= Self.limit else {
-            throw LocatedError("", "\(all.count) names and addresses are more than the \(Self.limit) of a certificate")
+            throw LocatedError(
+                "", "\(all.count) names and addresses exceed the limit of \(Self.limit) for a certificate")
         }
     }
 
@@ -75,7 +76,7 @@ package struct HostNames: Hashable, Sendable, CustomStringConvertible {
         func refusal(_ advice: String) -> LocatedError {
             LocatedError("--dns", "\(text.debugDescription) is not a DNS name; \(advice)")
         }
-        guard bytes(ofAddress: text) == nil else { throw refusal("give an address with --ip") }
+        guard bytes(ofAddress: text) == nil else { throw refusal("specify an address with --ip") }
         guard text.allSatisfy(\.isASCII) else { throw refusal("write an international name in its xn-- form") }
         let name = String(text.hasSuffix(".") ? text.dropLast() : text[...]).lowercased()
         var labels = name.split(separator: ".", omittingEmptySubsequences: false)
@@ -83,7 +84,8 @@ package struct HostNames: Hashable, Sendable, CustomStringConvertible {
         if labels.first == "*", labels.count > 2 { labels.removeFirst() }
         let endsInNumber = labels.last?.allSatisfy(\.isNumber) ?? false
         guard name.utf8.count <= 253, labels.allSatisfy(isLabel), !endsInNumber else {
-            throw refusal("give one name without a port, as kms.example.org, and repeat the option for more")
+            throw refusal(
+                "specify one name without a port, such as kms.example.org, and repeat the option for more names")
         }
         return name
     }
@@ -97,11 +99,12 @@ package struct HostNames: Hashable, Sendable, CustomStringConvertible {
         guard let bytes = bytes(ofAddress: text), let written = Self.text(ofAddress: bytes) else {
             throw LocatedError(
                 "--ip",
-                "\(text.debugDescription) is not an IP address; give one without a port, as 192.0.2.7 or 2001:db8::7, "
-                    + "or a name with --dns")
+                "\(text.debugDescription) is not an IP address; specify one without a port, such as 192.0.2.7 or "
+                    + "2001:db8::7, or a name with --dns")
         }
         guard bytes.contains(where: { $0 != 0 }) else {
-            throw LocatedError("--ip", "no client calls \(written); give the address at which they reach the node")
+            throw LocatedError(
+                "--ip", "clients cannot connect to \(written); specify the address at which they reach the node")
         }
         return written
     }

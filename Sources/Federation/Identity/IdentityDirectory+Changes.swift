@@ -29,7 +29,7 @@ extension IdentityDirectory {
                 attributes: .init([.init(ExtensionRequest(extensions: names))])
             ).serializeAsPEM().pemString + "\n"
         } catch {
-            throw LocatedError(path, "the certificate request could not be made: \(error)")
+            throw LocatedError(path, "the certificate request could not be created: \(error)")
         }
     }
 
@@ -44,10 +44,11 @@ extension IdentityDirectory {
         try DirectoryMutex.hold(path) { () throws(LocatedError) in
             let summary = CertificateSummary(leaf)
             guard let identity = summary.identity, !summary.isAuthority else {
-                throw LocatedError(source, "the first certificate is not that of a node or a caller")
+                throw LocatedError(source, "the first certificate belongs to neither a node nor a caller")
             }
             if let present = try? self.summary().identity, present != identity {
-                throw LocatedError(source, "the certificate is for \(identity), and \(path) holds \(present)")
+                throw LocatedError(
+                    source, "the certificate is for \(identity), but \(path) contains the identity \(present)")
             }
             let chain = CertificatePath(leaf: leaf, intermediates: [], authorities: bundle.certificates)
             if let problem = summary.problem() ?? chain.issuerProblem(at: Date(), authorityPath: source) {
@@ -56,7 +57,7 @@ extension IdentityDirectory {
             let pending = try? Self.key(at: pendingKeyPath)
             let newKey = pending?.key.publicKey == leaf.publicKey ? pending?.text : nil
             guard newKey != nil || (try? Self.key(at: keyPath))?.key.publicKey == leaf.publicKey else {
-                throw LocatedError(source, "the certificate is for no key in \(path)")
+                throw LocatedError(source, "the certificate matches no key in \(path)")
             }
             try write((try? TrustBundle(path: authorityPath)).map(bundle.adding) ?? bundle)
             let certificate = PrivateFile.Draft(try CertificateFile.pem([leaf]), at: certificatePath, mode: 0o644)
@@ -76,7 +77,10 @@ extension IdentityDirectory {
             let chain = try CertificateFile.read(certificatePath)
             let bundle = change(try TrustBundle(path: authorityPath))
             guard chain.contains(where: { bundle.issuer(of: $0) != nil }) else {
-                throw LocatedError(authorityPath, "would lack the authority of \(certificatePath); renew that first")
+                throw LocatedError(
+                    authorityPath,
+                    "would no longer contain the authority that issued \(certificatePath); renew that certificate first"
+                )
             }
             try write(bundle)
             return bundle

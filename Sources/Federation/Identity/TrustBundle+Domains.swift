@@ -19,8 +19,9 @@ extension TrustBundle {
         guard let foreign = unknown.foreignAuthorities(to: trustDomain).first else { return }
         throw LocatedError(
             source,
-            "the authority \(foreign) is not of \(trustDomain), and could issue any identity here, an operator's too; "
-                + "give its callers identities of this trust domain with 'claviger ca issue' or 'claviger ca sign'")
+            "the authority \(foreign) does not belong to \(trustDomain), and could issue any identity here, including "
+                + "an operator's; give its callers identities of this trust domain with 'claviger ca issue' or "
+                + "'claviger ca sign'")
     }
 }
 

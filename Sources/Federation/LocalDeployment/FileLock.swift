@@ -12,7 +12,7 @@ package enum FileLock {
         guard file >= 0 else { throw LocatedError(path, "cannot be opened: \(SystemError.phrase)") }
         defer { close(file) }
         guard flock(file, LOCK_EX | LOCK_NB) == 0 else {
-            throw LocatedError(path, "another command is changing this federation; try again when it is done")
+            throw LocatedError(path, "another command is changing this federation; retry when it has finished")
         }
         // A process that is being started has a copy of the descriptor for a moment, and would keep the lock with it.
         defer { _ = flock(file, LOCK_UN) }

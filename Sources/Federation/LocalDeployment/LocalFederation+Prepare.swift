@@ -39,8 +39,8 @@ extension LocalFederation {
         guard authority.trustDomain == topology.trustDomain else {
             throw LocatedError(
                 layout.authorityPath,
-                "this authority is of \(authority.trustDomain), the topology of \(topology.trustDomain); "
-                    + "take another --dir")
+                "this authority has the trust domain \(authority.trustDomain), but the topology has "
+                    + "\(topology.trustDomain); use another --dir")
         }
         return authority
     }
@@ -55,8 +55,8 @@ extension LocalFederation {
             guard summary.identity == identity else {
                 throw LocatedError(
                     directory.path,
-                    "holds \(summary.identity?.uri ?? "no SPIFFE ID") where \(identity) belongs; "
-                        + "remove it or take another --dir")
+                    "contains \(summary.identity?.uri ?? "no SPIFFE ID") instead of \(identity); remove it or use "
+                        + "another --dir")
             }
             let own = try TextFile.read("\(layout.authorityPath)/ca.pem", limit: CertificateFile.limit)
             let isOfAuthority = try TextFile.read(directory.authorityPath, limit: CertificateFile.limit) == own

@@ -23,7 +23,7 @@ extension LocalFederation {
         isReady: (FederationTopology.Node) -> Bool = Self.isReady, progress: (String) -> Void = { _ in }
     ) throws(LocatedError) {
         guard access(daemon, X_OK) == 0 else {
-            throw LocatedError(daemon, "there is no such program; build it or name it with --daemon")
+            throw LocatedError(daemon, "there is no such program; build it or specify it with --daemon")
         }
         let program = LocalLayout.absolute(daemon)
         var waiting: [Starting] = []
@@ -51,7 +51,7 @@ extension LocalFederation {
         _ node: FederationTopology.Node, _ program: String, _ progress: (String) -> Void
     ) throws(LocatedError) -> Starting {
         if let pid = process(of: node).pid() {
-            progress("\(node.name): runs already, pid \(pid)")
+            progress("\(node.name): already running, pid \(pid)")
             return Starting(node: node, pid: pid)
         }
         let process = try launch(node, daemon: program)
@@ -86,15 +86,15 @@ extension LocalFederation {
         if process(of: starting.node).pid() == starting.pid { return true }
         guard let process = starting.process else { return false }
         // Read after the pid: a child that is gone has a status by then.
-        throw failure(of: starting.node, process.status.map(Self.ending) ?? "ended before it was ready")
+        throw failure(of: starting.node, process.status.map(Self.ending) ?? "exited before it was ready")
     }
 
     /// What wait(2) says about an ended process.
     static func ending(_ status: Int32) -> String {
         let signal = status & 0x7f
         return signal == 0
-            ? "ended with status \((status >> 8) & 0xff) before it was ready"
-            : "was ended by signal \(signal) before it was ready"
+            ? "exited with status \((status >> 8) & 0xff) before it was ready"
+            : "was terminated by signal \(signal) before it was ready"
     }
 
     private func failure(of node: FederationTopology.Node, _ problem: String) -> LocatedError {

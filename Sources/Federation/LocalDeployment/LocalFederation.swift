@@ -25,7 +25,7 @@ package struct LocalFederation: Sendable {
         where hosts == .loopback && LoopbackProbe.loopbackAddress(of: node.host) == nil {
             throw LocatedError(
                 "\(topologyPath): nodes[\(index)].host",
-                "'\(node.host)' is not this machine; a local federation needs 127.0.0.1 or ::1")
+                "'\(node.host)' is not this machine; a local federation requires 127.0.0.1 or ::1")
         }
     }
 
@@ -34,7 +34,7 @@ package struct LocalFederation: Sendable {
         for name in names where topology.node(named: name) == nil {
             throw LocatedError(
                 topologyPath,
-                "there is no node '\(name)'; there are \(topology.nodes.map(\.name).joined(separator: ", "))")
+                "there is no node '\(name)'; the nodes are \(topology.nodes.map(\.name).joined(separator: ", "))")
         }
         return names.isEmpty ? topology.nodes : topology.nodes.filter { names.contains($0.name) }
     }

@@ -41,7 +41,7 @@ package struct DrillPlan: Sendable, Equatable {
         let known = Set(nodes.map(\.region))
         guard known.contains(region) else {
             throw LocatedError(
-                "--region", "there is no '\(region)'; there are \(known.sorted().joined(separator: ", "))")
+                "--region", "there is no region '\(region)'; the regions are \(known.sorted().joined(separator: ", "))")
         }
         let inside = nodes.filter { $0.region == region }
         let names = Set(inside.map(\.name))
@@ -52,7 +52,7 @@ package struct DrillPlan: Sendable, Equatable {
         leaving = inside.filter { $0.problem == nil }.map(\.name)
         regions = Dictionary(nodes.map { ($0.name, $0.region) }, uniquingKeysWith: { first, _ in first })
         let problems = inside.compactMap { node in
-            node.problem.map { "\(node.name) is to leave and cannot be asked: \($0)" }
+            node.problem.map { "\(node.name) must leave service for the drill, but cannot be asked: \($0)" }
         }
         objections = problems + affected.flatMap { Self.objections(to: $0, without: names, nodes) }
     }
@@ -70,13 +70,14 @@ package struct DrillPlan: Sendable, Equatable {
         var objections: [String] = []
         if staying.count * 2 <= placement.holders.count {
             objections.append(
-                "placement \(placement.name): \(staying.count) of \(placement.holders.count) holders stay, "
-                    + "which is no majority")
+                "placement \(placement.name): \(staying.count) of \(placement.holders.count) holders would remain, "
+                    + "which is not a majority")
         }
         for name in staying {
             let node = nodes.first { $0.name == name }
             guard node == nil || node?.problem != nil else { continue }
-            objections.append("placement \(placement.name): \(name) stays, but \(node?.problem ?? "is not known")")
+            objections.append(
+                "placement \(placement.name): \(name) would remain, but \(node?.problem ?? "is not known")")
         }
         return objections
     }

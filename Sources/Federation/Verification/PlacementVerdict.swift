@@ -47,13 +47,14 @@ package struct PlacementVerdict: Sendable, Encodable, Equatable {
 
     private mutating func checkIdentity(of node: PlacementEvidence.Node, _ evidence: PlacementEvidence) {
         guard let answer = node.answer else {
-            gaps.append("\(node.name) has not answered, so nobody knows what it holds: \(node.silence)")
+            gaps.append("\(node.name) has not answered, so what it holds is unknown: \(node.silence)")
             return
         }
         if answer.node != node.name { violations.append("\(node.name): '\(answer.node)' answered in its place") }
         if answer.certifiedRegion != node.region {
             violations.append(
-                "\(node.name): its certificate is of '\(answer.certifiedRegion)', the directory says '\(node.region)'")
+                "\(node.name): its certificate is for region '\(answer.certifiedRegion)', but the directory says "
+                    + "'\(node.region)'")
         }
         if !evidence.regions.contains(where: { $0.name == answer.certifiedRegion }) {
             violations.append(
@@ -83,9 +84,11 @@ package struct PlacementVerdict: Sendable, Encodable, Equatable {
         if standing == .outside {
             let place =
                 region.map { "\(regionName) [\($0.jurisdictions.joined(separator: ", "))]" } ?? "'\(regionName)'"
-            let what = found.isEmpty ? "is to hold '\(rule.placement)'" : "holds material of '\(rule.placement)'"
+            let what =
+                found.isEmpty ? "is assigned to hold '\(rule.placement)'" : "holds material of '\(rule.placement)'"
             violations.append(
-                "\(node.name) in \(place) \(what), which may be in \(rule.jurisdictions.joined(separator: ", ")) only")
+                "\(node.name) in \(place) \(what), which is allowed only in "
+                    + "\(rule.jurisdictions.joined(separator: ", "))")
         }
         if standing == .inside, rule.former.contains(node.name) {
             violations.append("\(node.name) has left '\(rule.placement)' and still holds material of it")

@@ -41,7 +41,7 @@ package struct KeyFile {
         }
         throw LocatedError(
             path ?? "standard input",
-            "this file belongs to a key pair, and is no secret of AES or HMAC: name the pair's --algorithm, or take "
+            "this file belongs to a key pair, and is not an AES or HMAC secret: specify the pair's --algorithm, or use "
                 + "its bytes as the secret with --material-encoding raw")
     }
 
@@ -61,7 +61,7 @@ package struct KeyFile {
 
     private func key(isPrivate: Bool) throws(LocatedError) -> ParsedKey {
         guard bytes.count <= Self.limit else {
-            throw LocatedError(path ?? "standard input", "has more than \(Self.limit) bytes, so it is no key")
+            throw LocatedError(path ?? "standard input", "has more than \(Self.limit) bytes, so it is not a key")
         }
         do { return try parse(isPrivate: isPrivate) } catch { throw refusal(error, isPrivate: isPrivate) }
     }

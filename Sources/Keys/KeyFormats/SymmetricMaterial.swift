@@ -34,13 +34,13 @@ package struct SymmetricMaterial: Sendable {
             let lines = text.split { $0 == "\n" || $0 == "\r\n" || $0 == "\r" }
             decoded = lines.count == 1 ? Array(lines[0].utf8) : nil
             if let line = lines.first, line.first?.isWhitespace == true || line.last?.isWhitespace == true {
-                doubt = "the line begins or ends with a blank, which becomes part of the key"
+                doubt = "the line begins or ends with whitespace, which becomes part of the key"
             }
         }
         guard let decoded else {
             let form =
                 encoding == .text ? "one line of text" : encoding == .hex ? "pairs of hexadecimal digits" : "base64"
-            throw LocatedError(path, "this is not \(form), as --material-encoding \(encoding.rawValue) says")
+            throw LocatedError(path, "this is not \(form), which --material-encoding \(encoding.rawValue) requires")
         }
         bytes = decoded
     }
@@ -57,7 +57,7 @@ package struct SymmetricMaterial: Sendable {
         } else if text.utf8.count != file.count {
             finding = "is text with a byte-order mark"
         } else if text.last?.isWhitespace == true {
-            finding = "is text that ends in a blank"
+            finding = "is text that ends in whitespace"
         } else if PrintedBytes.hexadecimal(text) != nil {
             finding = "looks like hexadecimal"
         } else if text.hasSuffix("="), PrintedBytes.base64(text) != nil {
@@ -67,8 +67,9 @@ package struct SymmetricMaterial: Sendable {
         } else {
             return nil
         }
-        return "the file \(finding), and all its \(file.count) bytes are taken as the key. Say what is meant with "
-            + "--material-encoding: text (the line without its end), hex, base64 or raw"
+        return
+            "the file \(finding), and all its \(file.count) bytes are used as the key. Specify the intended encoding "
+            + "with --material-encoding: text (the line without its line ending), hex, base64 or raw"
     }
 
     private static func isPrintable(_ scalar: Unicode.Scalar) -> Bool {

@@ -74,11 +74,13 @@ extension SealDefinition {
     package static func parse(_ text: String, source: String) throws(DocumentError) -> [SealDefinition] {
         let seals = try YAMLValue(parsing: text, source: source).fields("seals").required("seals")
         let members = try seals.members()
-        guard members.count < limit else { throw seals.error("more than \(limit - 1) seals") }
+        guard members.count < limit else { throw seals.error("defines more than \(limit - 1) seals") }
         return try members.map { (name, value) throws(DocumentError) in
-            guard NameRules.isName(name) else { throw value.error("a seal's name has 1 to 63 of a-z, 0-9 and -") }
+            guard NameRules.isName(name) else {
+                throw value.error("a seal's name must have 1 to 63 characters of a-z, 0-9 and -")
+            }
             guard ![passphraseName, developmentName].contains(name) else {
-                throw value.error("this name is taken by a seal of the command line")
+                throw value.error("this name is reserved for a seal that the command line defines")
             }
             return SealDefinition(name: name, source: try Self.source(value))
         }
@@ -86,14 +88,16 @@ extension SealDefinition {
 
     private static func source(_ value: YAMLValue) throws(DocumentError) -> Source {
         let fields = try value.fields("pkcs11", "passphraseFile", "escrow")
-        guard fields.members.count == 1 else { throw value.error("a seal is one of pkcs11, passphraseFile and escrow") }
+        guard fields.members.count == 1 else {
+            throw value.error("a seal must have exactly one of the fields pkcs11, passphraseFile and escrow")
+        }
         if let file = fields.optional("passphraseFile") { return .passphrase(file: try path(file)) }
         if let file = fields.optional("escrow") { return .escrow(publicKeyFile: try path(file)) }
         let key = try fields.required("pkcs11").fields("module", "token", "key", "id", "pinFile", "environment")
         var environment: [String: String] = [:]
         for (name, value) in try key.optional("environment")?.members() ?? [] {
             guard !name.isEmpty, !name.utf8.contains(0), !name.utf8.contains(UInt8(ascii: "=")) else {
-                throw value.error("this is no name of a variable")
+                throw value.error("this is not a valid name for an environment variable")
             }
             environment[name] = try text(value, limit: 4096)
         }
@@ -113,7 +117,8 @@ extension SealDefinition {
     private static func id(_ value: YAMLValue) throws(DocumentError) -> [UInt8] {
         let digits = try text(value, limit: 3 * PKCS11Key.idLimit).filter { $0 != ":" }
         guard let id = Hexadecimal.decode(digits), (1...PKCS11Key.idLimit).contains(id.count) else {
-            throw value.error("an id has 1 to \(PKCS11Key.idLimit) bytes of two hexadecimal digits each, such as 01ab")
+            throw value.error(
+                "an id must have 1 to \(PKCS11Key.idLimit) bytes of two hexadecimal digits each, such as 01ab")
         }
         return id
     }

@@ -19,8 +19,8 @@ package enum StreamError: Error, Hashable, Sendable, CustomStringConvertible {
         switch self {
         case .notAStream: "the input does not begin like an encrypted stream"
         case .unknownFormat(let format):
-            "the stream has format \(format), and this version reads format \(StreamHeader.format); "
-                + "it is damaged, or needs a later version of Claviger"
+            "the stream has format \(format), but this version reads format \(StreamHeader.format); the stream is "
+                + "damaged, or requires a later version of Claviger"
         case .invalidHeader: "the stream's header is damaged; use another copy"
         case .invalidDataKey: "the stream's header does not hold a data key of \(StreamCipher.keySize) bytes"
         case .truncated(let length): "the stream is truncated after \(length) bytes; use a complete copy"
@@ -29,7 +29,7 @@ package enum StreamError: Error, Hashable, Sendable, CustomStringConvertible {
             "the stream is truncated, extended or changed after byte \(offset); use another copy"
         case .segmentRejected(let offset, isLast: false):
             "the stream is changed, reordered or extended after byte \(offset); use another copy"
-        case .tooLong: "a stream has at most 2^32 segments; split the input"
+        case .tooLong: "a stream may have at most 2^32 segments; split the input"
         case .cipherFailed: "AES-GCM failed on a segment"
         }
     }

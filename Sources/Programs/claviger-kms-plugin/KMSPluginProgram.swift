@@ -13,7 +13,7 @@ struct KMSPluginProgram: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "claviger-kms-plugin",
         abstract: "Serves the Kubernetes KMS v2 protocol from a key of a Claviger federation.",
-        discussion: "Exit codes: 0 stopped, 1 failed, 2 wrong usage or configuration.",
+        discussion: "Exit codes: 0 stopped normally, 1 failed, 2 wrong usage or invalid configuration.",
         version: ProgramVersion.line(of: "claviger-kms-plugin"))
 
     @Option(help: "The configuration file (YAML).")
@@ -27,7 +27,7 @@ struct KMSPluginProgram: AsyncParsableCommand {
         let logger = Logger(label: "kms-plugin")
         logger.notice("plugin started", metadata: [LogKey.programVersion: "\(ProgramVersion.reported)"])
         ProcessLimits.apply()
-        if claviger_forbid_dumps() != 0 { logger.warning("memory dumps could not be forbidden") }
+        if claviger_forbid_dumps() != 0 { logger.warning("memory dumps could not be disabled") }
         let group = ServiceGroup(
             configuration: ServiceGroupConfiguration(
                 services: [
@@ -44,7 +44,7 @@ private struct PluginProcess: Service {
     let runtime: PluginRuntime
 
     func run() async throws {
-        ServiceManager.notify(.status("waiting for the key to be proved"))
+        ServiceManager.notify(.status("waiting for the first successful check of the key"))
         try await withGracefulShutdownHandler {
             try await cancelWhenGracefulShutdown {
                 try await runtime.run { ServiceManager.notify(.ready, .status("serving")) }

@@ -7,9 +7,9 @@ struct Claviger: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "claviger", abstract: "Runs and administers a federation of key management nodes.",
         discussion: """
-            Exit codes: 0 done, 1 refused or failed, 2 usage.
+            Exit codes: 0 success, 1 refused or failed, 2 wrong usage.
 
-            Variables that stand for options which are not given:
+            These environment variables provide defaults for options:
             \(EnvironmentVariable.list)
             """,
         version: ProgramVersion.line(of: "claviger"),
@@ -31,13 +31,13 @@ struct Claviger: AsyncParsableCommand {
 /// The options that every command takes, before or after its name. Commands that call nodes have them in their
 /// `FederationOptions`.
 struct GlobalOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("A node to ask, repeated for more.", valueName: "host:port"))
+    @Option(help: ArgumentHelp("The address of a node to ask. Can be repeated.", valueName: "host:port"))
     var endpoint: [String] = []
 
     @Option(help: ArgumentHelp("The directory with ca.pem, cert.pem and key.pem.", valueName: "dir"))
     var identity: String?
 
-    @Option(help: "How results are printed: table or json.")
+    @Option(help: "The output format: table or json.")
     var output: OutputFormat = .table
 }
 

@@ -60,7 +60,10 @@ actor AssignedEndpoints {
         } catch {
             guard told.admits("\(error)") else { return }
             logger.warning(
-                "this node is not reached at its new endpoints; if they are right, start it with the new topology file",
+                """
+                this node is not reachable at its new endpoints; if they are correct, restart it with the new topology \
+                file
+                """,
                 metadata: [LogKey.errorReason: "\(error)"])
         }
     }

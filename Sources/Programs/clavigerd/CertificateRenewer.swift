@@ -11,18 +11,19 @@ import Topology
 struct SignerOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The signer that renews this node's certificate and says whom to trust; --identity must be writable.",
+            "The signer that renews this node's certificate and provides the trusted authorities. --identity must be "
+                + "writable.",
             valueName: "host:port"), transform: { try HostPort(parsing: $0) })
     var signer: HostPort?
 
     @Option(
-        help: ArgumentHelp("The time between two questions to the signer. (default: 60)", valueName: "seconds"),
+        help: ArgumentHelp("The time between two requests to the signer. (default: 60)", valueName: "seconds"),
         transform: DurationParser.seconds)
     var signerInterval = 60
 
     func validate() throws {
         guard (1...3600).contains(signerInterval) else {
-            throw ValidationError("--signer-interval: \(signerInterval) is not from 1 to 3600")
+            throw ValidationError("--signer-interval: \(signerInterval) is not in the range 1 to 3600")
         }
     }
 }

@@ -13,24 +13,25 @@ import UnixSignals
 @main
 struct Clavigerd: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "clavigerd", abstract: "One node of a Claviger federation.",
+        commandName: "clavigerd", abstract: "Runs one node of a Claviger federation.",
         discussion: """
-            Logs go to standard error. SIGTERM hands leadership over, lets calls finish, and ends the node. SIGHUP \
-            takes a renewed identity into use at once; without it that happens within half a minute.
+            Logs go to standard error. On SIGTERM, the node transfers its leaderships, lets running calls finish, and \
+            exits. On SIGHUP, it loads a renewed identity immediately. Without SIGHUP, it does so within 30 seconds.
 
-            Exit codes: 0 stopped, 1 failed, 2 wrong topology, identity or seals file, 64 wrong usage, 70 the store \
-            failed, 74 the audit log failed, 75 it is to be started again.
+            Exit codes: 0 stopped normally, 1 failed, 2 invalid topology, identity or seals file, 64 wrong usage, 70 \
+            the store failed, 74 the audit log failed, 75 the node must be started again.
             """, version: ProgramVersion.line(of: "clavigerd"))
 
     @Option(help: "The federation's topology file.") var topology: String
     @Option(help: "This node's name in the topology.") var node: String
-    @Option(help: "Directory for everything this node keeps.") var data: String
-    @Option(help: "Directory with ca.pem, cert.pem and key.pem of this node.") var identity: String
-    @Option(help: "File with the passphrase that seals this node's secrets.") var sealPassphraseFile: String?
-    @Option(help: "File that names further seals: HSMs, passphrases, escrows.") var seals: String?
-    @Option(help: "development or production; production refuses the dev-file seal and an unoptimized build.")
+    @Option(help: "The directory for all data of this node.") var data: String
+    @Option(help: "The directory with this node's ca.pem, cert.pem and key.pem.") var identity: String
+    @Option(help: "A file with the passphrase that seals this node's secrets.") var sealPassphraseFile: String?
+    @Option(help: "A file that defines further seals: HSMs, passphrases and escrows.") var seals: String?
+    @Option(
+        help: "The profile: development or production. Production refuses the dev-file seal and an unoptimized build.")
     var profile: Profile = .development
-    @Option(help: "trace, debug, info, notice, warning, error or critical.") var logLevel = "notice"
+    @Option(help: "The log level: trace, debug, info, notice, warning, error or critical.") var logLevel = "notice"
     @OptionGroup var renewal: SignerOptions
     @OptionGroup var audit: AuditOptions
     @OptionGroup var threads: ThreadOptions
@@ -47,7 +48,7 @@ struct Clavigerd: AsyncParsableCommand {
             throw ValidationError("there is no log level \(logLevel)")
         }
         if profile == .production, sealPassphraseFile == nil, seals == nil {
-            throw ValidationError("the production profile needs --seal-passphrase-file or --seals")
+            throw ValidationError("the production profile requires --seal-passphrase-file or --seals")
         }
     }
 

@@ -101,9 +101,9 @@ final class IdentityReloader: Sendable {
             LogKey.path: "\(path)", "ends": "\(CertificateTerm.text(term.ends))", "days.left": "\(left / 86_400)",
         ]
         if left > 0 {
-            logger.warning("this node's certificate ends soon", metadata: metadata)
+            logger.warning("this node's certificate expires soon", metadata: metadata)
         } else {
-            logger.error("this node's certificate has ended: nobody accepts it any more", metadata: metadata)
+            logger.error("this node's certificate has expired: nobody accepts it any more", metadata: metadata)
         }
     }
 

@@ -49,8 +49,9 @@ extension Node {
             guard finding.check != .shares else { continue }
             visible.add(
                 .note, finding.check, finding.subject,
-                "not judged: it takes \(action.rawValue) in \(finding.placement ?? "the federation")",
-                advice: "ask as an operator", placement: finding.placement ?? "")
+                "not checked: this requires the permission \(action.rawValue) in "
+                    + "\(finding.placement ?? "the federation")",
+                advice: "run the check as an operator", placement: finding.placement ?? "")
         }
         return HealthReport(standing: facts.standing, findings: visible.findings)
     }
@@ -106,7 +107,7 @@ extension Node {
 
     private func refusalOfAllCalls(audit: NodeFacts.AuditState) -> String? {
         if cluster.fence != nil { return "the node is fenced" }
-        if !openFlag.isSet { return "the node does not take calls yet" }
+        if !openFlag.isSet { return "the node does not accept calls yet" }
         if drainFlag.isSet { return "the node is draining" }
         if isolation.isActive { return "the node is out of service for a drill" }
         if let problem = identityReloader.problem { return problem }
@@ -123,7 +124,7 @@ extension Node {
             var replica = NodeFacts.Replica(group: status.group.rawValue, placement: runtime?.name.rawValue ?? "")
             replica.leader = status.leader == .none ? "" : "node \(status.leader.node)"
             if status.isStopped {
-                replica.stopped = reasons[status.group.rawValue].flatMap { $0 } ?? "the log says why"
+                replica.stopped = reasons[status.group.rawValue].flatMap { $0 } ?? "see the node's log for the reason"
             }
             replica.age = runtime?.age(now: monotonicNow()).map { $0 / 1_000_000 }
             replica.maximumAge = runtime?.view.placement.map { UInt64(max(0, $0.placement.maxStaleness)) }

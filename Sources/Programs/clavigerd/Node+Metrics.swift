@@ -144,8 +144,8 @@ extension Node {
         guard cluster.fence == nil else { return fence.advice }
         return cluster.publishedStatuses.isEmpty
             ? "run `claviger node rejoin \(settings.node.name)`"
-            : "keep its disk and run `claviger doctor`, which says how to prepare for "
-                + "`claviger node rejoin \(settings.node.name)`"
+            : "keep its disk and run `claviger doctor`, which explains how to prepare for `claviger node rejoin "
+                + "\(settings.node.name)`"
     }
 
     /// Ready when the node is in the directory, and a quorum has confirmed each of its placements once. It stays ready
@@ -157,21 +157,23 @@ extension Node {
         }
         if let problem = identityReloader.problem { reasons.append("node \(settings.node.name): \(problem)") }
         if drainFlag.isSet { reasons.append("the node is draining") }
-        if !openFlag.isSet { reasons.append("the node does not take calls yet") }
+        if !openFlag.isSet { reasons.append("the node does not accept calls yet") }
         if isolation.isActive { reasons.append("the node is out of service for a drill") }
         switch cluster.space?.level ?? .good {
         case .good: break
-        case .low: reasons.append("the disk of node \(settings.node.name) is nearly full: it takes no writes")
-        case .full: reasons.append("the disk of node \(settings.node.name) is full: it takes no entries from others")
+        case .low: reasons.append("the disk of node \(settings.node.name) is nearly full: the node accepts no writes")
+        case .full:
+            reasons.append(
+                "the disk of node \(settings.node.name) is full: the node accepts no log entries from other nodes")
         }
         reasons += controllers.epochs.sealedPlacements.map { "an epoch key of placement \($0) is missing" }
         if audit.isDegraded { reasons.append("the audit log is failing or slow") }
         if cluster.diskAcceptance.isUnknown(as: settings.node.name), !controllers.directory.isRegistered {
-            reasons.append("the federation does not know this node: apply a topology that has it")
+            reasons.append("the federation does not know this node: apply a topology that includes it")
         }
         if !controllers.directory.isRegistered { reasons.append("the node is not registered in the directory yet") }
         for status in cluster.publishedStatuses where status.isStopped {
-            reasons.append("group \(status.group.rawValue) stopped on this node; the log says why")
+            reasons.append("group \(status.group.rawValue) stopped on this node; see the node's log for the reason")
         }
         for runtime in placements.all where runtime.age(now: monotonicNow()) == nil {
             reasons.append("placement \(runtime.name) has not been confirmed by a quorum yet")

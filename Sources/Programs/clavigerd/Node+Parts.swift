@@ -20,7 +20,7 @@ extension Node {
         let rejoin = try RejoinIdentity.read(settings)
         if let identity = store.identity {
             guard identity.cluster == settings.topology.clusterID, identity.node == settings.node.number else {
-                throw NodeFailure("the store in \(settings.storePath) belongs to another cluster or node")
+                throw NodeFailure("the store in \(settings.storePath) belongs to another federation or node")
             }
             if let rejoin, try rejoin.keeps(store, of: identity) {
                 try rejoin.takeOver(store, of: identity, settings, seal: seal)
@@ -53,7 +53,7 @@ extension Node {
             return try RocksDBStore(path: settings.storePath, options: options)
         } catch {
             if case .lostAcknowledged = error {
-                throw NodeFailure("\(error). This node must not vote again as it was: \(settings.recovery)")
+                throw NodeFailure("\(error). This node must not vote again with this store: \(settings.recovery)")
             }
             throw error
         }
@@ -110,7 +110,7 @@ extension Node {
                 metadata: [LogKey.raftGroup: "\(group.rawValue)", LogKey.peerID: "\(leader.node)"])
         case .steppedAside(let group, let replica, let sync):
             logger.warning(
-                "this node's disk is slow, another node shall lead",
+                "this node's disk is slow, so another node should lead",
                 metadata: [
                     LogKey.raftGroup: "\(group.rawValue)", LogKey.peerID: "\(replica.node)",
                     LogKey.durationMilliseconds: "\(sync / 1_000_000)",

@@ -100,7 +100,7 @@ final class Node: Sendable {
         registerMetrics()
         if settings.descriptors.isShort {
             logger.warning(
-                "few callers can be connected at a time: the process may have few open files (LimitNOFILE)",
+                "the limit on open files (LimitNOFILE) is low, so only few callers can be connected at a time",
                 metadata: [
                     "descriptors": "\(settings.descriptors.limit)",
                     "connections": "\(settings.descriptors.server.maximumConnections)",

@@ -13,13 +13,15 @@ import UnaryGRPC
 /// How a node keeps its audit log.
 struct AuditOptions: ParsableArguments {
     @Option(
-        help: "The least time between two signed heads of the audit log. (default: 10)",
+        help: "The minimum time between two signed heads of the audit log. (default: 10)",
         transform: DurationParser.seconds)
     var auditHeadSeconds = 10
     @Option(help: "The age at which an audit file is closed. (default: 24)", transform: DurationParser.hours)
     var auditFileHours = 24
     @Option(
-        help: "The age at which audit files are pruned, unless a placement keeps them longer; never if absent.",
+        help: ArgumentHelp(
+            "The age at which audit files are pruned, unless a placement keeps them longer. By default, they are never "
+                + "pruned."),
         transform: DurationParser.days)
     var auditRetentionDays: Int?
 
@@ -28,7 +30,7 @@ struct AuditOptions: ParsableArguments {
             ("head-seconds", auditHeadSeconds, 3600), ("file-hours", auditFileHours, 8760),
             ("retention-days", auditRetentionDays ?? 1, 36500),
         ] where !(1...most).contains(value) {
-            throw ValidationError("--audit-\(name): \(value) is not from 1 to \(most)")
+            throw ValidationError("--audit-\(name): \(value) is not in the range 1 to \(most)")
         }
     }
 
@@ -105,7 +107,7 @@ final class NodeAudit: Sendable {
             let lasts = [.corruption, .internalError, .invalidKeyState].contains(error.code) && !Task.isCancelled
             logger.log(
                 level: lasts && told.withLock { $0.admits(error.code) } ? .error : .debug,
-                "the audit log is not anchored or pruned", metadata: [LogKey.errorReason: "\(error)"])
+                "the audit log could not be anchored or pruned", metadata: [LogKey.errorReason: "\(error)"])
         }
     }
 }

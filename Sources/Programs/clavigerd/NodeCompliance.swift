@@ -71,7 +71,7 @@ struct NodeCompliance: Sendable {
         guard let text = getenv(learningVariable).map({ String(cString: $0) }), !text.isEmpty else { return .init() }
         guard let period = try? DurationParser.milliseconds(text), (5000...90 * Milliseconds.day).contains(period)
         else {
-            throw NodeFailure("\(learningVariable) is a period from 5s to 90d, as 12h")
+            throw NodeFailure("\(learningVariable) must be a duration from 5s to 90d, such as 12h")
         }
         return AnomalyScorer.Timing(learning: period)
     }
@@ -97,10 +97,10 @@ struct NodeCompliance: Sendable {
 
     private static func log(_ change: ComplianceMonitor.Change, to logger: Logger) {
         var metadata: Logger.Metadata = [LogKey.placement: "\(change.placement)", "check": "\(change.check.rawValue)"]
-        guard change.count > 0 else { return logger.notice("as declared again", metadata: metadata) }
+        guard change.count > 0 else { return logger.notice("compliance check passes again", metadata: metadata) }
         metadata[LogKey.count] = "\(change.count)"
         metadata[LogKey.errorReason] = "\(change.check.meaning): \(change.examples.joined(separator: ", "))"
-        logger.warning("departure from what was declared", metadata: metadata)
+        logger.warning("compliance check fails", metadata: metadata)
     }
 
     private static func log(_ event: AnomalyDetector.Event, to logger: Logger) {

@@ -58,7 +58,7 @@ struct NodeControllers: Sendable {
             do {
                 try network.update(peers: peers)
             } catch {
-                logger.error("the list of peers stays as it was", metadata: [LogKey.errorReason: "\(error)"])
+                logger.error("the list of peers could not be updated", metadata: [LogKey.errorReason: "\(error)"])
             }
         }
     }

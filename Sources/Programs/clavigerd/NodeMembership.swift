@@ -63,7 +63,7 @@ struct NodeMembership: Sendable {
                     group: DirectoryController.group, membership: isFounder ? founding : Membership(),
                     label: Array("directory".utf8)), machine: DirectoryReplica(view: node.directory))
         } catch {
-            logger.critical("the directory's replica could not be made", metadata: [LogKey.errorReason: "\(error)"])
+            logger.critical("the directory's replica could not be created", metadata: [LogKey.errorReason: "\(error)"])
         }
         return false
     }
@@ -85,10 +85,10 @@ struct NodeMembership: Sendable {
         do {
             try identity.write(node.settings)
         } catch {
-            logger.critical("the next incarnation cannot be written down", metadata: [LogKey.errorReason: "\(error)"])
+            logger.critical("the next incarnation could not be saved", metadata: [LogKey.errorReason: "\(error)"])
             return false
         }
-        logger.notice("coming back as the next incarnation", metadata: ["incarnation": "\(identity.incarnation)"])
+        logger.notice("rejoining as the next incarnation", metadata: ["incarnation": "\(identity.incarnation)"])
         return true
     }
 }

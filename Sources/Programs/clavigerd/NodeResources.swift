@@ -73,7 +73,7 @@ struct NodeResources {
             },
             observer: { Node.log($0, to: logger, recovery: settings.recovery) },
             fatal: { error in
-                StandardError.write("clavigerd: \(error); ending at once\n")
+                StandardError.write("clavigerd: \(error); exiting immediately\n")
                 _exit(70)
             })
         fence = NodeFence(node: settings.node.name, cluster: cluster, directory: directory)

@@ -80,14 +80,15 @@ final class NodeSeals: Sendable {
         if !records.isEmpty {
             resources.audit.append(batch: records) { [logger] in
                 guard case .failure(let error) = $0 else { return }
-                logger.error("the unsealing is not in the audit log", metadata: [LogKey.errorReason: "\(error)"])
+                logger.error(
+                    "the unsealing could not be recorded in the audit log", metadata: [LogKey.errorReason: "\(error)"])
             }
         }
         for seal in keyring.status where !seal.isEnrolled {
             // The seal may have been removed because its secret leaked, so adding it is not the only advice.
             let advice =
-                "if it was removed, take it out of the node's files; "
-                + "if it is new, run `\(keyring.settings.command("add \(seal.name)"))`"
+                "if the seal was removed, remove it from the node's configuration; if it is new, run "
+                + "`\(keyring.settings.command("add \(seal.name)"))`"
             logger.warning(
                 "seal is not in use", metadata: [LogKey.seal: "\(seal.name)", LogKey.errorReason: "\(advice)"])
         }

@@ -11,7 +11,9 @@ enum NodeSecrets {
     static func takeMemory(_ settings: NodeSettings, logger: Logger) throws {
         SecretMemory.reserve(keys: KeyUnwrapper.openLimit)
         guard let exposure = SecretMemory.exposure else { return }
-        if settings.isProduction { throw NodeFailure("\(exposure). The production profile does not start like this") }
+        if settings.isProduction {
+            throw NodeFailure("\(exposure). The production profile refuses to start in this state")
+        }
         logger.warning("keys are not protected from swap or dumps", metadata: [LogKey.errorReason: "\(exposure)"])
     }
 
@@ -28,7 +30,8 @@ enum NodeSecrets {
                 ? "the root key in \(settings.directory)/\(KeyringFile.fileNames[0])"
                 : settings.passphrasePath.map { "the passphrase in \($0)" }
                     ?? "the key in \(settings.developmentKeyPath)"
-            throw NodeFailure("\(path) cannot be opened with \(key): it was sealed with another one, or it is damaged")
+            throw NodeFailure(
+                "\(path) cannot be opened with \(key): the file was sealed with a different one, or is damaged")
         }
     }
 }

@@ -104,8 +104,8 @@ struct NodeService {
             return probes
         } catch let error as ListenError where error.code == EADDRNOTAVAIL && place.listen == nil {
             throw NodeFailure(
-                "\(error); if others reach the node at \(host) all the same, name an address of this machine as "
-                    + "'listen' of node \(place.name) in the topology, 0.0.0.0 or '::' for all")
+                "\(error); if others do reach the node at \(host), set 'listen' of node \(place.name) in the topology "
+                    + "to an address of this machine, or to 0.0.0.0 or '::' for all addresses")
         }
     }
 

@@ -48,7 +48,7 @@ struct NodeStart: Service {
         do {
             while !isStopping {
                 if reason != said {
-                    logger.error("the node is sealed and waits", metadata: [LogKey.errorReason: "\(reason)"])
+                    logger.error("the node is sealed and waits for a seal", metadata: [LogKey.errorReason: "\(reason)"])
                     ServiceManager.notify(.status("sealed: \(reason)"))
                     said = reason
                 }
@@ -89,7 +89,7 @@ struct NodeStart: Service {
         guard !keyring.isOpen else { return nil }
         return keyring.status.filter(\.isEnrolled).map { seal in
             let unlock = settings.seals.command("unlock \(seal.name) --key FILE")
-            let waiting = seal.kind == .escrow ? "it opens by `\(unlock)`" : "it has not answered yet"
+            let waiting = seal.kind == .escrow ? "unlock it with `\(unlock)`" : "the seal has not answered yet"
             return "seal \(seal.name): \(seal.proof.problem?.description ?? waiting)"
         }.joined(separator: "; ")
     }
@@ -106,7 +106,8 @@ struct NodeStart: Service {
         let (place, metrics) = (settings.node, MetricsRegistry())
         ProcessMetrics.register(in: metrics, version: Node.version, node: place.name)
         seals.register(in: metrics)
-        let reason = "node \(place.name) is sealed and waits for a seal; `claviger seal list` there says why"
+        let reason =
+            "node \(place.name) is sealed and waits for a seal; run `claviger seal list` on its machine for the reason"
         return try await MetricsServer.open(
             on: MultiThreadedEventLoopGroup.singleton, host: place.listen ?? place.host, port: Int(place.metricsPort),
             metrics: { metrics.exposition() }, readiness: { Readiness(isReady: false, reasons: [reason]) })

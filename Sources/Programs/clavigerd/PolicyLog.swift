@@ -37,7 +37,7 @@ struct PolicyLog: Sendable {
                 LogKey.policy: "\(finding.policy)", LogKey.errorReason: "\(finding.warning)",
             ]
             if !placement.isEmpty { metadata[LogKey.placement] = "\(placement)" }
-            logger.warning("a stored policy may not do what its writer meant", metadata: metadata)
+            logger.warning("a stored policy may not do what its author intended", metadata: metadata)
         }
     }
 }

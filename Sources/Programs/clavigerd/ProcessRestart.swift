@@ -8,7 +8,7 @@ enum ProcessRestart {
     /// sockets that they accept do not close on exec by themselves, and one accepted after the call below would live on
     /// in the new process, where nobody answers on it.
     static func begin() -> Never {
-        guard claviger_close_on_exec(3) == 0 else { end("its descriptors cannot be closed") }
+        guard claviger_close_on_exec(3) == 0 else { end("the process's file descriptors cannot be closed") }
         // The mask of this thread is inherited: a thread of a pool has signals blocked that the new main thread needs.
         var none = sigset_t()
         sigemptyset(&none)
@@ -16,7 +16,7 @@ enum ProcessRestart {
         var arguments: [UnsafeMutablePointer<CChar>?] = CommandLine.arguments.map { strdup($0) }
         arguments.append(nil)
         execv("/proc/self/exe", arguments)
-        end("the program cannot be started anew")
+        end("the program cannot restart itself")
     }
 
     private static func end(_ problem: String) -> Never {

@@ -40,7 +40,8 @@ struct SealHandler: AsyncUnaryService {
             }
         } catch let error as SealError where error.code == .incomplete {
             record.effect += "; files are still to be written"
-            failure = GRPCStatus(.aborted, "the change holds, and the node goes on trying to write its files: \(error)")
+            failure = GRPCStatus(
+                .aborted, "the change is in effect, and the node keeps retrying to write its files: \(error)")
         } catch {
             let isLasting = (error as? SealError).map { $0.code != .unavailable } ?? false
             failure = GRPCStatus(isLasting ? .failedPrecondition : .unavailable, "\(error)")
@@ -49,7 +50,9 @@ struct SealHandler: AsyncUnaryService {
         do {
             try await seals.audit(record)
         } catch {
-            throw failure ?? GRPCStatus(.unavailable, "it is done, but the audit log does not have it: \(error)")
+            throw failure
+                ?? GRPCStatus(
+                    .unavailable, "the command succeeded, but could not be recorded in the audit log: \(error)")
         }
         if let failure { throw failure }
     }

@@ -8,14 +8,16 @@ import Telemetry
 struct ThreadOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Threads that run Raft groups; auto is one for four usable cores, at most 8. (default: auto)",
+            "The number of threads that run Raft groups. auto uses one for every four usable cores, at most 8. "
+                + "(default: auto)",
             valueName: "n|auto"), transform: { try ThreadCount(parsing: $0) })
     var shardThreads: ThreadCount?
 
     @Option(
         help: ArgumentHelp(
-            "Threads that serve callers; auto is one for each usable core, at most 16, but 1 on two cores. "
-                + "(default: auto)", valueName: "n|auto"), transform: { try ThreadCount(parsing: $0) })
+            "The number of threads that serve callers. auto uses one for each usable core, at most 16, but only 1 on "
+                + "two cores. (default: auto)",
+            valueName: "n|auto"), transform: { try ThreadCount(parsing: $0) })
     var eventLoops: ThreadCount?
 
     /// For this process, as it is confined now.

@@ -24,7 +24,7 @@ public struct KeyClient: Sendable {
     ///     without a restart.
     ///   - preferredRegions: the regions to ask first, nearest first.
     public init(endpoints: [String], identity: String, preferredRegions: [String] = []) async throws(ClientError) {
-        guard !endpoints.isEmpty else { throw ClientError(.invalidRequest, "no endpoint is given") }
+        guard !endpoints.isEmpty else { throw ClientError(.invalidRequest, "at least one endpoint is required") }
         var configuration: ClientConfiguration
         do {
             let places = try endpoints.map { try HostPort(parsing: $0) }

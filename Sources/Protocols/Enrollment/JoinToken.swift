@@ -32,7 +32,7 @@ package struct JoinToken: Sendable, Equatable, CustomStringConvertible, CustomRe
             let identity = try? SPIFFEID(content.identity), identity.nodeName != nil,
             let signer = try? HostPort(parsing: content.signer), HostPort.isHost(signer.host),
             let authority = try? Certificate(derEncoded: Array(content.authority))
-        else { throw LocatedError(source, "the join token is damaged or cut short") }
+        else { throw LocatedError(source, "the join token is damaged or truncated") }
         self.init(secret: Array(content.secret), identity: identity, signer: signer, authority: authority)
     }
 

@@ -52,7 +52,7 @@ package struct SignerClient: Sendable {
             throw LocatedError(directory.certificatePath, "the certificate has no SPIFFE ID")
         }
         if let problem = summary.problem() {
-            throw LocatedError(directory.certificatePath, "\(problem); a signer renews only what is valid")
+            throw LocatedError(directory.certificatePath, "\(problem); a signer renews only valid certificates")
         }
         let own = trusted.issuer(of: leaf)
         let believed = trusted.filter {
@@ -76,7 +76,7 @@ package struct SignerClient: Sendable {
     private func install(_ answer: Claviger_V1_SignerResponse, as identity: SPIFFEID) async throws {
         let leaf = try CertificateFile.all(answer.certificate, path: source)[0]
         guard CertificateSummary(leaf).identity == identity else {
-            throw LocatedError(source, "the certificate that it gave is not for \(identity)")
+            throw LocatedError(source, "the returned certificate is not for \(identity)")
         }
         let bundle = try TrustBundle(pem: answer.authorities, path: source)
         _ = try await onThread { try directory.install(leaf, trusting: bundle, source: source) }
@@ -102,7 +102,7 @@ package struct SignerClient: Sendable {
         }
         await client.close()
         guard let answer = try? Claviger_V1_SignerResponse(serializedBytes: Array(reply.readableBytesView)) else {
-            throw LocatedError(source, "its answer cannot be decoded")
+            throw LocatedError(source, "the reply cannot be decoded")
         }
         return answer
     }

@@ -20,21 +20,24 @@ struct RenewalCheck {
         do {
             federation = try await client.describeFederation()
         } catch {
-            return GRPCStatus(.unavailable, "no node tells it what is revoked: \(error.message)")
+            return GRPCStatus(.unavailable, "the signer cannot get the revocation list from any node: \(error.message)")
         }
         if let problem = summary.identity.flatMap({ membershipProblem(of: $0, in: federation) }) {
             return GRPCStatus(.permissionDenied, problem)
         }
         let answers = await ask(federation.nodes.map(\.name))
         let lists = answers.compactMap { try? $0.revoked.get() }
-        guard !lists.isEmpty else { return GRPCStatus(.unavailable, "no quorum of nodes tells it what is revoked") }
+        guard !lists.isEmpty else {
+            return GRPCStatus(.unavailable, "the signer cannot get the revocation list from a quorum of nodes")
+        }
         if let subject = lists.joined().first(where: { $0 == summary.key || $0 == summary.identity?.uri }) {
             return GRPCStatus(.permissionDenied, "\(subject) is revoked")
         }
         let distrusting = answers.filter(Self.refusesSigner).map(\.node).sorted()
         guard distrusting.isEmpty || authority.bundle.issuer(of: former) == authority.bundle.anchors.first else {
             return GRPCStatus(
-                .failedPrecondition, "its authority is not trusted yet by \(distrusting.joined(separator: ", "))")
+                .failedPrecondition,
+                "the signer's authority is not trusted yet by \(distrusting.joined(separator: ", "))")
         }
         return nil
     }
@@ -44,7 +47,7 @@ struct RenewalCheck {
     ) -> String? {
         guard let region = identity.nodeRegion else { return nil }
         guard federation.nodes.contains(where: { $0.name == identity.nodeName && $0.region == region }) else {
-            return "\(identity) is no node of the federation"
+            return "\(identity) is not a node of the federation"
         }
         let jurisdictions = federation.regions.first { $0.name == region }?.jurisdictions ?? []
         return authority.scope.coversNode(under: jurisdictions)

@@ -36,7 +36,7 @@ final class SignerHandler: AsyncUnaryService {
             throw status
         } catch {
             logRefusal("\(error)", from: call.peer.source)
-            throw GRPCStatus(.internal, "it cannot use its authority; its log says why")
+            throw GRPCStatus(.internal, "the signer cannot use its authority; see its log for the reason")
         }
     }
 
@@ -56,7 +56,7 @@ final class SignerHandler: AsyncUnaryService {
             case .getAuthorities: try Self.certificate(of: call)
             }
         let summary = CertificateSummary(leaf)
-        guard let identity = summary.identity else { throw GRPCStatus(.unauthenticated, "a SPIFFE ID is needed") }
+        guard let identity = summary.identity else { throw GRPCStatus(.unauthenticated, "a SPIFFE ID is required") }
         var answer = Claviger_V1_SignerResponse()
         answer.authorities = try state.authority.bundle(for: identity).pem()
         guard method != .getAuthorities else { return answer }
@@ -72,7 +72,7 @@ final class SignerHandler: AsyncUnaryService {
 
     private static func certificate(of call: UnaryCall) throws(GRPCStatus) -> Certificate {
         guard let leaf = try? Certificate(derEncoded: call.peer.certificate) else {
-            throw GRPCStatus(.unauthenticated, "a client certificate is needed")
+            throw GRPCStatus(.unauthenticated, "a client certificate is required")
         }
         return leaf
     }
@@ -87,11 +87,13 @@ final class SignerHandler: AsyncUnaryService {
                     Array(request.secret), request: request.certificateRequest, at: authority, days: days)
             }
         } catch let failure as JoinTokenStore.Failure {
-            let advice = "'claviger node add' makes another"
+            let advice = "create a new token with 'claviger node add'"
             switch failure {
-            case .unknown: throw GRPCStatus(.unauthenticated, "it does not know the token; \(advice)")
-            case .expired: throw GRPCStatus(.unauthenticated, "the token's hour is over; \(advice)")
-            case .used: throw GRPCStatus(.alreadyExists, "the token was used for another key, which its log names")
+            case .unknown: throw GRPCStatus(.unauthenticated, "the token is unknown; \(advice)")
+            case .expired: throw GRPCStatus(.unauthenticated, "the token has expired after one hour; \(advice)")
+            case .used:
+                throw GRPCStatus(
+                    .alreadyExists, "the token was already used for another key, which the signer's log names")
             case .request(let error): throw GRPCStatus(.invalidArgument, "\(error)")
             case .signer(let error): throw error
             }
@@ -106,7 +108,8 @@ final class SignerHandler: AsyncUnaryService {
             throw GRPCStatus(.permissionDenied, "\(error)")
         }
         guard !nodes.isEmpty else {
-            throw GRPCStatus(.failedPrecondition, "it runs without --endpoint, and cannot learn what is revoked")
+            throw GRPCStatus(
+                .failedPrecondition, "the signer runs without --endpoint, so it cannot get the revocation list")
         }
         var configuration = ClientConfiguration(endpoints: nodes, credentials: state.credentials)
         configuration.trustDomain = state.authority.trustDomain

@@ -19,7 +19,7 @@ package struct HostPort: Hashable, Sendable, CustomStringConvertible {
         if host.hasPrefix("["), host.hasSuffix("]") {
             host = host.dropFirst().dropLast()
         } else if host.contains(":") {
-            throw HostPortError("'\(text)' is not host:port; an IPv6 address stands in brackets, as [::1]:7201")
+            throw HostPortError("'\(text)' is not host:port; put an IPv6 address in brackets, as in [::1]:7201")
         }
         guard !host.isEmpty, !host.contains(where: { "[]".contains($0) }) else {
             throw HostPortError("'\(text)' is not host:port")

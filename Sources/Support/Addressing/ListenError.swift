@@ -15,9 +15,9 @@ package struct ListenError: Error, Hashable, Sendable, CustomStringConvertible {
 
     private var reason: String {
         switch code {
-        case nil: "the host's name has no address here"
+        case nil: "the host name does not resolve on this machine"
         case EADDRNOTAVAIL: "this machine has no such address"
-        case EADDRINUSE: "another program listens there"
+        case EADDRINUSE: "another program is listening there"
         case let code?: String(cString: strerror(code))
         }
     }

@@ -14,11 +14,11 @@ package enum PrivateFile {
             return
         }
         guard failure == ENOENT, let parent = parent(of: path) else {
-            throw LocatedError(path, "the directory cannot be made: \(SystemError.phrase(for: failure))")
+            throw LocatedError(path, "the directory cannot be created: \(SystemError.phrase(for: failure))")
         }
         try makeDirectory(parent)
         guard mkdir(path, 0o700) == 0 || errno == EEXIST else {
-            throw LocatedError(path, "the directory cannot be made: \(SystemError.phrase)")
+            throw LocatedError(path, "the directory cannot be created: \(SystemError.phrase)")
         }
         try syncDirectory(of: path)
     }

@@ -68,7 +68,7 @@ package enum TextFile {
             UInt16(bytes[at + high]) << 8 | UInt16(bytes[at + low])
         }
         guard bytes.count.isMultiple(of: 2), let text = String(validating: units, as: UTF16.self) else {
-            throw LocatedError(source, "begins as UTF-16 text and is none; save it as UTF-8")
+            throw LocatedError(source, "begins like UTF-16 text, but is not valid UTF-16; save it as UTF-8")
         }
         return text
     }
@@ -77,7 +77,7 @@ package enum TextFile {
     private static func notUTF8(_ bytes: [UInt8], _ source: String) -> LocatedError {
         if bytes.contains(0) {
             return LocatedError(
-                source, "is not UTF-8 text, but maybe UTF-16 without its byte-order mark; save it as UTF-8")
+                source, "is not UTF-8 text, and may be UTF-16 without a byte-order mark; save it as UTF-8")
         }
         var decoder = UTF8()
         var input = bytes.makeIterator()

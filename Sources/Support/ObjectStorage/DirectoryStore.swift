@@ -113,7 +113,7 @@ struct DirectoryStore: ObjectStore {
         } catch let error as LocatedError {
             throw ObjectStoreError(error.place, error.problem)
         } catch {
-            throw error as? ObjectStoreError ?? ObjectStoreError(root, "the work was interrupted")
+            throw error as? ObjectStoreError ?? ObjectStoreError(root, "the operation was interrupted")
         }
     }
 

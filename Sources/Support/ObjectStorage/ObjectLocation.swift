@@ -27,12 +27,12 @@ package struct ObjectLocation: Hashable, Sendable, CustomStringConvertible {
         let encoded = rest.dropFirst(authority.count).prefix { $0 != "?" }
         let query = rest.dropFirst(authority.count + encoded.count + 1)
         guard let path = PercentEncoding.decode(encoded) else {
-            throw Self.mistake("has a % that encodes no UTF-8 text; write %25 for the sign itself")
+            throw Self.mistake("has a % escape that is not valid UTF-8; write %25 for a literal percent sign")
         }
         switch scheme.lowercased() {
         case "file":
             guard !rest.contains("?"), !path.isEmpty, let host = PercentEncoding.decode(authority)?.lowercased() else {
-                throw Self.mistake("is not file://HOST/PATH")
+                throw Self.mistake("does not have the form file://HOST/PATH")
             }
             let isHere = ["", "localhost", Self.machine].contains(host)
             root = .machine(isHere ? Self.machine : host)
@@ -40,7 +40,7 @@ package struct ObjectLocation: Hashable, Sendable, CustomStringConvertible {
         case "s3":
             (root, parts) = (.bucket(try S3Bucket(name: String(authority), query: query)), try Self.split(path))
         default:
-            throw Self.mistake("begins with \(scheme)://; it is a path, or begins with file:// or s3://")
+            throw Self.mistake("begins with \(scheme)://, but must be a path, or begin with file:// or s3://")
         }
     }
 
@@ -77,7 +77,7 @@ package struct ObjectLocation: Hashable, Sendable, CustomStringConvertible {
         switch root {
         case .machine(let host):
             guard host == Self.machine else {
-                throw ObjectStoreError(description, "is a directory of \(host), and this machine is \(Self.machine)")
+                throw ObjectStoreError(description, "is a directory on \(host), but this machine is \(Self.machine)")
             }
             return DirectoryStore(root: parts.map { "/" + $0 }.joined())
         case .bucket(let bucket):
@@ -101,7 +101,7 @@ package struct ObjectLocation: Hashable, Sendable, CustomStringConvertible {
             throw mistake("has a control character")
         }
         let parts = ObjectName.parts(of: path).filter { !$0.isEmpty && $0 != "." }
-        guard !parts.contains("..") else { throw mistake("has '..' where it cannot be followed") }
+        guard !parts.contains("..") else { throw mistake("contains a '..' that cannot be resolved") }
         return parts
     }
 
@@ -113,7 +113,9 @@ package struct ObjectLocation: Hashable, Sendable, CustomStringConvertible {
         for count in (0...parts.count).reversed() {
             guard let real = realpath(start + parts[..<count].joined(separator: "/"), nil) else { continue }
             defer { free(real) }
-            guard let known = String(validatingCString: real) else { throw mistake("leads to a path not in UTF-8") }
+            guard let known = String(validatingCString: real) else {
+                throw mistake("resolves to a path that is not UTF-8")
+            }
             return try split(known + "/" + parts[count...].joined(separator: "/"))
         }
         throw mistake("is relative to a directory that cannot be found: \(SystemError.phrase)")

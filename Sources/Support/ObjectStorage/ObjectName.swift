@@ -17,12 +17,12 @@ enum ObjectName {
     }
 
     static func check(_ name: String) throws(ObjectStoreError) {
-        guard isValid(name) else { throw ObjectStoreError("'\(name)'", "is no name of an object") }
+        guard isValid(name) else { throw ObjectStoreError("'\(name)'", "is not a valid object name") }
     }
 
     static func check(prefix: String) throws(ObjectStoreError) {
         guard prefix.hasSuffix("/"), isValid(String(prefix.dropLast())) else {
-            throw ObjectStoreError("'\(prefix)'", "is no prefix of objects, which is a name and a slash")
+            throw ObjectStoreError("'\(prefix)'", "is not a valid prefix, which is an object name followed by a slash")
         }
     }
 }

@@ -26,19 +26,19 @@ package enum DurationParser {
         var total: Int128 = 0
         var previousSize: Int128?
         repeat {
-            guard let number = scanner.decimal() else { throw ValidationError("this is no duration; \(example)") }
+            guard let number = scanner.decimal() else { throw ValidationError("this is not a duration; \(example)") }
             scanner.skipBlanks()
             let isBare = previousSize == nil && scanner.isAtEnd
             let size = try size(of: scanner.word(), bare: isBare ? unit : nil)
             guard size < previousSize ?? .max else {
-                throw ValidationError("larger units come first, and each unit once; \(example)")
+                throw ValidationError("larger units must come first, and each unit may appear only once; \(example)")
             }
             guard let nanoseconds = number.multiplied(by: size) else { throw tooLong }
             total += nanoseconds
             previousSize = size
             scanner.skipBlanks()
         } while !scanner.isAtEnd
-        guard !isNegative || total == 0 else { throw ValidationError("a duration is not negative; \(example)") }
+        guard !isNegative || total == 0 else { throw ValidationError("a duration cannot be negative; \(example)") }
         // Rounded to zero it would mean "none" or "everything" to some options.
         guard total == 0 || total >= nanosecondsPerMillisecond else {
             throw ValidationError("this is less than a millisecond; \(example)")
@@ -70,7 +70,7 @@ package enum DurationParser {
     private static func size(of name: String, bare unit: Unit?) throws(ValidationError) -> Int128 {
         if let unit { return Int128(unit.rawValue) * nanosecondsPerMillisecond }
         guard let known = units.first(where: { $0.names.contains(name) }) else {
-            throw ValidationError("each number needs one of the units ms, s, m, h, d and w; \(example)")
+            throw ValidationError("each number requires one of the units ms, s, m, h, d and w; \(example)")
         }
         return known.size
     }
@@ -80,7 +80,7 @@ package enum DurationParser {
     ) throws(ValidationError) -> Count {
         let milliseconds = try milliseconds(text, bare: unit)
         guard milliseconds.isMultiple(of: unit.rawValue) else {
-            throw ValidationError("this option counts whole \(unit); write it as \(example)")
+            throw ValidationError("this option accepts only whole \(unit); write it as \(example)")
         }
         guard let count = Count(exactly: milliseconds / unit.rawValue) else { throw tooLong }
         return count

@@ -45,7 +45,7 @@ package struct Moment: Hashable, Sendable {
             do throws(ValidationError) {
                 self = try Moment(parsing: text)
             } catch {
-                throw ValidationError("\(error.message), or as a time ago such as 2h")
+                throw ValidationError("\(error.message), or as an age such as 2h")
             }
             return
         }
@@ -58,7 +58,7 @@ package struct Moment: Hashable, Sendable {
         self.hasFraction = hasFraction
     }
 
-    private static var malformed: ValidationError { ValidationError("this is no time; \(example)") }
+    private static var malformed: ValidationError { ValidationError("this is not a valid time; \(example)") }
 
     private static func unixTime(_ text: String) -> Moment? {
         var scanner = TimeScanner(text)
@@ -83,7 +83,7 @@ package struct Moment: Hashable, Sendable {
         let seconds = timegm(&parts)
         // The C library has moved February 30 into March.
         guard parts.tm_mon == month - 1, parts.tm_mday == day else {
-            throw ValidationError("the calendar has no such day; \(example)")
+            throw ValidationError("this date does not exist; \(example)")
         }
         return Int64(seconds)
     }
@@ -92,7 +92,7 @@ package struct Moment: Hashable, Sendable {
     private static func offset(_ scanner: inout TimeScanner) throws(ValidationError) -> Int64 {
         scanner.skipBlanks()
         guard !scanner.isAtEnd else {
-            throw ValidationError("a time of day needs Z for UTC, or an offset; \(example)")
+            throw ValidationError("a time of day requires Z for UTC, or an offset; \(example)")
         }
         guard let sign = scanner.take(oneOf: "+-") else {
             guard ["z", "utc"].contains(scanner.word().lowercased()) else { throw malformed }
@@ -101,7 +101,9 @@ package struct Moment: Hashable, Sendable {
         guard let hours = scanner.number(digits: 2) else { throw malformed }
         let hasMinutes = scanner.take(oneOf: ":") != nil || !scanner.isAtEnd
         guard let minutes = hasMinutes ? scanner.number(digits: 2) : 0 else { throw malformed }
-        guard hours < 24, minutes < 60 else { throw ValidationError("no zone has this offset; \(example)") }
+        guard hours < 24, minutes < 60 else {
+            throw ValidationError("the time zone offset is out of range; \(example)")
+        }
         return Int64(hours * 3600 + minutes * 60) * (sign == "-" ? -1 : 1)
     }
 
@@ -113,7 +115,7 @@ package struct Moment: Hashable, Sendable {
         /// The digits behind the seconds.
         let fraction: String
 
-        static var impossible: ValidationError { ValidationError("a day has no such time; \(Moment.example)") }
+        static var impossible: ValidationError { ValidationError("the time of day is out of range; \(Moment.example)") }
 
         init(_ scanner: inout TimeScanner) throws(ValidationError) {
             guard scanner.take(oneOf: "Tt ") != nil, let hour = scanner.number(digits: 2) else {

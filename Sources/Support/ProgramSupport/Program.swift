@@ -58,7 +58,7 @@ package struct Program: Sendable {
             } catch  where root.exitCode(for: error) != .success {
                 throw error
             } catch {}
-            throw ValidationError("this command takes no --version with a value")
+            throw ValidationError("this command does not accept --version with a value")
         }
     }
 

@@ -26,7 +26,7 @@ package enum ServiceManager {
         guard let path = getenv("NOTIFY_SOCKET").map({ String(cString: $0) }), !path.isEmpty else { return }
         let code = send(states.map(\.assignment).joined(separator: "\n"), to: path)
         guard code != 0 else { return }
-        Console.complain("the service manager at \(path) cannot be told: \(String(cString: strerror(code)))")
+        Console.complain("the service manager at \(path) cannot be notified: \(String(cString: strerror(code)))")
     }
 
     /// Returns 0, or an error number.

@@ -14,7 +14,7 @@ package enum ThreadCount: Hashable, Sendable {
         } else if let count = Int(text), Self.range.contains(count) {
             self = .fixed(count)
         } else {
-            throw ValidationError("it is neither auto nor a number from 1 to \(Self.range.upperBound)")
+            throw ValidationError("the value must be auto or a number from 1 to \(Self.range.upperBound)")
         }
     }
 

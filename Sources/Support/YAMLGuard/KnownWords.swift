@@ -2,7 +2,7 @@
 package enum KnownWords {
     /// `did you mean 'tenant'? known here: placement, tenant, name`; without the question where nothing is near.
     package static func help(for word: String, among known: [String]) -> String {
-        let list = "known here: \(known.joined(separator: ", "))"
+        let list = "expected one of: \(known.joined(separator: ", "))"
         return nearest(to: word, among: known).map { "did you mean '\($0)'? \(list)" } ?? list
     }
 

@@ -4,10 +4,10 @@ enum LookAlike {
     private static let kinds: [(signs: [ClosedRange<UInt32>], name: String)] = [
         ([0xA0...0xA0, 0x202F...0x202F], "a no-break space"),
         ([0x2000...0x200A, 0x205F...0x205F, 0x3000...0x3000], "a typographic space"),
-        ([0xAD...0xAD, 0x200B...0x200F, 0x202A...0x202E, 0x2060...0x206F, 0xFEFF...0xFEFF], "an invisible sign"),
+        ([0xAD...0xAD, 0x200B...0x200F, 0x202A...0x202E, 0x2060...0x206F, 0xFEFF...0xFEFF], "an invisible character"),
         ([0x2018...0x201F, 0xAB...0xAB, 0xBB...0xBB, 0x2039...0x203A], "a typographic quotation mark"),
         ([0x2010...0x2015, 0x2212...0x2212], "a typographic dash"),
-        ([0xFF01...0xFF5E], "a full-width sign"),
+        ([0xFF01...0xFF5E], "a full-width character"),
         ([0x85...0x85, 0x2028...0x2029], "a line break that editors do not show"),
     ]
 
@@ -32,16 +32,20 @@ enum LookAlike {
             let start = line.drop { $0 == " " || $0 == "\t" }
             if start.hasPrefix("#") { continue }
             if start.hasPrefix("```") || start.hasPrefix("~~~") {
-                return (number, "a Markdown fence; only what stands between the fences is the document")
+                return (number, "this line is a Markdown fence; keep only the text between the fences")
             }
             if start.hasPrefix("//") { return (number, "a comment begins with '#', not with '//'") }
             if !isBracketed, line[..<start.startIndex].contains("\t") {
-                return (number, "a tab before the first word; YAML is indented by spaces")
+                return (number, "this line is indented with a tab; YAML requires spaces")
             }
             if line.contains(/\\u[dD][89a-bA-B]/) {
-                return (number, "a character written as two escapes, as JSON may; write the character itself")
+                return (
+                    number, "a character is written as two escapes, which only JSON allows; write the character itself"
+                )
             }
-            if let name = name(in: String(line)) { return (number, "there is \(name); write the plain sign") }
+            if let name = name(in: String(line)) {
+                return (number, "this line contains \(name); replace it with the plain ASCII character")
+            }
         }
         return nil
     }

@@ -53,10 +53,10 @@ struct YAMLParser {
             let line = Int(event.start_mark.line) + 1
             switch event.type {
             case YAML_DOCUMENT_START_EVENT where root != nil:
-                let sentence = "has more than one document; write one, without '---' between two parts"
+                let sentence = "has more than one YAML document; remove the '---' between the parts"
                 problem = problem ?? DocumentError(source, sentence)
             case YAML_ALIAS_EVENT:
-                throw DocumentError(source, line: line, "an alias; write out what it stands for")
+                throw DocumentError(source, line: line, "YAML aliases are not supported; write out the value")
             case YAML_SCALAR_EVENT:
                 let scalar = event.data.scalar
                 let bytes = UnsafeBufferPointer(start: scalar.value, count: scalar.length)
@@ -66,7 +66,8 @@ struct YAMLParser {
                 add(.scalar(text, isPlain: scalar.style == YAML_PLAIN_SCALAR_STYLE), line)
             case YAML_SEQUENCE_START_EVENT, YAML_MAPPING_START_EVENT:
                 guard open.count < Self.deepest else {
-                    throw DocumentError(source, line: line, "more than \(Self.deepest) levels")
+                    throw DocumentError(
+                        source, line: line, "the document is nested more than \(Self.deepest) levels deep")
                 }
                 open.append((line, []))
             case YAML_SEQUENCE_END_EVENT, YAML_MAPPING_END_EVENT:
@@ -96,7 +97,7 @@ struct YAMLParser {
         let repeated = lines.filter { $0.value.count > 1 }.sorted { $0.key < $1.key }
         if problem == nil, let first = repeated.first {
             let texts = repeated.map { "'\(Excerpt.of($0.key))'" }.joined(separator: ", ")
-            problem = DocumentError(source, line: first.value[0], "duplicate key \(texts)")
+            problem = DocumentError(source, line: first.value[0], "duplicate field \(texts)")
         }
         return .mapping(members)
     }
@@ -108,7 +109,7 @@ struct YAMLParser {
     private var failure: DocumentError {
         let state = parser.pointee
         guard let problem = state.problem.map({ String(cString: $0) }) else {
-            return DocumentError(source, "there is no memory to read it")
+            return DocumentError(source, "there is not enough memory to read the document")
         }
         if state.error == YAML_READER_ERROR {
             let before = Substring(text.utf8.prefix(Int(state.problem_offset)))

@@ -16,7 +16,7 @@ package struct YAMLValue {
     package init(parsing text: String, source: String) throws(DocumentError) {
         if text.utf8.contains(0) {
             throw DocumentError(
-                source, "has zero bytes, as UTF-16 has without its byte-order mark; save it as UTF-8")
+                source, "contains zero bytes, so it may be UTF-16 without a byte-order mark; save it as UTF-8")
         }
         // The parser counts a byte-order mark as a column, so that the first key would stand deeper than the others.
         let isMarked = text.unicodeScalars.first == "\u{FEFF}"
@@ -38,7 +38,7 @@ package struct YAMLValue {
     package func error(_ problem: String) -> DocumentError {
         let sign = if case .scalar(let text, _) = node.content { LookAlike.name(in: text) } else { String?.none }
         return DocumentError(
-            source, line: line, path: path, sign.map { "\(problem); there is \($0) in it" } ?? problem)
+            source, line: line, path: path, sign.map { "\(problem); the value contains \($0)" } ?? problem)
     }
 
     /// What to throw for something wrong at a path below this value, or at the nearest one that is written out.
@@ -61,7 +61,7 @@ package struct YAMLValue {
     private func unknownKey(_ key: String, among known: [String]) -> DocumentError {
         let sign = LookAlike.name(in: key).map { " with \($0)" } ?? ""
         return DocumentError(
-            source, line: line, path: path, "unknown key\(sign); \(KnownWords.help(for: key, among: known))")
+            source, line: line, path: path, "unknown field\(sign); \(KnownWords.help(for: key, among: known))")
     }
 
     // MARK: - Mappings
@@ -69,10 +69,10 @@ package struct YAMLValue {
     /// The members of a mapping, in the order of the file.
     package func members() throws(DocumentError) -> [(key: String, value: YAMLValue)] {
         guard case .mapping(let mapping) = node.content else { throw error("expected a mapping") }
-        guard mapping.count <= Self.memberLimit else { throw error("more than \(Self.memberLimit) members") }
+        guard mapping.count <= Self.memberLimit else { throw error("has more than \(Self.memberLimit) fields") }
         var members: [(key: String, value: YAMLValue)] = []
         for (key, value) in mapping {
-            guard case .scalar(let text, _) = key.content else { throw error("a key is not a plain text") }
+            guard case .scalar(let text, _) = key.content else { throw error("a field name must be a plain string") }
             let name = Excerpt.of(text)
             let path = path.isEmpty ? name : "\(path).\(name)"
             members.append((text, YAMLValue(source: source, path: path, line: key.line, node: value)))
@@ -113,8 +113,8 @@ package struct YAMLValue {
 
     /// The items of a sequence.
     package func items() throws(DocumentError) -> [YAMLValue] {
-        guard case .sequence(let sequence) = node.content else { throw error("expected a list, as [a, b]") }
-        guard sequence.count <= Self.memberLimit else { throw error("more than \(Self.memberLimit) items") }
+        guard case .sequence(let sequence) = node.content else { throw error("expected a list, such as [a, b]") }
+        guard sequence.count <= Self.memberLimit else { throw error("has more than \(Self.memberLimit) items") }
         return sequence.enumerated().map {
             YAMLValue(source: source, path: "\(path)[\($0.offset)]", line: $0.element.line, node: $0.element)
         }
@@ -139,7 +139,7 @@ package struct YAMLValue {
         switch text {
         case "": return "is empty"
         case "~", "null", "Null", "NULL":
-            return "is null; leave the key out, or write '\(text)' in quotes if that is its value"
+            return "is null; omit the field, or write '\(text)' in quotes if that is its value"
         default: return nil
         }
     }
@@ -160,7 +160,7 @@ package struct YAMLValue {
 
     /// A scalar as it is written, even where that says nothing.
     package func writtenText() throws(DocumentError) -> String {
-        guard case .scalar(let text, _) = node.content else { throw error("expected a text") }
+        guard case .scalar(let text, _) = node.content else { throw error("expected a string") }
         return text
     }
 
@@ -190,7 +190,8 @@ package struct YAMLValue {
     where Word.RawValue == String {
         let text = try text()
         guard let word = Word(rawValue: text) else {
-            throw error("'\(text)' is not known; \(KnownWords.help(for: text, among: type.allCases.map(\.rawValue)))")
+            throw error(
+                "'\(text)' is not a known value; \(KnownWords.help(for: text, among: type.allCases.map(\.rawValue)))")
         }
         return word
     }

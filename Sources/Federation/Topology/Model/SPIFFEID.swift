@@ -11,11 +11,12 @@ package struct SPIFFEID: Hashable, Sendable, CustomStringConvertible {
     /// Throws what is wrong with the text. 2048 bytes at most (SPIFFE-ID standard, section 2.3).
     package init(_ uri: String) throws(LocatedError) {
         let scheme = "spiffe://"
-        guard uri.utf8.count <= 2048 else { throw LocatedError("", "a SPIFFE ID has at most 2048 bytes") }
+        guard uri.utf8.count <= 2048 else { throw LocatedError("", "a SPIFFE ID may have at most 2048 bytes") }
         guard uri.hasPrefix(scheme) else { throw LocatedError("", "'\(uri)' does not begin with \(scheme)") }
         let parts = uri.dropFirst(scheme.count).split(separator: "/", omittingEmptySubsequences: false).map(String.init)
         guard let domain = parts.first, Self.isTrustDomain(domain) else {
-            throw LocatedError("", "'\(uri)' has no trust domain of a-z, 0-9, '.', '-' and '_'")
+            throw LocatedError(
+                "", "'\(uri)' has no valid trust domain, which may contain only a-z, 0-9, '.', '-' and '_'")
         }
         guard parts.dropFirst().allSatisfy(Self.isSegment) else {
             throw LocatedError("", "'\(uri)' has a path with an empty or relative segment or a forbidden character")

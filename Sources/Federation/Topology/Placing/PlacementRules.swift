@@ -21,7 +21,8 @@ struct PlacementRules {
         try checkRegions(placement.leaderPreference, at: "leaderPreference")
         guard FederationTopology.Placement.staleness.contains(placement.maxStaleness) else {
             throw rules.error(
-                "\(path).maxStaleness", "\(DurationText.describe(placement.maxStaleness)) is not from 5s to 24h")
+                "\(path).maxStaleness", "\(DurationText.describe(placement.maxStaleness)) is not in the range 5s to 24h"
+            )
         }
         if let shortage = ReplicaChoice(topology: topology, placement: placement).shortage {
             throw rules.error("\(path).replicas", "\(placement.replicas) replicas cannot be placed: \(shortage)")

@@ -68,7 +68,9 @@ struct ReplicaChoice {
             return "only \(inhabited) of the regions in \(place) \(inhabited == 1 ? "has" : "have") a node"
         }
         if placement.survive == .region, candidates.count >= placement.replicas {
-            return "more than \(regionLimit) of them would be in one region, whose loss they must survive"
+            return
+                "more than \(regionLimit) replicas would be in one region, and the placement must survive the loss of "
+                + "a region"
         }
         return "only \(candidates.count) \(candidates.count == 1 ? "node is" : "nodes are") in \(place)"
     }

@@ -24,17 +24,20 @@ struct TopologyRules {
     func checkName(_ text: String, at path: String) throws(LocatedError) {
         guard NameRules.isName(text) else {
             throw error(
-                path, "'\(text)' is not a name: 1-63 of a-z, 0-9 and -, beginning and ending with a letter or digit")
+                path,
+                "'\(text)' is not a valid name: use 1 to 63 characters of a-z, 0-9 and -, and begin and end with a "
+                    + "letter or digit")
         }
     }
 
     /// Every jurisdiction is well formed, listed once, and there is at least one.
     func checkJurisdictions(_ jurisdictions: [String], at path: String) throws(LocatedError) {
-        guard !jurisdictions.isEmpty else { throw error(path, "at least one jurisdiction is needed") }
+        guard !jurisdictions.isEmpty else { throw error(path, "at least one jurisdiction is required") }
         for (index, jurisdiction) in jurisdictions.enumerated() {
             guard NameRules.isJurisdiction(jurisdiction) else {
                 throw error(
-                    "\(path)[\(index)]", "'\(jurisdiction)' is not a jurisdiction: A-Z, 0-9 and -, as EU or US-CA")
+                    "\(path)[\(index)]",
+                    "'\(jurisdiction)' is not a valid jurisdiction: use A-Z, 0-9 and -, as in EU or US-CA")
             }
             guard !jurisdictions[..<index].contains(jurisdiction) else {
                 throw error("\(path)[\(index)]", "'\(jurisdiction)' is listed twice")
@@ -44,11 +47,15 @@ struct TopologyRules {
 
     private func checkCluster() throws(LocatedError) {
         try checkName(topology.clusterName, at: "cluster.name")
-        guard topology.clusterID.count == 16 else { throw error("cluster.id", "a cluster id has 16 bytes") }
-        guard SPIFFEID.isTrustDomain(topology.trustDomain) else {
-            throw error("trustDomain", "'\(topology.trustDomain)' is not a trust domain: a-z, 0-9, '.', '-' and '_'")
+        guard topology.clusterID.count == 16 else {
+            throw error("cluster.id", "the federation's ID must have 16 bytes")
         }
-        guard !topology.operators.isEmpty else { throw error("operators", "at least one operator is needed") }
+        guard SPIFFEID.isTrustDomain(topology.trustDomain) else {
+            throw error(
+                "trustDomain",
+                "'\(topology.trustDomain)' is not a valid trust domain: use only a-z, 0-9, '.', '-' and '_'")
+        }
+        guard !topology.operators.isEmpty else { throw error("operators", "at least one operator is required") }
         for (index, identity) in topology.operators.enumerated() {
             guard identity.trustDomain == topology.trustDomain else {
                 throw error("operators[\(index)]", "\(identity) is not in the trust domain \(topology.trustDomain)")
@@ -80,7 +87,7 @@ struct TopologyRules {
             guard !earlier.contains(where: { $0.name == node.name }) else {
                 throw error("\(path).name", "another node is named '\(node.name)'")
             }
-            guard node.number > 0 else { throw error("\(path).number", "numbers begin with 1") }
+            guard node.number > 0 else { throw error("\(path).number", "node numbers start at 1") }
             if let other = earlier.first(where: { $0.number == node.number }) {
                 throw error("\(path).number", "\(node.number) is already the number of '\(other.name)'")
             }
@@ -91,9 +98,9 @@ struct TopologyRules {
             for (key, port) in [
                 ("peerPort", node.peerPort), ("apiPort", node.apiPort), ("metricsPort", node.metricsPort),
             ] {
-                guard port > 0 else { throw error("\(path).\(key)", "ports begin with 1") }
+                guard port > 0 else { throw error("\(path).\(key)", "port numbers start at 1") }
                 if let user = ports.updateValue("\(path).\(key)", forKey: "\(node.host) \(port)") {
-                    throw error("\(path).\(key)", "port \(port) of \(node.host) is already \(user)")
+                    throw error("\(path).\(key)", "port \(port) of \(node.host) is already used by \(user)")
                 }
             }
         }
@@ -105,7 +112,8 @@ struct TopologyRules {
                 throw error("\(path).\(key)", "'\(host)' is not a host name or address")
             }
             guard HostKind(host) != .group else {
-                throw error("\(path).\(key)", "'\(host)' is the address of a group of machines, not of a node")
+                throw error(
+                    "\(path).\(key)", "'\(host)' is a multicast or broadcast address, not the address of a node")
             }
         }
         if let ports = node.listenPorts, Set([ports.peer, ports.api, node.metricsPort]).count < 3 {
@@ -114,8 +122,8 @@ struct TopologyRules {
         guard HostKind(node.host) != .unspecified else {
             throw error(
                 "\(path).host",
-                "nobody can call '\(node.host)'; name the address at which others reach the node, "
-                    + "and keep this one as 'listen'")
+                "other nodes cannot connect to '\(node.host)'; specify the address at which they reach the node, and "
+                    + "move this one to 'listen'")
         }
     }
 
@@ -131,25 +139,31 @@ struct TopologyRules {
             }
             if let other = regions.updateValue(voter, forKey: mustSpread ? node.region : voter) {
                 throw error(
-                    "\(path)[\(index)]", "'\(voter)' is in region '\(node.region)' as '\(other)' is; spread the voters")
+                    "\(path)[\(index)]",
+                    "'\(voter)' is in region '\(node.region)', and so is '\(other)'; put the voters in different "
+                        + "regions")
             }
         }
-        guard !voters.count.isMultiple(of: 2) else { throw error(path, "\(voters.count) voters are not an odd number") }
+        guard !voters.count.isMultiple(of: 2) else {
+            throw error(path, "there are \(voters.count) voters, but their number must be odd")
+        }
     }
 
     private func checkTiming() throws(LocatedError) {
         let timing = topology.timing
         guard timing.tick >= .milliseconds(1), timing.tick <= .seconds(1) else {
-            throw error("timing.tick", "\(DurationText.describe(timing.tick)) is not from 1ms to 1s")
+            throw error("timing.tick", "\(DurationText.describe(timing.tick)) is not in the range 1ms to 1s")
         }
         guard timing.heartbeat >= timing.tick, timing.heartbeat <= .seconds(60) else {
-            throw error("timing.heartbeat", "\(DurationText.describe(timing.heartbeat)) is not from one tick to 60s")
+            throw error(
+                "timing.heartbeat",
+                "\(DurationText.describe(timing.heartbeat)) is not in the range from one tick to 60s")
         }
         guard timing.election >= timing.heartbeat * 3, timing.election <= .seconds(600) else {
             throw error(
                 "timing.election",
-                "\(DurationText.describe(timing.election)) is not from three heartbeats to 10m; "
-                    + "ten heartbeats are usual")
+                "\(DurationText.describe(timing.election)) is not in the range from three heartbeats to 10m; ten "
+                    + "heartbeats are usual")
         }
     }
 }

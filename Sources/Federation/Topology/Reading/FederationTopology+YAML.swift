@@ -45,7 +45,7 @@ extension FederationTopology {
 
     private static func clusterID(_ value: YAMLValue) throws(DocumentError) -> [UInt8] {
         guard let bytes = Hexadecimal.decode(try value.text()), bytes.count == 16 else {
-            throw value.error("a cluster id is 32 hexadecimal digits")
+            throw value.error("the federation's ID must have 32 hexadecimal digits")
         }
         return bytes
     }

@@ -90,7 +90,8 @@ extension Diagnosis {
         guard !late.isEmpty else { return }
         add(
             .warning, .shares, name, "wipes of old shares are overdue at \(late)",
-            advice: "each of them runs 'claviger custodian wipe \(name) --shares LOCATION'", placement: name)
+            advice: "have each of these custodians run 'claviger custodian wipe \(name) --shares LOCATION'",
+            placement: name)
     }
 
     private static func backUp(_ name: String) -> String {
@@ -99,7 +100,7 @@ extension Diagnosis {
 
     private mutating func examineAge(of backups: BackupFacts, in name: String, now: Int64) {
         let isScheduled = backups.interval > 0
-        let schedule = isScheduled ? "one is due every \(Span.text(backups.interval))" : "no schedule is declared"
+        let schedule = isScheduled ? "a backup is due every \(Span.text(backups.interval))" : "no schedule is declared"
         let age = Span.between(backups.lastBackupAt, now)
         let create = "run \(Self.backUp(name))"
         let mend = "read the log of the backup job; \(Self.backUp(name)) shows why it fails"
@@ -108,8 +109,8 @@ extension Diagnosis {
         }
         guard backups.hasCustodians || isScheduled || backups.lastBackupAt > 0 else {
             return report(
-                .note, "no backups are configured: losing all holders loses its keys",
-                advice: "run 'claviger backup init \(name)'; if it was set up anew after a loss, "
+                .note, "no backups are configured: if all holders are lost, the placement's keys are lost",
+                advice: "run 'claviger backup init \(name)'; if the placement was created again after a loss, run "
                     + "'claviger restore \(name)' first")
         }
         // A restored placement has the settings from before its backup was complete.
@@ -125,7 +126,7 @@ extension Diagnosis {
         guard age >= -Self.clockTolerance else {
             return report(
                 .warning, "the newest backup is dated \(Span.text(-age)) in the future, so its age is not known",
-                advice: "set the nodes' clocks by NTP, then \(create)")
+                advice: "synchronize the nodes' clocks with NTP, then \(create)")
         }
         let text = "the newest backup was made \(Span.text(max(0, age))) ago; \(schedule)"
         if isLate {
@@ -142,7 +143,8 @@ extension Diagnosis {
         let missing = escrow.shares.filter(\.isMissing).map(\.custodian).joined(separator: ", ")
         let lost = missing.isEmpty ? "" : "; missing or damaged at \(missing)"
         let renew = "run \(Self.backUp(name)), which writes new shares"
-        let check = "each custodian runs 'claviger custodian wipe \(name) --shares LOCATION', which checks their shares"
+        let check =
+            "have each custodian run 'claviger custodian wipe \(name) --shares LOCATION', which checks their shares"
         func report(_ severity: Severity, _ text: String, advice: String) {
             add(severity, .shares, name, "epoch \(escrow.epoch): \(text)", advice: advice, placement: name)
         }
@@ -156,12 +158,12 @@ extension Diagnosis {
             return report(.warning, "only the former custodians can open the newest backup\(lost)", advice: renew)
         }
         guard missing.isEmpty else {
-            return report(.warning, "\(left.count) shares are left and \(required) are needed\(lost)", advice: renew)
+            return report(.warning, "\(left.count) shares are left and \(required) are required\(lost)", advice: renew)
         }
         let checked = left.count { $0.checkedAt > 0 && Span.between($0.checkedAt, now) <= Self.shareEvidenceLife }
-        let text = "custodians have lately found \(checked) of \(left.count) shares, and \(required) are needed"
+        let text = "custodians have recently confirmed \(checked) of \(left.count) shares, and \(required) are required"
         guard checked < required else { return report(.ok, text, advice: "") }
         let isRecent = Span.between(escrow.issuedAt, now) <= Self.shareEvidenceLife
-        report(isRecent ? .note : .warning, "\(text); nodes cannot see shares", advice: check)
+        report(isRecent ? .note : .warning, "\(text); nodes cannot check shares themselves", advice: check)
     }
 }

@@ -46,12 +46,13 @@ extension Diagnosis {
         let untold = "seals, audit log, exporters, restores and backups"
         guard node.facts.host == nil else {
             return add(
-                .note, .version, node.name, "version \(node.version) tells nothing of its \(untold)",
-                advice: "upgrade it; until then run 'claviger seal list' there, and 'claviger backup status'")
+                .note, .version, node.name, "version \(node.version) does not report its \(untold)",
+                advice: "upgrade the node; until then, run 'claviger seal list' on its machine, and 'claviger backup "
+                    + "status'")
         }
         add(
-            .note, .version, node.name, "version \(node.version) tells nothing of its clock, disks, limits, \(untold)",
-            advice: "upgrade it, or run 'claviger doctor --host' there")
+            .note, .version, node.name, "version \(node.version) does not report its clock, disks, limits, \(untold)",
+            advice: "upgrade the node, or run 'claviger doctor --host' on its machine")
     }
 
     private mutating func examineVersions(_ health: FederationHealth) {
@@ -61,21 +62,22 @@ extension Diagnosis {
         for node in health.nodes where node.hasAnswered && node.highestLevel < health.featureLevel {
             add(
                 .failure, .version, node.name,
-                "version \(node.version) does not know feature level \(health.featureLevel), so its replicas stop",
-                advice: "start the newer program there again")
+                "version \(node.version) does not support feature level \(health.featureLevel), so its replicas stop",
+                advice: "start the newer release on this node again")
         }
         let text = "nodes run \(versions.joined(separator: " and ")) at feature level \(health.featureLevel)"
         let isDue = health.nodes.allSatisfy { $0.hasAnswered && $0.highestLevel > health.featureLevel }
         add(
             versions.count > 1 || isDue ? .note : .ok, .version, "federation", text,
             advice: isDue
-                ? "run 'claviger cluster upgrade' once no node has to go back" : "upgrade the other nodes, one by one")
+                ? "run 'claviger federation upgrade' when you are sure that no node must be downgraded"
+                : "upgrade the other nodes, one by one")
     }
 
     /// Consensus needs no wall clock. Audit records of different nodes, certificates and join tokens do.
     private mutating func examineClocks(_ nodes: [FederationHealth.Node]) {
         let tolerance = 1000.0
-        let advice = "set its clock by NTP: certificates, join tokens and audit records go by it"
+        let advice = "synchronize the node's clock with NTP: certificates, join tokens and audit records depend on it"
         let readings = nodes.compactMap { node in node.clock.map { (name: node.name, clock: $0) } }
         let offsets = readings.map(\.clock.offset).sorted()
         let words = { (offset: Double) in "\(UInt64(abs(offset) / 1000)) s \(offset > 0 ? "ahead of" : "behind")" }
@@ -112,7 +114,7 @@ extension Diagnosis {
         }
         guard let confirmed = informed.first(where: { $0.findings.contains { $0.check == .backup } }) else {
             return add(
-                .note, .backup, name, "no holder can tell of its backups and shares now",
+                .note, .backup, name, "no holder can report the placement's backups and shares now",
                 advice: "run 'claviger backup status \(name)'", placement: name)
         }
         for finding in confirmed.findings where [.backup, .shares].contains(finding.check) { add(finding) }
@@ -129,15 +131,16 @@ extension Diagnosis {
             if !reasons.contains(reason) { reasons.append(reason) }
         }
         let isCertain = reports.contains { $0.node.report != nil && serving.contains($0.node.name) }
-        let head = serving.isEmpty ? "no holder serves it" : "served by \(serving.joined(separator: ", "))"
+        let head = serving.isEmpty ? "no holder serves the placement" : "served by \(serving.joined(separator: ", "))"
         guard serving.isEmpty || !refusing.isEmpty else {
             return add(
-                isCertain ? .ok : .note, .serving, group.name, isCertain ? head : "\(head), as far as older nodes tell",
-                advice: "try an Encrypt there", placement: group.name)
+                isCertain ? .ok : .note, .serving, group.name,
+                isCertain ? head : "\(head), as far as older nodes report it",
+                advice: "test the placement with an Encrypt call", placement: group.name)
         }
         add(
             serving.isEmpty ? .failure : .warning, .serving, group.name, ([head] + reasons).joined(separator: "; "),
-            advice: "follow the advice for its quorum, its restore and its holders", placement: group.name)
+            advice: "follow the advice for the placement's quorum, restore and holders", placement: group.name)
     }
 
     // MARK: Groups
@@ -145,12 +148,15 @@ extension Diagnosis {
     private mutating func examineQuorum(of group: GroupHealth, _ recovery: RecoveryAdvice) {
         let absent = group.absent
         let margin = group.margin(without: absent)
-        let outlook = margin < 0 ? "no majority, no writes" : margin == 0 ? "none may fail" : "\(margin) may fail"
+        let outlook =
+            margin < 0
+            ? "there is no majority, so writes fail" : margin == 0 ? "no further voter may fail" : "\(margin) may fail"
         let advice =
             if margin < 0 {
                 recovery.advice(forGroupWithoutMajority: group)
             } else if absent.isEmpty {
-                "after a recovery, start its other nodes; otherwise apply a topology that gives it three voters"
+                "after a recovery, start the group's other nodes; otherwise apply a topology that gives the group "
+                    + "three voters"
             } else {
                 "get \(absent.joined(separator: ", ")) working before any other node is stopped"
             }
@@ -162,7 +168,7 @@ extension Diagnosis {
     private mutating func examineHistory(of group: GroupHealth) {
         let advice =
             "stop the nodes that the last recovery or restore gave up, and keep their disks and audit logs: they may "
-            + "have writes that the others lack"
+            + "have writes that the other nodes lack"
         if !group.rivals.isEmpty {
             let leaders = group.rivals.map { "\($0.node) in term \($0.replica.term)" }.joined(separator: " and ")
             add(.failure, .history, group.name, "has rival leaders: \(leaders)", advice: advice)
@@ -170,7 +176,8 @@ extension Diagnosis {
         if let (restored, former) = group.displaced {
             let names = former.joined(separator: ", ")
             add(
-                .failure, .history, group.name, "\(restored) has its restored history, and \(names) an earlier one",
+                .failure, .history, group.name,
+                "\(restored) has the restored history, but an earlier history is still at \(names)",
                 advice: "stop \(names), set their disks aside, and start them with the disks that they had since the "
                     + "restore; keep the disk of \(restored)")
         }
@@ -204,15 +211,15 @@ extension Diagnosis {
         guard !groups.isEmpty else { return }
         let broken = groups.filter { $0.margin(without: lost + $0.absent) < 0 }
         guard !broken.isEmpty else {
-            return add(.ok, .loss, subject, "if it went now, no group would lose its majority", advice: "")
+            return add(.ok, .loss, subject, "if it failed now, no group would lose its majority", advice: "")
         }
         // What would break with all nodes well is the topology's choice, as with `survive: node`.
         let missed = Set(broken.filter { $0.margin(without: lost) >= 0 }.flatMap(\.absent)).subtracting(lost).sorted()
         add(
             isPlanned ? .failure : missed.isEmpty ? .note : .warning, .loss, subject,
-            "if it went now, no majority would be left in \(broken.map(\.name).joined(separator: ", "))",
+            "if it failed now, no majority would be left in \(broken.map(\.name).joined(separator: ", "))",
             advice: missed.isEmpty
-                ? "to survive that, put most voters of each group elsewhere by 'claviger topology apply'"
+                ? "to survive that failure, use 'claviger topology apply' to put most voters of each group elsewhere"
                 : "get \(missed.joined(separator: ", ")) working first")
     }
 }

@@ -1,8 +1,8 @@
 /// The judgement of one node. Its advice has to be harmless in every state of the federation, which one node does not
 /// know. What depends on majorities is in `RecoveryAdvice`.
 extension Diagnosis {
-    static let askDoctor = "run 'claviger doctor', and keep this node's disk until it names the next command"
-    private static let readLog = "if this lasts, read its log: journalctl -u clavigerd"
+    static let askDoctor = "run 'claviger doctor', and keep this node's disk until the doctor names the next command"
+    private static let readLog = "if this persists, read the node's log: journalctl -u clavigerd"
 
     /// Judges a node by its own facts. `now` is in milliseconds since 1970.
     package init(of node: NodeFacts, now: Int64) {
@@ -33,15 +33,15 @@ extension Diagnosis {
             add(.warning, .membership, node.name, "is not registered in the directory yet", advice: Self.readLog)
         case .notJoined:
             add(
-                .failure, .membership, node.name, "runs, but has not joined the federation and holds nothing",
-                advice: "read its /readyz, and check that it reaches the peer ports of the others")
+                .failure, .membership, node.name, "is running, but has not joined the federation and holds no data",
+                advice: "read the node's /readyz, and check that it reaches the peer ports of the other nodes")
         case .unknown:
             add(
-                .failure, .membership, node.name, "runs, but its peers have no node of this name",
-                advice: "add it to the topology file, and run 'claviger topology apply FILE'")
+                .failure, .membership, node.name, "is running, but its peers know no node of this name",
+                advice: "add the node to the topology file, and run 'claviger topology apply FILE'")
         case .turnedAway:
             add(
-                .failure, .membership, node.name, "runs, but is turned away: its peers know it with another disk",
+                .failure, .membership, node.name, "is running, but is rejected: its peers know it with another disk",
                 advice: Self.askDoctor)
         case .fenced(let reason):
             add(.failure, .membership, node.name, "is fenced and refuses all calls (\(reason))", advice: Self.askDoctor)
@@ -52,9 +52,11 @@ extension Diagnosis {
         // A fenced node has stopped all of them, and its own finding says why.
         if case .fenced = node.standing { return }
         let before = findings.count
-        if node.isDraining { add(.warning, .node, node.name, "it is draining", advice: Self.readLog) }
+        if node.isDraining { add(.warning, .node, node.name, "the node is draining", advice: Self.readLog) }
         if node.isIsolated {
-            add(.warning, .node, node.name, "it is out of service for a drill", advice: "wait until the drill ends")
+            add(
+                .warning, .node, node.name, "the node is out of service for a drill",
+                advice: "wait until the drill ends")
         }
         for replica in node.replicas {
             guard let complaint = Self.complaint(about: replica) else { continue }
@@ -62,7 +64,7 @@ extension Diagnosis {
         }
         let refusesSome = node.placements.contains { if case .refuses = $0.service { true } else { false } }
         guard findings.count == before, node.standing == .member else { return }
-        add(.ok, .node, node.name, refusesSome ? "its replicas run" : "serves", advice: "")
+        add(.ok, .node, node.name, refusesSome ? "its replicas are running" : "serves", advice: "")
     }
 
     private static func complaint(about replica: NodeFacts.Replica) -> String? {
@@ -76,27 +78,30 @@ extension Diagnosis {
     private mutating func examine(_ seals: [NodeFacts.Seal], of node: String) {
         let failed = seals.filter { $0.proof == .failed }.map(\.name).joined(separator: ", ")
         let passed = seals.filter { $0.proof == .passed && !$0.isEscrow }.map(\.name).joined(separator: ", ")
-        let advice = "do not restart it; 'claviger seal list' on its machine says what is wrong"
+        let advice = "do not restart the node; run 'claviger seal list' on its machine to see what is wrong"
         switch (failed.isEmpty, passed.isEmpty) {
-        case (true, false): add(.ok, .seal, node, "would start by \(passed)", advice: "")
-        case (false, false): add(.warning, .seal, node, "seal \(failed) fails; \(passed) still opens", advice: advice)
+        case (true, false): add(.ok, .seal, node, "a restart would unseal with \(passed)", advice: "")
+        case (false, false): add(.warning, .seal, node, "seal \(failed) fails; \(passed) still works", advice: advice)
         case (false, true):
             add(.failure, .seal, node, "seal \(failed) fails: after a restart the node stays sealed", advice: advice)
         case (true, true):
             add(
-                .note, .seal, node, "no seal that opens by itself was tried since the start",
-                advice: "run 'claviger seal list' on its machine before you restart it")
+                .note, .seal, node, "no automatic seal has been tested since the node started",
+                advice: "run 'claviger seal list' on the node's machine before you restart it")
         }
     }
 
     private mutating func examine(_ audit: NodeFacts.AuditState, of node: String) {
         switch audit {
-        case .good: add(.ok, .audit, node, "the audit log takes records", advice: "")
-        case .slow: add(.note, .audit, node, "the audit log is slow", advice: "if this lasts, give it a faster disk")
+        case .good: add(.ok, .audit, node, "the audit log accepts records", advice: "")
+        case .slow:
+            add(
+                .note, .audit, node, "the audit log is slow",
+                advice: "if this persists, move the audit log to a faster disk")
         case .failing:
             add(
-                .failure, .audit, node, "the audit log takes no records, so calls fail",
-                advice: "free space on its audit disk, or mend the disk; the node recovers by itself")
+                .failure, .audit, node, "the audit log accepts no records, so calls fail",
+                advice: "free space on the node's audit disk, or repair the disk; the node recovers automatically")
         }
     }
 
@@ -119,19 +124,19 @@ extension Diagnosis {
         switch placement.restore {
         case nil: return add(.ok, .restore, name, "no restore is under way", advice: "", placement: name)
         case .loading:
-            text = "a restore has not finished, so nobody is served"
+            text = "a restore has not finished, so the placement serves no requests"
             advice =
-                "if no restore is running, repeat the command 'claviger restore \(name)' with the same options, or "
-                + "give it up by 'claviger restore \(name) --abandon'"
+                "if no restore is running, run 'claviger restore \(name)' again with the same options, or abandon it "
+                + "with 'claviger restore \(name) --abandon'"
         case .redoing:
-            text = "lost disables and revocations are still to be repeated, so nobody is served"
+            text = "lost disables and revocations have not been repeated yet, so the placement serves no requests"
             advice = "run 'claviger placement open \(name) --redo --audit FILE'"
         case .held:
             text = "is held after a restore or recovery, so only operators are served"
-            advice = "check its keys and policies, then run 'claviger placement open \(name)'"
+            advice = "check the placement's keys and policies, then run 'claviger placement open \(name)'"
         case .discarding:
-            text = "a restore is being abandoned, so nobody is served"
-            advice = "if that has stopped, run 'claviger restore \(name) --abandon'"
+            text = "a restore is being abandoned, so the placement serves no requests"
+            advice = "if that was interrupted, run 'claviger restore \(name) --abandon'"
         }
         add(.failure, .restore, name, text, advice: advice, placement: name)
     }

@@ -57,8 +57,8 @@ package struct Diagnosis: Equatable, Sendable {
     package static let auditReserve: UInt64 = 64 << 20
 
     static let replaceCertificate =
-        "check the clock; a signer renews no certificate that has expired or is revoked, so issue a new one by "
-        + "'claviger ca issue', or by 'claviger ca request' and 'claviger ca sign'"
+        "check the clock; a signer does not renew an expired or revoked certificate, so issue a new one with 'claviger "
+        + "ca issue', or with 'claviger ca request' and 'claviger ca sign'"
 
     package private(set) var findings: [Finding] = []
 
@@ -113,8 +113,8 @@ package struct Diagnosis: Equatable, Sendable {
             floor: max(128 << 20, (host.store?.total ?? 0) / 200))
         if host.isAuditBesideStore {
             add(
-                .note, .disk, subject, "the audit log grows on the disk of the store",
-                advice: "mount a disk of its own at 'audit' in the data directory")
+                .note, .disk, subject, "the audit log is on the same disk as the store",
+                advice: "mount a separate disk at 'audit' in the data directory")
         } else {
             examine(host.audit, named: "the audit log", of: subject, floor: Self.auditReserve)
         }
@@ -123,7 +123,7 @@ package struct Diagnosis: Equatable, Sendable {
             add(
                 isShort ? .warning : .ok, .limits, subject,
                 "\(limit) files may be open" + (host.openDescriptors.map { ", \($0) are" } ?? ""),
-                advice: "raise LimitNOFILE, to 16384 at least: callers are refused when descriptors run short")
+                advice: "raise LimitNOFILE to at least 16384: callers are refused when file descriptors run short")
         }
         if let limit = host.lockLimit {
             add(
@@ -136,8 +136,8 @@ package struct Diagnosis: Equatable, Sendable {
     private mutating func examine(_ disk: HostState.Disk?, named name: String, of subject: String, floor: UInt64) {
         guard let disk else {
             return add(
-                .warning, .disk, subject, "the disk under \(name) cannot be looked at",
-                advice: "see that the data directory is one, and that this user may enter it")
+                .warning, .disk, subject, "the disk under \(name) cannot be examined",
+                advice: "check that the data directory is a directory, and that this user may enter it")
         }
         let isShort = disk.free < max(2 << 30, disk.total / 10)
         add(
@@ -156,12 +156,14 @@ package struct Diagnosis: Equatable, Sendable {
         add(
             severity, .certificate, subject,
             days <= 0
-                ? "\(name) has ended" : "\(name) ends in \(days < 2 ? "\(Int(days * 24)) h" : "\(Int(days)) days")",
+                ? "\(name) has expired"
+                : "\(name) expires in \(days < 2 ? "\(Int(days * 24)) h" : "\(Int(days)) days")",
             advice: isAuthority
-                ? "roll the authority over, then take the old one out of ca.pem"
+                ? "roll over to a new authority, then remove the old one from ca.pem"
                 : days <= 0
                     ? Self.replaceCertificate
-                    : "renew it with 'claviger ca renew'; a node that should renew by itself logs why it cannot")
+                    : "renew the certificate with 'claviger ca renew'; if a node should renew automatically, its log "
+                        + "shows why it cannot")
     }
 
     /// Warns of each trusted authority that names another trust domain.

@@ -36,14 +36,16 @@ extension Diagnosis {
 
     mutating func examine(_ export: ExportFacts, of node: String) {
         let records = export.placement.isEmpty ? "its own records" : "its records of \(export.placement)"
-        let mend = "read the log of 'claviger audit export', and check its destination; prune no audit file meanwhile"
+        let mend =
+            "read the log of 'claviger audit export', and check its destination; do not prune audit files in the "
+            + "meantime"
         func report(_ severity: Severity, _ text: String, advice: String) {
             add(severity, .export, node, text, advice: advice, placement: export.placement)
         }
         guard let latest = export.exporters.min(by: { $0.silence < $1.silence }) else {
             return report(
-                .note, "no exporter has read \(records) since it started",
-                advice: "run 'claviger audit export': a lost disk takes its records along")
+                .note, "no exporter has read \(records) since the node started",
+                advice: "run 'claviger audit export': if a disk is lost, its audit records are lost too")
         }
         let present = export.exporters.filter { $0.silence <= max(Self.exportPatience, 3 * $0.longestPause) }
         if let stuck = present.first(where: { $0.stall > Self.exportPatience }) {

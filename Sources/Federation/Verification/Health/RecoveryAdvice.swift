@@ -23,12 +23,13 @@ struct RecoveryAdvice {
     }
 
     func advice(forSilent node: FederationHealth.Node) -> String {
-        let start = "start it or mend the network; if it runs, its /readyz says whether it is sealed"
+        let start = "start the node or repair the network; if it is running, its /readyz shows whether it is sealed"
         if let names = groupsInNeed(of: node) { return "\(start). Keep its disk: \(names) may need it" }
         let hasLostItsVote = groups.contains { $0.group.holders.contains(node.name) && !$0.voters.contains(node.name) }
-        let disk = hasLostItsVote ? ". If a recovery gave it up, set its old disk aside and give it an empty one" : ""
+        let disk =
+            hasLostItsVote ? ". If a recovery gave the node up, set its old disk aside and give it an empty one" : ""
         let replace = "claviger node replace \(node.name) --with NEW --abandon \(node.name)"
-        return "\(start)\(disk). If it is gone for good: \(replace)"
+        return "\(start)\(disk). If the node is permanently lost, run: \(replace)"
     }
 
     /// For a node that is fenced or turned away; nil for others.
@@ -37,18 +38,22 @@ struct RecoveryAdvice {
         let first = isDirectoryDown ? "once the directory has a majority, " : ""
         let rejoin = "claviger node rejoin \(node.name)"
         guard !node.facts.replicas.isEmpty else {
-            return "if its former disk still exists, start it with that; otherwise, \(first)run '\(rejoin)'"
+            return
+                "if the node's former disk still exists, start the node with that disk; otherwise, \(first)run "
+                + "'\(rejoin)'"
         }
         guard let names = groupsInNeed(of: node) else {
-            return "it may have keys and disables that the live history lacks: stop it, copy its data directory to a "
-                + "safe place, remove 'store' from it, and start it. If it is still turned away, run '\(rejoin)'. Its "
-                + "own audit export then shows those writes"
+            return
+                "the node may have keys and disables that the live history lacks: stop it, copy its data directory to "
+                + "a safe place, remove 'store' from the data directory, and start it. If it is still rejected, "
+                + "run '\(rejoin)'. The node's own audit export then shows those writes"
         }
         let keep = "keep its disk: \(names) may need it"
         let recoverable = groups.filter { !$0.isDirectory && !$0.hasMajority && $0.fencedCopies.contains(node.name) }
         guard node.facts.standing.mayReturnWithStores || !node.isFenced else {
-            return "its disk cannot come back into this federation: stop it, and start it with its latest disk or an "
-                + "empty one. Keep this one until \(names) works"
+            return
+                "this disk cannot rejoin the federation: stop the node, and start it with its latest disk or an empty "
+                + "one. Keep this disk until \(names) works"
         }
         guard !recoverable.isEmpty else { return "\(keep). Run 'claviger doctor' again when that works" }
         let recover = recoverable.map { "'claviger placement recover \($0.name)'" }.joined(separator: " and ")
@@ -59,15 +64,19 @@ struct RecoveryAdvice {
         let stopped = group.voters.filter { voter in !group.running.contains { $0.node == voter } }
         let hasOnlyEmptyReplicas = !group.running.isEmpty && group.survivors.isEmpty
         guard group.margin(without: stopped) < 0 || hasOnlyEmptyReplicas else {
-            return "enough voters run: mend the network between their peer ports, and do not recover it"
+            return
+                "enough voters are running: repair the network between their peer ports, and do not recover the group"
         }
         if hasOnlyEmptyReplicas, stopped.isEmpty, group.fencedCopies.isEmpty, !group.isDirectory, !isDirectoryDown {
-            return "all its holders are empty: unless the placement is new, run 'claviger restore \(group.name)'"
+            return
+                "all holders of the placement are empty: unless the placement is new, run 'claviger restore "
+                + "\(group.name)'"
         }
         let away = (hasOnlyEmptyReplicas ? group.absent : stopped).filter { !group.survivors.contains($0) }
         let names = away.joined(separator: ", ")
         let bringBack =
-            away.isEmpty ? "run " : "bring back \(names) with their disks. Only if those are lost for good: "
+            away.isEmpty
+            ? "run " : "bring back \(names) with their disks. Only if those disks are permanently lost, run "
         guard !group.isDirectory else { return bringBack + "'claviger placement recover --directory'" }
         var steps = isDirectoryDown ? ["'claviger placement recover --directory'"] : []
         steps += group.fencedCopies.map { "'claviger node rejoin \($0) --keep-stores'" }

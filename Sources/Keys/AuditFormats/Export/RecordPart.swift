@@ -82,7 +82,7 @@ package struct RecordAssembler {
         if part.part == 1 { _ = remove(name) }
         let former = incomplete[name]?.last
         guard part.part == (former?.part ?? 0) + 1, part.parts == former?.parts ?? part.parts else {
-            throw LocatedError(place, "is part \(part.part) of a record whose earlier parts do not stand before it")
+            throw LocatedError(place, "is part \(part.part) of a record whose earlier parts do not precede it")
         }
         incomplete[name, default: []].append(part)
         bytes += Self.size(of: part)
@@ -92,7 +92,7 @@ package struct RecordAssembler {
         guard part.part == part.parts else { return nil }
         let line = remove(name).flatMap { $0.text.utf8 }
         guard let record = ExportedRecord(json: line), Name(log: record.log, sequence: record.sequence) == name else {
-            throw LocatedError(place, "ends parts that are not a record as `audit export --format json` writes it")
+            throw LocatedError(place, "completes parts that do not form a record of `audit export --format json`")
         }
         return record
     }

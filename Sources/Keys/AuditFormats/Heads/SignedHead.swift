@@ -27,7 +27,7 @@ package struct SignedHead: Hashable, Sendable, Codable {
 
     /// The statement, if the replica that it names has signed it.
     package func verified(by keys: [HeadKey]) throws(EvidenceError) -> HeadStatement {
-        guard let head = HeadStatement(text: statement) else { throw EvidenceError("a head is not of format 1") }
+        guard let head = HeadStatement(text: statement) else { throw EvidenceError("a head does not have format 1") }
         let name = "head \(head.number) of node \(head.node)"
         let known = Set(keys.filter { $0.replica == head.replica && $0.node == head.node }.map(\.publicKeys))
         guard let key = known.first else { throw EvidenceError("there is no key for \(name)") }

@@ -34,7 +34,9 @@ extension AuditFilter.Field {
     /// Why no record can have one of these values in this field, and what to write instead. Nil if all can occur.
     package func problem(with values: [String]) -> String? {
         guard values.count <= AuditFilter.valueLimit else {
-            return "\(values.count) values are more than \(AuditFilter.valueLimit); search in several runs"
+            return
+                "\(values.count) values exceed the limit of \(AuditFilter.valueLimit); split the search into several "
+                + "runs"
         }
         for value in values {
             guard !value.isEmpty else { return "a condition is empty" }
@@ -45,14 +47,16 @@ extension AuditFilter.Field {
 
     private func problem(withValue value: String) -> String? {
         guard !value.contains("*") else {
-            return "is a pattern, and conditions compare whole values; repeat the condition for each value"
+            return "is a pattern, but conditions compare whole values; repeat the condition for each value"
         }
         switch self {
         case .action: return Self.problem(withAction: value)
         case .outcome: return Self.problem(withOutcome: value)
         case .principal: return Self.problem(withPrincipal: value)
-        case .tenant: return Self.problem(withName: value, rule: NameRules.isName, "1 to 63 of a-z, 0-9 and '-'")
-        case .key: return Self.problem(withName: value, rule: NameRules.isKeyPart, "1 to 128 of a-z, 0-9 and '-._'")
+        case .tenant:
+            return Self.problem(withName: value, rule: NameRules.isName, "1 to 63 characters of a-z, 0-9 and '-'")
+        case .key:
+            return Self.problem(withName: value, rule: NameRules.isKeyPart, "1 to 128 characters of a-z, 0-9 and '-._'")
         case .requestID: return Self.problem(withRequestID: value)
         }
     }
@@ -62,19 +66,19 @@ extension AuditFilter.Field {
         guard !known.contains(word) else { return nil }
         if let group = ActionGroup(rawValue: word.lowercased()) {
             let members = group.actions.map(\.rawValue).filter(known.contains).joined(separator: ",")
-            return "is a group of actions in policies, and records name the action itself; write \(members)"
+            return "is a group of actions in policies, but records name the individual action; use \(members)"
         }
         guard word != AuditVocabulary.unrecordedAction.rawValue else {
-            return "is in no record, because reads of the federation's condition are not recorded"
+            return "appears in no record, because reads of the federation's state are not recorded"
         }
-        return "is the action of no record; \(advice(for: word, among: known))"
+        return "is not an action that records contain; \(advice(for: word, among: known))"
     }
 
     private static func problem(withOutcome word: String) -> String? {
         let known = AuditVocabulary.outcomes
         guard !known.contains(word) else { return nil }
         let meant = AuditVocabulary.outcomeSynonyms.first { $0.words.contains(letters(of: word)) }?.outcome
-        return "is the outcome of no record; \(advice(for: meant ?? word, among: known))"
+        return "is not an outcome that records contain; \(advice(for: meant ?? word, among: known))"
     }
 
     /// A caller is the URI in its certificate, which need not be a SPIFFE ID. `uid:0` has the form of a URI, too.
@@ -87,16 +91,17 @@ extension AuditFilter.Field {
         let isOneWord = NameRules.isPrintable(text, 1...PrincipalPattern.longest) && !text.contains(" ")
         if isOneWord, isURI || isNode, !isBrokenSPIFFE { return nil }
         let name = NameRules.isName(text) ? text : "admin"
-        return "is no identity; write a whole SPIFFE ID, as spiffe://DOMAIN/operator/\(name), or node/NAME for what "
-            + "a node did by itself, or uid:NUMBER for a seal command"
+        return
+            "is not an identity; use a whole SPIFFE ID such as spiffe://DOMAIN/operator/\(name), node/NAME for a "
+            + "node's own work, or uid:NUMBER for a seal command"
     }
 
     private static func problem(withName name: String, rule: (String) -> Bool, _ form: String) -> String? {
         guard !rule(name) else { return nil }
         let corrected = name.lowercased().filter { !$0.isWhitespace }
-        if rule(corrected) { return "is no name; did you mean '\(corrected)'?" }
-        if name.contains(",") { return "is no name; repeat the condition for each name" }
-        return "is no name, which has \(form), and a letter or digit at both ends"
+        if rule(corrected) { return "is not a valid name; did you mean '\(corrected)'?" }
+        if name.contains(",") { return "is not a valid name; repeat the condition for each name" }
+        return "is not a valid name, which has \(form), and a letter or digit at both ends"
     }
 
     /// The IDs that nodes give begin with `#`.
@@ -104,7 +109,7 @@ extension AuditFilter.Field {
         let isOfNode = id.hasPrefix("#") && NameRules.isPrintable(id, 2...AuditRecordCodec.textLimit)
         let isOfCaller =
             NameRules.isPrintable(id, 1...64) && id.allSatisfy { $0.isLetter || $0.isNumber || "._:-".contains($0) }
-        return isOfNode || isOfCaller ? nil : "is no request ID, which has 1 to 64 letters, digits and '._:-'"
+        return isOfNode || isOfCaller ? nil : "is not a valid request ID, which has 1 to 64 letters, digits and '._:-'"
     }
 
     /// Names the word that a slip turns into this one, or else the words that contain it or begin it.
@@ -112,7 +117,7 @@ extension AuditFilter.Field {
         let part = letters(of: word)
         let related = known.filter { letters(of: $0).contains(part) || part.hasPrefix(letters(of: $0)) }
         let nearest = KnownWords.nearest(to: word, among: known).map { [$0] } ?? (part.count < 3 ? [] : related)
-        guard !nearest.isEmpty else { return "known here: \(known.joined(separator: ", "))" }
+        guard !nearest.isEmpty else { return "expected one of: \(known.joined(separator: ", "))" }
         return "did you mean \(nearest.map { "'\($0)'" }.joined(separator: " or "))?"
     }
 

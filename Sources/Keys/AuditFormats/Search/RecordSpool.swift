@@ -92,7 +92,7 @@ final class RecordSpool {
     private func bytes(in range: Range<Int>) throws(LocatedError) -> [UInt8] {
         var bytes = [UInt8](repeating: 0, count: range.count)
         let count = pread(descriptor, &bytes, range.count, off_t(range.lowerBound))
-        guard count == range.count else { throw failure(count < 0 ? SystemError.phrase : "it is cut short") }
+        guard count == range.count else { throw failure(count < 0 ? SystemError.phrase : "it is truncated") }
         return bytes
     }
 
@@ -101,7 +101,7 @@ final class RecordSpool {
     private static func failure(_ cause: String, in directory: String) -> LocatedError {
         LocatedError(
             directory,
-            "the temporary file for sorting records fails: \(cause); set TMPDIR to another directory, or search a "
+            "the temporary file for sorting records failed: \(cause); set TMPDIR to another directory, or search a "
                 + "shorter period")
     }
 }

@@ -19,7 +19,7 @@ package enum ExportFile {
             if let record = ExportedRecord(json: Array(line)) { return body(record) }
             let place = "\(path): line \(number)"
             guard let part = RecordPart(json: Array(line)) else {
-                throw LocatedError(place, "is not a record as `audit export --format json` writes it")
+                throw LocatedError(place, "is not a record in the format of `audit export --format json`")
             }
             if let record = try parts.add(part, at: place) { body(record) }
         }
@@ -30,7 +30,9 @@ package enum ExportFile {
         let file = open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { throw LocatedError(path, "cannot be opened: \(SystemError.phrase)") }
         defer { close(file) }
-        guard lseek(file, 0, SEEK_SET) == 0 else { throw LocatedError(path, "is no file, and has to be read twice") }
+        guard lseek(file, 0, SEEK_SET) == 0 else {
+            throw LocatedError(path, "is not a regular file, which is required because it is read twice")
+        }
         var (rest, chunk, isFirst) = ([UInt8](), [UInt8](repeating: 0, count: 256 * 1024), true)
         while true {
             let count = Glibc.read(file, &chunk, chunk.count)

@@ -45,7 +45,9 @@ struct HeadCheck {
         (position, fitted) = (newest.start, newest.start)
         for head in heads { kept[head.link] = head }
         for head in heads where head.log != newest.log {
-            if head.replica == newest.replica { fail("the log was replaced: head \(head.number) is of another one") }
+            if head.replica == newest.replica {
+                fail("the log was replaced: head \(head.number) belongs to another log")
+            }
             verdict.notes.append("an earlier disk had another log, with \(head.end.count) records: not examined")
         }
     }
@@ -69,29 +71,31 @@ struct HeadCheck {
         kept = [:]
         let starts = Set(chain.map(\.start))
         guard let start = starts.filter({ $0.sequence < first ?? .max }).max(by: { $0.sequence < $1.sequence }) else {
-            return fail("record \(first ?? 0) lies before every beginning that the heads name")
+            return fail("record \(first ?? 0) precedes every start of the log that the heads name")
         }
         (position, fitted) = (start, start)
         (verdict.prunedThrough, verdict.provenThrough) = (start.sequence, start.sequence)
         checkpoints = (chain.map(\.end) + starts).filter { $0.sequence >= start.sequence }
             .sorted { $0.sequence > $1.sequence }
         missingHead = loose.first { $0.after > start.sequence || start.sequence == 0 }.map {
-            "the head before head \(String($0.number)) is not in the log: it was forked, or the record removed"
+            "the head before head \(String($0.number)) is not in the log: the log was forked, or that record was "
+                + "removed"
         }
     }
 
     mutating func check(_ stored: StoredRecord) {
         guard verdict.fault == nil else { return }
         guard stored.sequence > position.sequence else {
-            return fail("record \(stored.sequence) stands after record \(position.sequence): exchanged or repeated")
+            return fail(
+                "record \(stored.sequence) follows record \(position.sequence): records were exchanged or repeated")
         }
         if isWholeLog, stored.sequence != position.sequence + 1 {
-            return fail("records \(position.sequence + 1) to \(stored.sequence - 1) are missing, and not pruned")
+            return fail("records \(position.sequence + 1) to \(stored.sequence - 1) are missing, and were not pruned")
         }
         passCheckpoints(through: stored.sequence - 1)
         if isWholeLog {
             guard stored.record != nil, stored.hash == AuditChain.hash(after: position.head.hash, stored.bytes) else {
-                return fail("record \(stored.sequence) was changed or exchanged: the chain does not fit")
+                return fail("record \(stored.sequence) was changed or exchanged: the hash chain does not match")
             }
         }
         if verdict.prunedThrough > 0, verdict.prunedBefore == nil, let record = stored.record {
@@ -104,7 +108,7 @@ struct HeadCheck {
     mutating func finish() {
         passCheckpoints(through: position.sequence)
         if let last = checkpoints.first, isWholeLog || position.count < last.count {
-            fail("the tail is cut: the records end at \(position.sequence), and a head is at \(last.sequence)")
+            fail("the log is truncated: the records end at \(position.sequence), but a head is at \(last.sequence)")
         }
         passCheckpoints(through: .max)
         if let missingHead { fail(missingHead) }
@@ -117,11 +121,11 @@ struct HeadCheck {
             let range = "from \(fitted.sequence + 1) to \(signed.sequence)"
             guard position.count == signed.count else {
                 return fail(
-                    "records \(range) were removed or added: \(position.count &- fitted.count) are here, "
-                        + "and \(signed.count - fitted.count) were signed")
+                    "records \(range) were removed or added: \(position.count &- fitted.count) are present, but "
+                        + "\(signed.count - fitted.count) were signed")
             }
             guard position.digest == signed.digest, !isWholeLog || position.head == signed.head else {
-                return fail("records \(range) are not those that were signed: changed, or of a fork")
+                return fail("records \(range) are not those that were signed: they were changed, or belong to a fork")
             }
             verdict.proven += signed.count - fitted.count
             (fitted, verdict.provenThrough) = (signed, signed.sequence)

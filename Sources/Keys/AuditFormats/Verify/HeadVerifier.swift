@@ -76,7 +76,9 @@ package struct HeadVerifier {
             + withoutHead.sorted { $0.key < $1.key }.map { stream, count in
                 var verdict = HeadVerdict(node: stream.node, placement: stream.placement, unproven: count)
                 if stream.placement.isEmpty {
-                    verdict.notes = ["records of no placement are proven in the node's directory only: not examined"]
+                    verdict.notes = [
+                        "records without a placement can be verified only in the node's directory: not examined"
+                    ]
                 } else {
                     verdict.fault = "there is no head for these records"
                 }
@@ -94,7 +96,7 @@ package struct HeadVerifier {
         guard !isPartial else {
             throw EvidenceError(
                 "\(path) is marked as a partial export, and heads prove only complete ones: nothing was examined; "
-                    + "export as somebody who has readAudit for every tenant and key")
+                    + "export as a caller who has readAudit for every tenant and key")
         }
         endSurvey()
         try ExportFile.read(path) { check($0.stored, of: $0.log) }

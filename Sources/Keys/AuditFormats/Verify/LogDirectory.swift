@@ -11,7 +11,7 @@ package struct LogDirectory {
 
     package init(_ path: String) throws {
         guard let names = try? FileManager.default.contentsOfDirectory(atPath: path) else {
-            throw LocatedError(path, "is no directory that can be read")
+            throw LocatedError(path, "is not a readable directory")
         }
         files = names.filter { $0.hasPrefix("audit-") && $0.hasSuffix(".sqlite") }.sorted().map { "\(path)/\($0)" }
         guard let oldest = files.first else { throw LocatedError(path, "has no audit files") }
@@ -51,7 +51,7 @@ private struct SQLiteLibrary {
 
     init() throws(EvidenceError) {
         guard let library = dlopen("libsqlite3.so.0", RTLD_NOW) else {
-            throw EvidenceError("reading audit files needs libsqlite3.so.0, which cannot be loaded")
+            throw EvidenceError("reading audit files requires libsqlite3.so.0, which cannot be loaded")
         }
         func find<Function>(_ name: String) throws(EvidenceError) -> Function {
             guard let address = dlsym(library, "sqlite3_" + name) else { throw EvidenceError("SQLite has no \(name)") }

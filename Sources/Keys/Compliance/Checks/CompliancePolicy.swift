@@ -29,7 +29,7 @@ package struct CompliancePolicy: Hashable, Sendable {
             "maxBackupAge", "minApprovals")
         if let list = fields.optional("algorithms") {
             algorithms = try list.items().map { item throws(DocumentError) in try item.word() }
-            guard !algorithms.isEmpty else { throw list.error("allows nothing; leave it out to allow all") }
+            guard !algorithms.isEmpty else { throw list.error("allows nothing; omit the field to allow everything") }
         }
         minStrength = try fields.optional("minStrength")?.integer(in: 0...256) ?? minStrength
         requirePostQuantum = try fields.optional("requirePostQuantum")?.isTrue() ?? requirePostQuantum
@@ -86,7 +86,7 @@ extension YAMLValue {
         let text = try text()
         if text == "none" { return 0 }
         guard let period = TimeText.period(parsing: text) else {
-            throw error("'\(Excerpt.of(text))' is neither a period, as 90d or 12h, nor none")
+            throw error("'\(Excerpt.of(text))' is neither a duration, such as 90d or 12h, nor none")
         }
         return period
     }

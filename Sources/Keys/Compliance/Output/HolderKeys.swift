@@ -23,7 +23,7 @@ package struct HolderKeys: Hashable, Sendable {
     package init(parsing text: String, source: String) throws(DocumentError) {
         func name(_ value: YAMLValue) throws(DocumentError) -> String {
             let text = try value.text()
-            guard NameRules.isName(text) else { throw value.error("is not 1-63 of a-z, 0-9 and -") }
+            guard NameRules.isName(text) else { throw value.error("must have 1 to 63 characters of a-z, 0-9 and -") }
             return text
         }
         let fields = try YAMLValue(parsing: text, source: source).fields("placement", "holders")

@@ -38,14 +38,17 @@ package enum ReportSignature {
         else {
             throw KMSError(
                 .invalidRequest,
-                "it has no whole signature of a report or a receipt; `key receipt` signs only with --out or --format")
+                "the file has no complete signature of a report or a receipt; `key receipt` signs only with --out or "
+                    + "--format")
         }
         document.removeSubrange(place)
         guard let digest = try? SHA256Digest.hash(document) else { throw KMSError(.internalError, "SHA-256 failed") }
         let signer = holders.first {
             HybridSignature.isValid(signature, of: digest, purpose: purpose.rawValue, by: $0.publicKeys)
         }
-        guard let signer else { throw KMSError(.invalidRequest, "it was changed, or none of these holders signed it") }
+        guard let signer else {
+            throw KMSError(.invalidRequest, "the file was changed, or none of these holders signed it")
+        }
         return (signer, digest, purpose)
     }
 

@@ -20,24 +20,26 @@ enum KeyFinding: Error, Equatable {
         let new = Self.quoted(path + ".new")
         let wanted = wantsPrivateKey ? "private key" : "public key"
         let pkey = "openssl pkey -in \(file)"
-        let noPrivateKey = ", which has no private key: give the file with the private key"
+        let noPrivateKey = ", which has no private key: specify the file with the private key"
         switch self {
-        case .empty: return "this is empty, and must be a \(wanted)"
-        case .unknown: return "this is no \(wanted) in PEM, DER, base64, a JWK or OpenSSH's format"
+        case .empty: return "this is empty, but must be a \(wanted)"
+        case .unknown: return "this is not a \(wanted) in PEM, DER, base64, JWK or OpenSSH format"
         case .damaged: return "this key is damaged or incomplete: copy the original file again"
-        case .damagedPEM: return "this PEM is cut off, or has characters that are no base64: copy the original again"
-        case .otherHalf where wantsPrivateKey: return "this is a public key: give the file with the private key"
+        case .damagedPEM: return "this PEM is truncated, or has characters that are not base64: copy the original again"
+        case .otherHalf where wantsPrivateKey: return "this is a public key: specify the file with the private key"
         case .otherHalf: return "this is a private key: get its public key with `\(pkey) -pubout -out \(new)`"
         case .privateOpenSSH:
-            return "this is a private key of OpenSSH: get its public key with `ssh-keygen -y -f \(file) > \(new)`"
-        case .several(let count): return "this has \(count) keys: save the one \(wanted) to a file of its own"
+            return "this is an OpenSSH private key: get its public key with `ssh-keygen -y -f \(file) > \(new)`"
+        case .several(let count):
+            return "this contains \(count) keys: save only the required \(wanted) to a separate file"
         case .encrypted where wantsPrivateKey:
             return "this private key is encrypted: decrypt it with `\(pkey) -out \(new)`"
         case .encrypted:
             return "this is an encrypted private key: get its public key with `\(pkey) -pubout -out \(new)`"
         case .encryptedOpenSSH:
-            return "this private key of OpenSSH is encrypted: decrypt a copy with "
-                + "`cp \(file) \(new) && ssh-keygen -p -N '' -f \(new)`"
+            return
+                "this OpenSSH private key is encrypted: decrypt a copy with `cp \(file) \(new) && ssh-keygen -p -N '' "
+                + "-f \(new)`"
         case .certificate where wantsPrivateKey: return "this is a certificate" + noPrivateKey
         case .certificate:
             return "this is a certificate: get its public key with `openssl x509 -in \(file) -pubkey -noout > \(new)`"
@@ -45,16 +47,17 @@ enum KeyFinding: Error, Equatable {
         case .request:
             return "this is a certificate request: get its public key with "
                 + "`openssl req -in \(file) -pubkey -noout > \(new)`"
-        case .parameters: return "this has only an algorithm's parameters, and no \(wanted)"
+        case .parameters: return "this contains only an algorithm's parameters, and no \(wanted)"
         case .pkcs12:
             let rest = wantsPrivateKey ? "-nocerts -nodes -out" : "-nokeys -clcerts | openssl x509 -pubkey -noout >"
-            return "this is a PKCS #12 file: get its \(wanted) with `openssl pkcs12 -in \(file) \(rest) \(new)`, and "
-                + "add -legacy if that calls its encryption unsupported"
+            return
+                "this is a PKCS #12 file: get its \(wanted) with `openssl pkcs12 -in \(file) \(rest) \(new)`, and add "
+                + "-legacy if openssl reports unsupported encryption"
         case .putty:
             let form = wantsPrivateKey ? "private-openssh-new" : "public-openssh"
-            return "this is a key of PuTTY: convert it with `puttygen \(file) -O \(form) -o \(new)`"
-        case .ssh2PublicKey where wantsPrivateKey: return "this is a public key of SSH2" + noPrivateKey
-        case .ssh2PublicKey: return "this is a public key of SSH2: convert it with `ssh-keygen -i -f \(file) > \(new)`"
+            return "this is a PuTTY key: convert it with `puttygen \(file) -O \(form) -o \(new)`"
+        case .ssh2PublicKey where wantsPrivateKey: return "this is an SSH2 public key" + noPrivateKey
+        case .ssh2PublicKey: return "this is an SSH2 public key: convert it with `ssh-keygen -i -f \(file) > \(new)`"
         default: return unusable(pkey: pkey, file: file, new: new, wantsPrivateKey: wantsPrivateKey)
         }
     }
@@ -62,8 +65,8 @@ enum KeyFinding: Error, Equatable {
     /// The problems of keys that were understood.
     private func unusable(pkey: String, file: String, new: String, wantsPrivateKey: Bool) -> String {
         switch self {
-        case .pgp: "this is a key of OpenPGP, which Claviger does not read: make a key with openssl"
-        case .javaKeystore: "this is a Java keystore: export the key as PKCS #12 with keytool, and give that file"
+        case .pgp: "this is an OpenPGP key, which Claviger does not read: generate a key with openssl"
+        case .javaKeystore: "this is a Java keystore: export the key as PKCS #12 with keytool, and specify that file"
         case .keySet(0): "this JWK set has no keys"
         case .keySet(let count):
             "this JWK set has \(count) keys: pick one, such as the first with `jq '.keys[0]' \(file) > \(new)`"
@@ -71,19 +74,19 @@ enum KeyFinding: Error, Equatable {
             "this JWK is a symmetric key: for AES or HMAC, save it with `jq -r .k \(file) > \(new)` and import that "
                 + "with --material-encoding base64"
         case .explicitCurve:
-            "this key spells its curve out by parameters: name the curve with "
+            "this key defines its curve with explicit parameters: convert it to a named curve with "
                 + "`\(pkey)\(wantsPrivateKey ? "" : " -pubin") -ec_param_enc named_curve -out \(new)`"
         case .onlyForSignatures:
             "this RSA key is restricted to PSS signatures, so nothing can be encrypted to it: use a plain RSA key"
         case .withoutSeed:
-            "this key has only its expanded form, and Claviger needs the seed, which cannot be computed from that: "
-                + "export the key with its seed from where it was made, as OpenSSL 3.5 does by default"
+            "this key has only its expanded form, but Claviger requires the seed, which cannot be computed from that "
+                + "form: export the key with its seed from where it was generated, as OpenSSL 3.5 does by default"
         case .halvesDiffer: "the parts of this key do not belong together: copy the original file again"
         case .withoutPrimes:
-            "this JWK of RSA lacks p, q and qi: export the key with them, or convert it to PEM with a library that "
-                + "recovers them, as PyJWT does"
+            "this RSA JWK lacks p, q and qi: export the key with them, or convert it to PEM with a library that "
+                + "recovers them, such as PyJWT"
         case .unsupported(let name): "this is a key of \(name), for which Claviger has no algorithm"
-        case .unsupportedSize(let bits): "this RSA key has \(bits) bits, and Claviger's sizes are 2048, 3072 and 4096"
+        case .unsupportedSize(let bits): "this RSA key has \(bits) bits, but Claviger supports only 2048, 3072 and 4096"
         default: "this key cannot be used"
         }
     }

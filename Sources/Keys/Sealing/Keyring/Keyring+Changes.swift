@@ -27,9 +27,9 @@ extension Keyring {
     /// HSM is gone can be saved while it runs.
     package func add(_ name: String) throws(SealError) {
         try change { (writer, seals) throws(SealError) in
-            guard !enrolled.contains(name) else { throw SealError(.refused, "the node has the seal \(name) already") }
+            guard !enrolled.contains(name) else { throw SealError(.refused, "the node already has the seal \(name)") }
             guard enrolled.count < SealDefinition.limit else {
-                throw SealError(.refused, "a node has at most \(SealDefinition.limit) seals")
+                throw SealError(.refused, "a node may have at most \(SealDefinition.limit) seals")
             }
             seals[name]?.provider.reset()
             let (file, present) = state.withLock { ($0.file, $0.root) }
@@ -50,7 +50,8 @@ extension Keyring {
             try checkAreEnrolled(names)
             let remaining = enrolled.filter { !names.contains($0) }
             guard remaining != [SealDefinition.developmentName] else {
-                throw SealError(.refused, "the development file is replaced by adding a seal")
+                throw SealError(
+                    .refused, "the development file cannot be the only remaining seal; add a seal to replace it")
             }
             for name in remaining { seals[name]?.provider.reset() }
             let root = try Self.newRootKey()
@@ -161,7 +162,7 @@ extension Keyring {
 
     private static func checkOpensAlone(_ slots: [KeyringFile.Slot]) throws(SealError) {
         guard slots.allSatisfy({ $0.kind == .escrow }) else { return }
-        throw SealError(.refused, "a node needs a seal that opens without a person: an HSM or a passphrase")
+        throw SealError(.refused, "a node requires a seal that opens automatically: an HSM or a passphrase")
     }
 
     private static func newRootKey() throws(SealError) -> SharedSecret {

@@ -103,8 +103,8 @@ package final class Keyring: Seal, Redacted {
             throw SealError(
                 .refused,
                 isNew
-                    ? "the production profile needs a passphrase, or a seal in the seals file"
-                    : "the secrets in \(settings.directory) have no keyring: start with their passphrase in "
+                    ? "the production profile requires a passphrase, or a seal in the seals file"
+                    : "the secrets in \(settings.directory) have no keyring: start the node with their passphrase in "
                         + "--seal-passphrase-file, then run `claviger seal add`")
         }
         let direct = try directSeal(seals)
@@ -160,7 +160,7 @@ package final class Keyring: Seal, Redacted {
         try checkAreEnrolled([name])
         guard let file = state.withLock({ $0.file }),
             file.slots.contains(where: { $0.name == name && $0.kind == .escrow })
-        else { throw SealError(.refused, "\(name) is no escrow") }
+        else { throw SealError(.refused, "\(name) is not an escrow") }
         try accept(root, of: file, by: name)
         note(.init(provedAt: .now), of: name)
     }
@@ -194,7 +194,7 @@ package final class Keyring: Seal, Redacted {
         }
         if direct is PassphraseSeal {
             guard let passphrase = seals.passphrase else {
-                throw SealError(.unavailable, "its file holds no passphrase")
+                throw SealError(.unavailable, "the seal's file contains no passphrase")
             }
             _ = try passphrase.open(sample)
             return
@@ -206,7 +206,7 @@ package final class Keyring: Seal, Redacted {
             _ = try DevFileSeal(path: path, isProduction: false).unseal(sample, label: label)
         } catch {
             guard error == .sealRejected else { throw SealError(.unavailable, "\(error)") }
-            throw SealError(.rejected, "the key in \(path) is not the one that sealed")
+            throw SealError(.rejected, "the key in \(path) is not the one that sealed the node")
         }
     }
 
@@ -214,7 +214,7 @@ package final class Keyring: Seal, Redacted {
     /// rotate, and a rotation suits only a deliberate change.
     private func advising(on problem: SealError, of name: String) -> SealError {
         guard problem.code == .rejected else { return problem }
-        var text = "\(problem); put the former one back"
+        var text = "\(problem); restore the previous one"
         if isOpen, name != SealDefinition.developmentName {
             text += ", or, if the change is intended, run `\(settings.command("rotate"))` before the node restarts"
         }
@@ -226,7 +226,7 @@ package final class Keyring: Seal, Redacted {
         do {
             predecessor = try file.open(with: root)
         } catch {
-            throw SealError(.rejected, "its key is not the one that sealed, or the keyring was changed")
+            throw SealError(.rejected, "the seal's key is not the one that sealed the node, or the keyring was changed")
         }
         guard !isOpen else { return }
         var direct: (any Seal)?
@@ -288,7 +288,8 @@ package final class Keyring: Seal, Redacted {
         let isOverdue = expires && .now - (proof.provedAt ?? createdAt) > settings.proofLife
         if isOverdue, proof.problem == nil {
             let seconds = settings.proofLife.components.seconds
-            proof.problem = SealError(.unavailable, "it has not answered for \(seconds) s; check its files and device")
+            proof.problem = SealError(
+                .unavailable, "the seal has not answered for \(seconds) s; check its files and device")
         }
         return proof
     }

@@ -116,7 +116,8 @@ package struct KeyringFile: Hashable, Sendable {
         let copies = try fileNames.compactMap { try SecretFile.read("\(directory)/\($0)", limit: sizeLimit) }
         guard !copies.isEmpty else { return nil }
         guard let newest = copies.compactMap(Self.init(parsing:)).max(by: { $0.generation < $1.generation }) else {
-            throw SealError(.refused, "\(directory)/\(fileNames[0]) and its copy are damaged, or of a newer program")
+            throw SealError(
+                .refused, "\(directory)/\(fileNames[0]) and its copy are damaged, or were written by a newer release")
         }
         return (newest, copies.count == 2 && copies[0] == copies[1])
     }

@@ -72,10 +72,12 @@ struct SealSet: Sendable {
     /// What a slot holds; nil for an escrow.
     func unwrap(_ slot: KeyringFile.Slot, of file: KeyringFile) throws(SealError) -> SharedSecret? {
         guard let seal = self[slot.name] else {
-            throw SealError(.unavailable, "neither the command line nor the seals file says how to reach it")
+            throw SealError(.unavailable, "neither the command line nor the seals file defines this seal")
         }
         guard seal.definition.kind == slot.kind else {
-            throw SealError(.rejected, "it was added as \(slot.kind), and is \(seal.definition.kind) in the seals file")
+            throw SealError(
+                .rejected,
+                "the seal was added as \(slot.kind), but the seals file defines it as \(seal.definition.kind)")
         }
         return try seal.provider.unwrap(Self.wrappedRoot(slot, of: file))
     }
@@ -107,7 +109,7 @@ struct SealSet: Sendable {
             let wrapped = try seal.provider.wrap(root, replacing: former)
             let fresh = WrappedRoot(bytes: wrapped, isStored: false) { $0.bytes.constantTimeEquals(root.bytes) }
             if let back = try seal.provider.unwrap(fresh), !fresh.isRootKey(back) {
-                throw SealError(.rejected, "it does not give back what it wrapped")
+                throw SealError(.rejected, "the seal does not return the key that it wrapped")
             }
             return KeyringFile.Slot(name: name, kind: seal.definition.kind, wrapped: wrapped)
         } catch {

@@ -69,7 +69,7 @@ package struct ModuleHost: Sendable {
         }
     }
 
-    private static let unknownRequest = SealError(.refused, "the module's process got a request that it does not know")
+    private static let unknownRequest = SealError(.refused, "the module's process received an unknown request")
 
     private static func kind(_ field: [UInt8]) throws(SealError) -> TokenKeyKind {
         guard let kind = field.first.flatMap(TokenKeyKind.init) else { throw unknownRequest }

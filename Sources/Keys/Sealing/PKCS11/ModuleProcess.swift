@@ -37,10 +37,10 @@ final class ModuleProcess: Sendable {
 
     /// One request and its answer. After an error other than `rejected` the process is of no more use.
     func call(_ operation: ModuleOperation, _ fields: [[UInt8]]) throws(SealError) -> [UInt8] {
-        let ended = SealError(.unavailable, "the module's process has ended")
+        let ended = SealError(.unavailable, "the module's process has exited")
         guard channel.send(operation.rawValue, fields) else { throw ended }
         guard channel.wait(for: timeout) else {
-            throw SealError(.unavailable, "the module gave no answer in \(timeout.components.seconds) s")
+            throw SealError(.unavailable, "the module did not answer within \(timeout.components.seconds) s")
         }
         guard let answer = channel.receive(), let content = answer.fields.first else { throw ended }
         if answer.tag == ModuleChannel.success { return content }

@@ -71,7 +71,7 @@ extension TokenCiphertext {
         var reader = ByteReader(bytes)
         guard let mechanism = reader.integer(UInt8.self).flatMap(Mechanism.init),
             let iv = reader.take(mechanism.ivSize), let body = reader.take(reader.remaining)
-        else { throw SealError(.refused, "the root key was wrapped in a way that this program does not know") }
+        else { throw SealError(.refused, "the root key was wrapped in a way that this release does not support") }
         self.init(mechanism: mechanism, iv: iv, body: body)
     }
 }

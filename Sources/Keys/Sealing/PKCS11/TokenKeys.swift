@@ -34,7 +34,7 @@ struct TokenKeys {
                 }
             }
         }
-        let last = lastID.isEmpty ? "" : "; the key that last did has the id \(Hexadecimal.encode(lastID))"
+        let last = lastID.isEmpty ? "" : "; the key that last opened it has the id \(Hexadecimal.encode(lastID))"
         guard !tried.isEmpty else { throw SealError(.unavailable, absence.description + last) }
         throw SealError(.rejected, "no key with \(definition.selection) opens the root key\(cause)\(last)")
     }
@@ -74,7 +74,7 @@ struct TokenKeys {
         }
         throw SealError(
             .refused,
-            "the token has \(rivals.count) keys with \(definition.selection); give one an id of its own, and name "
+            "the token has \(rivals.count) keys with \(definition.selection); give one of them a unique id, and set "
                 + "that as `id` in the seals file (ids: \(ids.joined(separator: ", "))\(rivals.count > 8 ? ", …" : ""))"
         )
     }

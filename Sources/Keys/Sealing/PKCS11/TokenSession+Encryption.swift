@@ -63,7 +63,7 @@ extension TokenSession {
     private func firstThatOpens(
         _ candidates: [TokenCiphertext], _ key: CK_OBJECT_HANDLE, giving plaintext: [UInt8]
     ) throws(SealError) -> TokenCiphertext {
-        var failure = SealError(.rejected, "the token does not give back what was encrypted")
+        var failure = SealError(.rejected, "the token does not return the data that it encrypted")
         for candidate in candidates {
             do throws(SealError) {
                 var back = try decrypt(candidate, with: key)

@@ -94,7 +94,7 @@ extension TokenSession {
             guard count > 0 else { return found }
             found += batch.prefix(Int(clamping: count))
         }
-        throw SealError(.refused, "more than \(Self.keyLimit) keys match; name one by `id` in the seals file")
+        throw SealError(.refused, "more than \(Self.keyLimit) keys match; select one with `id` in the seals file")
     }
 
     private static func bytes(of number: CK_ULONG) -> [UInt8] { withUnsafeBytes(of: number) { Array($0) } }

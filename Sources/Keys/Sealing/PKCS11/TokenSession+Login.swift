@@ -11,8 +11,8 @@ extension TokenSession {
         if wasRefused, before & CKF_USER_PIN_FINAL_TRY != 0 {
             throw SealError(
                 .refused,
-                "the token locks after one more wrong PIN, so the PIN that it refused is not sent again; "
-                    + "write the right PIN into its file")
+                "the token locks after one more wrong PIN, so the refused PIN is not sent again; write the correct PIN "
+                    + "into the PIN file")
         }
         var result: CK_RV?
         var log = Self.standardError {
@@ -31,15 +31,15 @@ extension TokenSession {
         if answer == .lockout {
             throw SealError(
                 .unavailable,
-                "the TPM is in lockout after power cuts or wrong PINs, and has not checked this PIN; "
-                    + "the node keeps asking until the lockout ends")
+                "the TPM is in lockout after power cuts or wrong PINs, and has not checked this PIN; the node keeps "
+                    + "retrying until the lockout ends")
         }
         if result == CKR_PIN_LOCKED || before & CKF_USER_PIN_LOCKED != 0 {
             throw SealError(
-                .unavailable, "the token has locked its PIN (\(call)); the node keeps asking until it is unlocked")
+                .unavailable, "the token has locked its PIN (\(call)); the node keeps retrying until it is unlocked")
         }
         if answer == .notServed {
-            throw SealError(.unavailable, "the TPM did not check the PIN; the node keeps asking")
+            throw SealError(.unavailable, "the TPM did not check the PIN; the node keeps retrying")
         }
         let isAboutPIN = [CKR_PIN_INCORRECT, CKR_PIN_INVALID, CKR_PIN_LEN_RANGE].contains { $0 == result }
         throw SealError(isAboutPIN ? .wrongPIN : .unavailable, call)

@@ -13,12 +13,14 @@ struct TokenSession {
             throw SealError(.unavailable, "the module cannot be loaded: \(reason)")
         }
         guard let symbol = dlsym(library, "C_GetFunctionList") else {
-            throw SealError(.unavailable, "\(module) is no PKCS #11 module")
+            throw SealError(.unavailable, "\(module) is not a PKCS #11 module")
         }
         typealias Entry = @convention(c) (UnsafeMutablePointer<UnsafeMutablePointer<CK_FUNCTION_LIST>?>) -> CK_RV
         var list: UnsafeMutablePointer<CK_FUNCTION_LIST>?
         try Self.check(unsafeBitCast(symbol, to: Entry.self)(&list), "C_GetFunctionList")
-        guard let functions = list?.pointee else { throw SealError(.unavailable, "\(module) has no functions") }
+        guard let functions = list?.pointee else {
+            throw SealError(.unavailable, "\(module) provides no PKCS #11 functions")
+        }
         var arguments = CK_C_INITIALIZE_ARGS()
         arguments.flags = CKF_OS_LOCKING_OK
         var result = functions.C_Initialize?(&arguments)
@@ -52,7 +54,7 @@ struct TokenSession {
             while label.last == UInt8(ascii: " ") { label.removeLast() }
             return label.elementsEqual(token.utf8)
         }
-        guard let slot = matching.first else { throw SealError(.unavailable, "the module sees no token '\(token)'") }
+        guard let slot = matching.first else { throw SealError(.unavailable, "the module finds no token '\(token)'") }
         guard matching.count == 1 else { throw SealError(.refused, "several tokens have the label '\(token)'") }
         return slot
     }

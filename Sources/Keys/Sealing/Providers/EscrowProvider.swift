@@ -22,7 +22,7 @@ struct EscrowProvider: SealProvider {
     func unwrap(_ wrapped: WrappedRoot) throws(SealError) -> SharedSecret? {
         let present = try SealError.catching { try publicKey().encoded() }
         guard EscrowWrap(wrapped.bytes)?.publicKey == present else {
-            throw SealError(.rejected, "the key in \(path) is not the one that sealed")
+            throw SealError(.rejected, "the key in \(path) is not the one that sealed the node")
         }
         return nil
     }
@@ -33,7 +33,7 @@ struct EscrowProvider: SealProvider {
         guard PEMBlock.all(in: Array(text.utf8)).map(\.label).allSatisfy({ !$0.hasSuffix("PRIVATE KEY") }),
             let der = try? KeyFile(Array(text.utf8), path: path).publicKey().der,
             let key = try? KeyType.publicKey(parsing: der)
-        else { throw SealError(.refused, "\(path) must have one public key in PEM, and nothing else") }
+        else { throw SealError(.refused, "\(path) must contain one public key in PEM, and nothing else") }
         return key
     }
 }

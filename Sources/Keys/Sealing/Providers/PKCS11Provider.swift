@@ -92,11 +92,11 @@ final class PKCS11Provider: SealProvider {
 
     private func logIn(pinVersion: String, _ state: inout State) throws(SealError) -> ModuleProcess {
         let refusal =
-            "the token refused the PIN in \(key.pinFile), and further attempts with it can lock the token; "
-            + "write the right PIN into that file, and the node tries it by itself"
+            "the token refused the PIN in \(key.pinFile), and further attempts with it can lock the token; write the "
+            + "correct PIN into that file, and the node retries automatically"
         let wasRefused = state.refusedPIN == pinVersion
         guard !wasRefused || state.mayRetryPIN else { throw SealError(.wrongPIN, refusal) }
-        guard let secret = try pin.read() else { throw SealError(.unavailable, "\(key.pinFile) holds no PIN") }
+        guard let secret = try pin.read() else { throw SealError(.unavailable, "\(key.pinFile) contains no PIN") }
         let process = try ModuleProcess(host, environment: key.environment)
         var fields = [Array(key.module.utf8), Array(key.token.utf8), [wasRefused ? 1 : 0], secret.revealed()]
         defer { fields[3].wipe() }
@@ -109,7 +109,7 @@ final class PKCS11Provider: SealProvider {
             do throws(LocatedError) {
                 try PrivateFile.write(pinVersion, to: refusalPath, replacing: true)
             } catch {
-                throw SealError(.wrongPIN, "\(refusal); the next start will try it again, as \(error)")
+                throw SealError(.wrongPIN, "\(refusal); the next start will try this PIN again, because \(error)")
             }
             throw SealError(.wrongPIN, refusal)
         }

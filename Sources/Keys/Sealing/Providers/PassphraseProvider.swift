@@ -14,7 +14,7 @@ final class PassphraseProvider: SealProvider {
     /// The seal of the passphrase that is in the file now.
     func seal() throws(SealError) -> PassphraseSeal {
         guard let passphrase = try file.read() else {
-            throw SealError(.unavailable, "\(file.path) holds no passphrase")
+            throw SealError(.unavailable, "\(file.path) contains no passphrase")
         }
         if let known = last.withLock({ $0 }), known.passphrase.bytes.constantTimeEquals(passphrase.bytes) {
             return known.seal
@@ -41,7 +41,7 @@ final class PassphraseProvider: SealProvider {
             return SharedSecret(try seal.unseal(wrapped, label: Self.label))
         } catch {
             guard error == .sealRejected else { throw SealError(.unavailable, "\(error)") }
-            throw SealError(.rejected, "the passphrase in \(file.path) is not the one that sealed")
+            throw SealError(.rejected, "the passphrase in \(file.path) is not the one that sealed the node")
         }
     }
 }

@@ -56,7 +56,7 @@ struct CredentialFile: Sendable {
         guard let file = Self.resolved(path), let folder = Self.resolved(data), file.hasPrefix(folder + "/") else {
             return
         }
-        throw SealError(.refused, "\(path) is among the data that it is to protect; move it out of \(data)")
+        throw SealError(.refused, "\(path) is inside the data directory that it protects; move it out of \(data)")
     }
 
     private static func resolved(_ path: String) -> String? {

@@ -20,12 +20,12 @@ enum OutputTarget: Equatable {
         let code = stat(path, &status) == 0 ? 0 : errno
         guard code == 0 || code == ENOENT else { throw FileFailure(path, "cannot be written", code: code) }
         guard status.fileType != S_IFDIR, !path.hasSuffix("/") else {
-            throw FileFailure(path, "is a directory; name a file")
+            throw FileFailure(path, "is a directory; specify a file")
         }
         var current = path
         for _ in 0..<Self.maximumLinks {
             guard let destination = Self.destination(ofLink: current) else { break }
-            guard code == 0 else { throw FileFailure(path, "is a symbolic link to nothing; name a file") }
+            guard code == 0 else { throw FileFailure(path, "is a broken symbolic link; specify a file") }
             if Self.isInProcFileSystem(current) {
                 let number = current.split(separator: "/").last.flatMap { Int32($0) } ?? -1
                 let isOurs = Descriptor.status(number)?.isSameFile(as: status) == true

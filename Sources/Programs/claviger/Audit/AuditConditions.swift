@@ -10,18 +10,19 @@ struct AuditConditions: ParsableArguments {
     private static let clockTolerance = 5 * Milliseconds.minute
 
     @Option(
-        help: ArgumentHelp("From this moment on: a date, RFC 3339, or a time ago as 2h.", valueName: "time"),
+        help: ArgumentHelp(
+            "Selects records from this time on: a date, an RFC 3339 time, or an age such as 2h.", valueName: "time"),
         transform: MomentArgument.parse)
     var since: [MomentArgument] = []
-    @Option(help: ArgumentHelp("Before this moment.", valueName: "time"), transform: MomentArgument.parse)
+    @Option(help: ArgumentHelp("Selects records before this time.", valueName: "time"), transform: MomentArgument.parse)
     var until: [MomentArgument] = []
-    @Option(help: "As decrypt or putPolicy. Like every condition, repeated for any of several.")
+    @Option(help: "The action, such as decrypt or putPolicy. Repeat any condition to match one of several values.")
     var action: [String] = []
-    @Option(help: ArgumentHelp("The caller.", valueName: "spiffe-id")) var principal: [String] = []
+    @Option(help: ArgumentHelp("The caller's identity.", valueName: "spiffe-id")) var principal: [String] = []
     @Option(help: "The tenant's name.") var tenant: [String] = []
     @Option(help: "The key's name within its tenant.") var key: [String] = []
-    @Option(help: "ok, or the name of an error.") var outcome: [String] = []
-    @Option(help: "The caller's name for the call.") var requestId: [String] = []
+    @Option(help: "The outcome: ok, or the name of an error.") var outcome: [String] = []
+    @Option(help: "The request ID that the caller sent.") var requestId: [String] = []
 
     private var start: Int64? { since.map(\.sinceEpoch).min() }
     private var end: Int64? { until.map(\.sinceEpoch).max() }
@@ -83,7 +84,7 @@ struct AuditConditions: ParsableArguments {
             throw ValidationError("--\(field.rawValue): \(problem)")
         }
         if let action = filter.actionWithoutKeys {
-            throw ValidationError("records of \(action) name no tenant and no key; leave out --tenant and --key")
+            throw ValidationError("records of \(action) have no tenant and no key; omit --tenant and --key")
         }
         try checkRange()
     }
@@ -91,7 +92,7 @@ struct AuditConditions: ParsableArguments {
     /// Says why nothing was found, where the conditions are the likely cause. Throws where they are the certain one.
     func explainEmptyResult(in placement: String?) throws {
         let outside = AuditVocabulary.nodeActions + AuditVocabulary.federationActions
-        let advice = "belong to no placement; name --node instead of a placement"
+        let advice = "belong to no placement; specify --node instead of a placement"
         if placement != nil, let first = actions.first, actions.allSatisfy(outside.contains) {
             throw ValidationError("--action: records of \(first) \(advice)")
         } else if placement != nil, actions == [Action.manageNodes.rawValue] {
@@ -99,23 +100,25 @@ struct AuditConditions: ParsableArguments {
         } else if let start, start > MomentArgument.now + Self.clockTolerance {
             Console.complain("claviger: --since \(Self.text(start)) is in the future")
         } else {
-            Console.progress("no record meets the conditions")
+            Console.progress("no record matches the conditions")
         }
     }
 
     private func checkRange() throws {
         guard let end else { return }
-        guard end > 0 else { throw ValidationError("--until: no record is older than 1970; write a later time") }
+        guard end > 0 else { throw ValidationError("--until: no record is older than 1970; specify a later time") }
         guard let start, start >= end else { return }
         guard start == end else {
             throw ValidationError(
-                "--since \(Self.text(start)) is after --until \(Self.text(end)), so no record can match; exchange them")
+                "--since \(Self.text(start)) is after --until \(Self.text(end)), so no record can match; swap the two "
+                    + "values")
         }
         let isDay = end.isMultiple(of: Milliseconds.day)
-        let advice = isDay ? "for that whole day write --until \(Self.text(end + Milliseconds.day).prefix(10))" : nil
+        let advice =
+            isDay ? "to select that whole day, use --until \(Self.text(end + Milliseconds.day).prefix(10))" : nil
         throw ValidationError(
-            "--since and --until are the same moment, and --until does not include it; "
-                + (advice ?? "write a later --until"))
+            "--since and --until are the same time, and --until is exclusive; "
+                + (advice ?? "specify a later --until"))
     }
 
     /// Refuses a name with slashes, and says how its parts are written.
@@ -125,12 +128,12 @@ struct AuditConditions: ParsableArguments {
         let key = isKey ? parts.popLast() : nil
         let tenant = parts.popLast()
         let placement = parts.popLast().map { String($0) }
-        let rule = "--tenant and --key take one part of placement/tenant/key each"
+        let rule = "--tenant and --key each accept one part of placement/tenant/key"
         guard let tenant, parts.isEmpty else { throw ValidationError(rule) }
         let options = "--tenant \(tenant)" + (key.map { " --key \($0)" } ?? "")
-        guard let placement, placement != searched else { throw ValidationError("\(rule); write \(options)") }
+        guard let placement, placement != searched else { throw ValidationError("\(rule); use \(options)") }
         let other = searched.map { ", and \(name) is not in placement \($0)" } ?? ""
-        throw ValidationError("\(rule)\(other); write \(placement) \(options)")
+        throw ValidationError("\(rule)\(other); use \(placement) \(options)")
     }
 
     private static func words(in lists: [String]) -> [String] {

@@ -33,7 +33,7 @@ struct AuditCursor: Codable, Equatable {
     init(reading path: String) throws {
         if TextFile.exists(path) { self = try EvidenceFile.read(path, as: "a cursor of `audit export`") }
         guard places.values.allSatisfy({ $0.sequence >= 0 }), file?.length ?? 0 >= 0 else {
-            throw LocatedError(path, "has a negative number")
+            throw LocatedError(path, "contains a negative number")
         }
     }
 

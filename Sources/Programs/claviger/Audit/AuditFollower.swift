@@ -205,13 +205,18 @@ struct AuditFollower {
             let (page, records) = try await source.page(request, by: client)
             guard let place = position(in: source) else { return (page, records) }
             guard place.log == Hexadecimal.encode(page.log) else {
-                Console.complain("claviger: \(source): the log is a new one; the former ended after \(place.sequence)")
+                Console.complain(
+                    "claviger: \(source): the node has a new audit log; the previous log ended after record "
+                        + "\(place.sequence)")
                 cursor[source] = nil
                 unconfirmed[source] = nil
                 continue
             }
             guard page.last >= place.sequence else {
-                throw ClientError(.corruption, "the log ends at \(page.last), and had record \(place.sequence) before")
+                throw ClientError(
+                    .corruption,
+                    "the audit log now ends at record \(page.last), but it had already reached record \(place.sequence)"
+                )
             }
             return (page, records)
         }
@@ -220,7 +225,7 @@ struct AuditFollower {
     /// Returns how many records were pruned before they were read.
     private func reportPruned(before page: AuditSource.Page, of source: AuditSource) -> Int64 {
         guard let read = position(in: source)?.sequence, page.first - 1 > read else { return 0 }
-        Console.complain("claviger: \(source): records \(read + 1) to \(page.first - 1) are gone")
+        Console.complain("claviger: \(source): records \(read + 1) to \(page.first - 1) no longer exist on the node")
         return page.first - 1 - read
     }
 
@@ -242,7 +247,7 @@ struct AuditFollower {
             guard advance.isLatestAttempt else { continue }
             metrics[source].isUp = true
             if troubles.removeValue(forKey: source) != nil {
-                Console.complain("claviger: \(source): records are delivered again")
+                Console.complain("claviger: \(source): delivery of records has resumed")
             }
         }
     }

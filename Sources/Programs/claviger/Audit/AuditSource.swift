@@ -9,11 +9,11 @@ import YAMLGuard
 struct AuditScope: ParsableArguments {
     @OptionGroup var federation: FederationOptions
 
-    @Argument(help: "The placement; without it, everything that --node may give out.")
+    @Argument(help: "The placement. Without it, the command reads all records that --node may release.")
     var placement: String?
 
     @Option(
-        name: .customLong("node"), help: "A node to ask, repeated for more; all holders of the placement if absent.")
+        name: .customLong("node"), help: "A node to ask. Can be repeated. The default is all holders of the placement.")
     var nodes: [String] = []
 
     /// The node, if exactly one is named.
@@ -21,7 +21,7 @@ struct AuditScope: ParsableArguments {
 
     func require() throws {
         guard placement?.unlessEmpty != nil || placement == nil && !nodes.isEmpty else {
-            throw ValidationError("a placement or --node is needed")
+            throw ValidationError("a placement or --node is required")
         }
     }
 
@@ -72,11 +72,11 @@ struct AuditSource: Hashable, Sendable, CustomStringConvertible {
         let moves =
             request.newestFirst ? request.through == 0 || page.next < request.through : page.next > request.after
         guard page.node == node, page.next >= 0, page.last >= 0, page.first > 0, moves || !page.truncated else {
-            throw ClientError(.internalError, "the answer is not to this question")
+            throw ClientError(.internalError, "the node's reply does not match the request")
         }
         let records = try page.records.map { bytes in
             guard let (sequence, record) = AuditRecordCodec.decode(Array(bytes)) else {
-                throw ClientError(.corruption, "the answer has something that is no record")
+                throw ClientError(.corruption, "the node's reply contains an invalid record")
             }
             var entry = ExportedRecord(log: node, sequence: sequence, record: record)
             entry.isPartial = page.partial
@@ -122,7 +122,7 @@ struct SourceFailures {
     }
 
     func finish() throws {
-        if count > 0 { throw CommandFailure("the result is not complete") }
+        if count > 0 { throw CommandFailure("the result is incomplete") }
     }
 }
 

@@ -112,25 +112,26 @@ struct AuditEvidence {
         for (node, log) in logs.sorted(by: { $0.key < $1.key }) {
             lines.append("node \(node): records of \(subject) from \(Self.text(log.first)) to \(Self.text(log.last))")
             if !known.isEmpty, !known.contains(node) {
-                lines.append("node \(node) is not in this federation: are its records of another one?")
+                lines.append("node \(node) is not in this federation: its records may come from another federation")
             }
             lines += log.gaps(after: time).map { "node \(node): GAP: \($0)" }
         }
         let silent = (described?.holders ?? nodes).filter { logs[$0] == nil }
-        if !silent.isEmpty { lines.append("no records of \(subject) by \(silent.joined(separator: ", "))") }
+        if !silent.isEmpty { lines.append("no records of \(subject) from \(silent.joined(separator: ", "))") }
         if let end = logs.values.map(\.last).max() {
-            let isEarly = end <= time ? ", which is before the state that is kept" : ""
-            lines.append("nothing is known of writes after \(Self.text(end))\(isEarly)")
+            let isEarly = end <= time ? ", which is earlier than the state that is kept" : ""
+            lines.append("the files do not cover writes after \(Self.text(end))\(isEarly)")
             if !backup.isEmpty, !backups.contains(backup) {
                 lines.append(
-                    "no record of backup \(backup): the files leave its time out, or are of another federation")
+                    "no record of backup \(backup): the files do not cover its time, or they come from another "
+                        + "federation")
             }
         }
         return lines + (placement.isEmpty ? [] : reachOfRevocations(among: nodes))
     }
 
     private func problems(of file: File) -> [String] {
-        var lines = file.endsInHalfLine ? ["\(file.path) ends in half a line, which is left out"] : []
+        var lines = file.endsInHalfLine ? ["\(file.path) ends with an incomplete line, which is ignored"] : []
         let others = file.placements.subtracting([placement, ""]).sorted()
         if file.placements.isEmpty {
             lines.append("\(file.path) has no record")
@@ -149,8 +150,8 @@ struct AuditEvidence {
             "node \(node): revocations of certificates from \(Self.text(log.first)) to \(Self.text(log.last))"
         }
         let unknown =
-            "revocations of certificates at \(silent.joined(separator: ", ")) are not known: they are in exports "
-            + "without a placement"
+            "certificate revocations at \(silent.joined(separator: ", ")) are unknown: only exports without a "
+            + "placement contain them"
         return known + (silent.isEmpty ? [] : [unknown])
     }
 
@@ -189,7 +190,7 @@ extension AuditEvidence.Log {
                 if later.time > time { missing &+= max(0, later.end.count - earlier.end.count - count) }
             }
         }
-        if missing != 0 { found.append("\(missing) records are missing between its heads") }
+        if missing != 0 { found.append("\(missing) records are missing between its signed heads") }
         return found
     }
 }

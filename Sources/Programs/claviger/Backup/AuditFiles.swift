@@ -8,7 +8,7 @@ struct AuditFiles: ParsableArguments {
     /// Above the longest record with every byte escaped.
     private static let lineLimit = 1 << 20
 
-    @Option(help: ArgumentHelp("JSON lines of `audit export`, repeated for more.", valueName: "file"))
+    @Option(help: ArgumentHelp("A file of JSON lines from `audit export`. Can be repeated.", valueName: "file"))
     var audit: [String] = []
 
     /// Reads each file once, for a placement or with an empty name for the directory.
@@ -24,12 +24,13 @@ struct AuditFiles: ParsableArguments {
                 if text.allSatisfy({ $0 <= 0x20 && $0 != 0 }) { return }
                 if let line = try? decoder.decode(AuditLine.self, from: Data(text)) {
                     guard !line.isEvent else {
-                        throw CommandFailure("\(path) is the output of `audit search --events`; give an export")
+                        throw CommandFailure(
+                            "\(path) is the output of `audit search --events`; specify the output of `audit export`")
                     }
                     if line.isPartial, line.placement == placement {
                         throw CommandFailure(
-                            "\(path) is a partial export, which cannot say what is lost; give one by somebody who has "
-                                + "readAudit for every tenant and key")
+                            "\(path) is a partial export, so it cannot show what is lost; use an export by a caller "
+                                + "who has readAudit for every tenant and key")
                     }
                     return evidence.add(line, from: &file)
                 }
@@ -66,7 +67,7 @@ struct AuditFiles: ParsableArguments {
             rest = Array(lines.last ?? [])
             guard count > 0, !isWide else { return try body(rest[...], false) }
             guard rest.count <= lineLimit else {
-                throw CommandFailure("\(path) has a line of more than \(lineLimit) bytes, so it is no audit export")
+                throw CommandFailure("\(path) has a line of more than \(lineLimit) bytes, so it is not an audit export")
             }
         }
     }

@@ -56,7 +56,7 @@ struct BackupArchive: Sendable {
         let listed = try await listing().suffix(latest ?? .max)
         guard listed.count <= Self.mostManifests else {
             throw CommandFailure(
-                "\(location) has more than \(Self.mostManifests) backups of placement \(placement): name one with "
+                "\(location) has more than \(Self.mostManifests) backups of placement \(placement): select one with "
                     + "--backup, or move old manifests away")
         }
         var backups: [BackupSummary] = []
@@ -92,15 +92,15 @@ struct BackupArchive: Sendable {
         let own = cluster.map(all.of(cluster:)) ?? all
         if own.backups.count < all.backups.count {
             Console.complain(
-                "warning: \(location): \(all.backups.count - own.backups.count) backups are of another federation, "
-                    + "and are passed over")
+                "warning: \(location): \(all.backups.count - own.backups.count) backups belong to another federation, "
+                    + "and are skipped")
         }
         do throws(BackupError) {
             let newest = try own.newest(upTo: bound, now: Self.now)
             if let first = own.damaged.first {
                 Console.complain(
-                    "warning: \(own.damaged.count) damaged manifests are passed over because of their dates; the "
-                        + "first is \(first.id)")
+                    "warning: \(own.damaged.count) damaged manifests are skipped because of their dates; the first is "
+                        + "\(first.id)")
             }
             return newest
         } catch {
@@ -136,7 +136,7 @@ struct BackupArchive: Sendable {
     private func parse(_ file: [UInt8], as id: String) throws(BackupError) -> BackupManifest {
         let manifest = try BackupManifest(file: file)
         guard manifest.id == id, manifest.placement == placement else {
-            throw BackupError("the manifest is that of another backup")
+            throw BackupError("the manifest belongs to another backup")
         }
         return manifest
     }

@@ -32,7 +32,8 @@ struct BackupComparison: Encodable {
         }
         self.init(
             standing: .unknown, backup: nil,
-            text: "no backup was compared, and one may be ahead of the survivor: name their location with --backups")
+            text: "no backup was compared, although a backup may be ahead of the survivor: specify the location of the "
+                + "backups with --backups")
     }
 
     private init(standing: Standing, backup: String?, text: String) {
@@ -52,12 +53,14 @@ struct BackupComparison: Encodable {
         }
         let doubt =
             manifest.time < confirmed
-            ? ". But the survivor had every write at a later time than the backup's: is it of another federation?" : ""
+            ? ". However, the survivor was up to date after the backup was made, so the backup may belong to another "
+                + "federation"
+            : ""
         self.init(
             standing: .ahead, backup: manifest.id,
-            text: "WARNING: \(subject), and is AHEAD of the survivor, which lacks writes that it has. To prefer the "
-                + "backup, recover with --hold, then run `claviger restore \(manifest.placement) --replace`, and give "
-                + "it --redo with --audit if there are exports\(doubt)")
+            text: "WARNING: \(subject), and is AHEAD of the survivor: the backup has writes that the survivor lacks. "
+                + "To use the backup instead, recover with --hold, then run `claviger restore \(manifest.placement) "
+                + "--replace`. If you have audit exports, add --redo and --audit to that command\(doubt)")
     }
 
     private static func newest(of placement: String, in cluster: String, at location: ObjectLocation) async throws

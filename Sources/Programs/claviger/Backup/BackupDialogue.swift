@@ -29,7 +29,10 @@ struct BackupDialogue {
             $0.lowercased() == "none" ? nil : try BackupSetup.interval($0)
         }
         Console.complain("\n\(setup.document)")
-        try ask("Save this for --file, as when approvals take a while? Name a new file, or none.", default: "none") {
+        try ask(
+            "Save these settings for --file, for example while you wait for approvals? Enter a new file name, or none.",
+            default: "none"
+        ) {
             if $0.lowercased() != "none" { try PrivateFile.write(setup.document, to: $0, mode: 0o644) }
         }
         guard try confirm("Set up backups of \(placement) like this?", default: false) else {
@@ -41,8 +44,8 @@ struct BackupDialogue {
     private func keepsCustodians() throws -> Bool {
         guard !settings.custodians.isEmpty else { return false }
         Console.complain(
-            "\(settings.threshold) of these \(settings.custodians.count) custodians open the backups of \(placement). "
-                + "A change replaces the epoch key and all tenant keys.")
+            "\(settings.threshold) of these \(settings.custodians.count) custodians together can open the backups of "
+                + "\(placement). Changing them replaces the epoch key and all tenant keys.")
         for custodian in settings.custodians { Console.complain("  \(custodian.principal)") }
         return try confirm("Keep them?", default: true)
     }
@@ -55,7 +58,7 @@ struct BackupDialogue {
             let question = "SPIFFE ID of custodian \(custodians.count + 1)?"
             let principal = try ask(question, default: mayEnd ? "none" : nil) { $0 }
             if mayEnd, principal.lowercased() == "none" { break }
-            let path = try ask("Their public key's file?") { $0 }
+            let path = try ask("File with this custodian's public key?") { $0 }
             do {
                 custodians.append(try BackupSetup.Custodian(principal, path: path, beside: custodians))
             } catch {
@@ -66,9 +69,9 @@ struct BackupDialogue {
     }
 
     private func askRequired(of count: Int) throws -> Int {
-        try ask("How many of the \(count) open a backup together?", default: "\(count / 2 + 1)") {
+        try ask("How many of the \(count) custodians are required to open a backup?", default: "\(count / 2 + 1)") {
             guard let required = Int($0), (2...count).contains(required) else {
-                throw CommandFailure("this is no number from 2 to \(count)")
+                throw CommandFailure("enter a number from 2 to \(count)")
             }
             return required
         }
@@ -76,7 +79,7 @@ struct BackupDialogue {
 
     /// There is no default, because the operator signs for the answer.
     private func askJurisdictions() throws -> [String] {
-        try ask("Which jurisdictions have power over it? You sign for this.") {
+        try ask("Which jurisdictions apply to this location? You sign for this answer.") {
             try BackupSetup.jurisdictions($0.split { $0 == "," || $0.isWhitespace }.map(String.init))
         }
     }

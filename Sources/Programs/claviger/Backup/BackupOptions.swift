@@ -7,16 +7,19 @@ import Sovereignty
 struct BackupChoice: ParsableArguments {
     @OptionGroup var source: BackupSource
 
-    @Option(help: ArgumentHelp("The backup, as `backup list` names it; the newest if absent.", valueName: "id"))
+    @Option(
+        help: ArgumentHelp(
+            "The backup's name, as `backup list` shows it. The default is the newest backup.", valueName: "id"))
     var backup: String?
 
     @Option(
-        help: ArgumentHelp("The newest backup up to this time, as 2031-05-01T12:00:00Z.", valueName: "time"),
+        help: ArgumentHelp(
+            "Selects the newest backup up to this time, such as 2031-05-01T12:00:00Z.", valueName: "time"),
         transform: MomentArgument.parse)
     var at: MomentArgument?
 
     func validate() throws {
-        guard backup == nil || at == nil else { throw ValidationError("give at most one of --backup and --at") }
+        guard backup == nil || at == nil else { throw ValidationError("specify at most one of --backup and --at") }
     }
 
     /// The newest is the one that is furthest in history. Where that cannot be told, only `--backup` chooses.
@@ -47,7 +50,7 @@ struct BackupChoice: ParsableArguments {
 struct BackupSource: ParsableArguments {
     @OptionGroup var placement: BackupPlacement
 
-    @Option(help: .location("Where the backups are"), transform: ObjectLocation.init(argument:))
+    @Option(help: .location("The location of the backups"), transform: ObjectLocation.init(argument:))
     var from: ObjectLocation
 
     func use<Result>(_ body: (BackupArchive) async throws -> Result) async throws -> Result {
@@ -57,11 +60,13 @@ struct BackupSource: ParsableArguments {
 
 /// A placement whose name becomes a part of paths.
 struct BackupPlacement: ParsableArguments {
-    @Argument(help: ArgumentHelp("The placement.", valueName: "placement"))
+    @Argument(help: ArgumentHelp("The name of the placement.", valueName: "placement"))
     var name: String
 
     func validate() throws {
-        guard NameRules.isName(name) else { throw ValidationError("a placement's name is of a-z, 0-9 and '-'") }
+        guard NameRules.isName(name) else {
+            throw ValidationError("a placement's name may contain only a-z, 0-9 and '-'")
+        }
     }
 }
 

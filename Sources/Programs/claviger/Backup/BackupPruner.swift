@@ -29,11 +29,14 @@ struct BackupPruner {
         var text: String {
             let lines = [
                 "\(dryRun ? "would remove" : "removed") \(removed.count) backups older than \(retention), and "
-                    + "\(chunksRemoved) chunks of \(bytesRemoved) bytes; \(kept) backups stay, and \(newest) is whole",
+                    + "\(chunksRemoved) chunks of \(bytesRemoved) bytes; \(kept) backups remain, and \(newest) is "
+                    + "intact",
                 shares,
                 locked == 0 ? nil : "\(locked) files are still locked by the bucket; a later prune removes them",
                 chunksDeferred == 0
-                    ? nil : "\(chunksDeferred) chunks stay, because a backup has begun and none has finished since",
+                    ? nil
+                    : "\(chunksDeferred) chunks are kept, because a backup has started and no backup has finished "
+                        + "since then",
             ]
             return ((dryRun ? removed : []) + lines.compactMap(\.self)).joined(separator: "\n")
         }
@@ -65,8 +68,8 @@ struct BackupPruner {
         let isShared = own.backups.count < all.backups.count
         if isShared {
             Console.complain(
-                "warning: \(archive.location): \(all.backups.count - own.backups.count) backups are of another "
-                    + "federation. They stay, and so do chunks whose owner is not known")
+                "warning: \(archive.location): \(all.backups.count - own.backups.count) backups belong to another "
+                    + "federation. They are kept, and so are chunks whose owner is unknown")
         }
         let anchor = try await newestWhole(in: own, knownTo: terms)
         // An older backup may be the last one that opens.
@@ -102,7 +105,8 @@ struct BackupPruner {
             return try await client.backupRetention(of: archive.placement)
         } catch {
             guard error.code == .unsupported else { throw error }
-            throw CommandFailure("these nodes cannot say what may be pruned: upgrade them first (\(error))")
+            throw CommandFailure(
+                "the nodes run an older release, which cannot report what may be pruned: upgrade them first (\(error))")
         }
     }
 
@@ -112,8 +116,8 @@ struct BackupPruner {
         let announced = notices + (try await PruneNotice.all(in: archive))
         for damage in catalog.damaged where !announced.contains(where: { $0.names.contains(damage.id) }) {
             throw CommandFailure(
-                "backup \(damage.id): \(damage.problem). Nothing was pruned, because its chunks are not known: put "
-                    + "back or remove \(archive.path(ofManifest: damage.id)) at \(archive.location)")
+                "backup \(damage.id): \(damage.problem). Nothing was pruned, because the chunks of this backup are "
+                    + "unknown: repair or remove \(archive.path(ofManifest: damage.id)) at \(archive.location)")
         }
         return catalog.damaged.map(\.id)
     }
@@ -131,7 +135,7 @@ struct BackupPruner {
             Console.complain("warning: backup \(backup.id) has missing or damaged chunks")
         }
         throw CommandFailure(
-            "\(archive.location) has no whole backup that placement \(archive.placement) has made since its last "
+            "\(archive.location) has no intact backup that placement \(archive.placement) has made since its last "
                 + "restore. Nothing was pruned: run `claviger backup create` first")
     }
 
@@ -164,7 +168,8 @@ struct BackupPruner {
         do throws(BackupError) {
             return try BackupManifest(file: file).chunks
         } catch {
-            throw CommandFailure("backup \(id): \(error). Pruning has stopped, because its chunks are not known")
+            throw CommandFailure(
+                "backup \(id): \(error). Pruning has stopped, because the chunks of this backup are unknown")
         }
     }
 
@@ -222,7 +227,7 @@ struct BackupPruner {
             isBackupRunning = try await retention().isBackupUnfinished
             try await spareChunksOfOtherManifests()
             guard ContinuousClock.now < deadline else {
-                throw CommandFailure("\(archive.location) answers too slowly to remove chunks safely: try again later")
+                throw CommandFailure("\(archive.location) responds too slowly to remove chunks safely: retry later")
             }
         } catch {
             try? await notice.end(in: archive)

@@ -15,10 +15,10 @@ struct BackupSetup {
         init(_ principal: String, path: String, beside others: [Custodian]) throws {
             guard principal.hasPrefix("spiffe://"), NameRules.isPrintable(principal, 10...2048),
                 !principal.contains("*"), !principal.contains(" ")
-            else { throw CommandFailure("this is no SPIFFE ID, as spiffe://keys.example/operator/ann") }
+            else { throw CommandFailure("this is not a SPIFFE ID such as spiffe://keys.example/operator/ann") }
             let publicKey = try CustodianKey.publicKey(path: path)
             guard !others.contains(where: { $0.principal == principal || $0.publicKey == publicKey }) else {
-                throw CommandFailure("each custodian needs a name and a key of their own")
+                throw CommandFailure("each custodian must have a different name and a different key")
             }
             self.principal = principal
             self.path = path
@@ -49,28 +49,29 @@ struct BackupSetup {
 
     static func retention(_ text: String) throws -> PeriodArgument {
         guard let period = PeriodArgument(argument: text) else {
-            throw CommandFailure("this is no time, as 30d or 12h")
+            throw CommandFailure("this is not a duration such as 30d or 12h")
         }
         return period
     }
 
     static func interval(_ text: String) throws -> PeriodArgument {
         guard let period = PeriodArgument(argument: text), Schedule.intervals.contains(period.milliseconds) else {
-            throw CommandFailure("this is no time from 1m to 366d, as 1h")
+            throw CommandFailure("this is not a duration from 1m to 366d, such as 1h")
         }
         return period
     }
 
     static func jurisdictions(_ tags: [String]) throws -> [String] {
         guard !tags.isEmpty, tags.allSatisfy(NameRules.isJurisdiction) else {
-            throw CommandFailure("name one or more jurisdictions as the topology does, such as EU")
+            throw CommandFailure("specify one or more jurisdictions with their names in the topology, such as EU")
         }
         return Set(tags).sorted()
     }
 
     static func checkApart(_ shares: ObjectLocation, from backups: ObjectLocation) throws {
         guard shares.isApart(from: backups) else {
-            throw CommandFailure("shares must be apart from backups: shares are wiped, and copies of backups are not")
+            throw CommandFailure(
+                "shares and backups require separate locations, because shares are wiped and copies of backups are not")
         }
     }
 }
@@ -92,7 +93,7 @@ extension BackupSetup {
         retention = try fields.optional("retention").map { try Self.read($0) { try Self.retention($0.text()) } }
         every = try fields.optional("every").map { try Self.read($0) { try Self.interval($0.text()) } }
         guard let list = fields.optional("custodians") else {
-            if let value = fields.optional("required") { throw value.error("needs 'custodians' beside it") }
+            if let value = fields.optional("required") { throw value.error("requires the field 'custodians'") }
             return
         }
         for item in try list.items() {

@@ -54,7 +54,9 @@ struct BackupTransfer {
                 _ = try await client.backupSettings(of: placement, .declareBackupInterval) { $0.intervalMs = interval }
             } catch {
                 guard error.code == .unsupported else { throw error }
-                Console.complain("warning: these nodes learn the interval only with the first backup that succeeds")
+                Console.complain(
+                    "warning: the nodes run an older release, so they learn the interval only from the first "
+                        + "successful backup")
             }
         }
         return try await BackupArchive.using(location, placement: placement) { archive in
@@ -122,12 +124,13 @@ struct BackupTransfer {
         guard let other = found.clusters.first(where: { $0 != cluster }) else { return found }
         if !found.clusters.contains(cluster) { found = try await archive.catalog(latest: BackupArchive.mostManifests) }
         let problem =
-            "\(archive.location) has backups of placement \(archive.placement) of another federation, cluster \(other)"
+            "\(archive.location) has backups of placement \(archive.placement) of another federation, whose ID is "
+            + "\(other)"
         guard found.clusters.contains(cluster) else {
-            throw LastingFailure("\(problem): give each federation a --to of its own")
+            throw LastingFailure("\(problem): use a separate --to for each federation")
         }
         // They are mixed already, and refusing would only end backups that have worked until now.
-        Console.complain("warning: \(problem): give each federation a --to of its own")
+        Console.complain("warning: \(problem): use a separate --to for each federation")
         return found.of(cluster: cluster)
     }
 
@@ -135,17 +138,17 @@ struct BackupTransfer {
     private func check(_ backup: BackupSummary, follows present: BackupCatalog) throws {
         if let newest = present.backups.last, backup.wouldBury(newest) {
             throw LastingFailure(
-                "\(archive.location) has backup \(newest.id) with \(newest.keys) keys, which placement "
-                    + "\(archive.placement) does not descend from: it was set up anew. Restore that backup with "
-                    + "`claviger restore`, or use another --to")
+                "\(archive.location) has backup \(newest.id) with \(newest.keys) keys, and placement "
+                    + "\(archive.placement) does not descend from that backup: the placement was created again. "
+                    + "Restore that backup with `claviger restore`, or use another --to")
         }
         guard backup.generation != nil,
             let ahead = present.backups.last(where: { $0.generation != nil && backup.sortsBefore($0) })
         else { return }
         throw LastingFailure(
             "\(archive.location) has backup \(ahead.id) at \(ahead.place), and placement \(archive.placement) is only "
-                + "at \(backup.place): it was set up anew, or brought back without that backup. Restore that backup, "
-                + "or use another --to")
+                + "at \(backup.place): the placement was created again, or was restored or recovered without that "
+                + "backup. Restore that backup, or use another --to")
     }
 
     private func unlisted(_ chunks: [String]) async throws -> [String] {
@@ -167,7 +170,7 @@ struct BackupTransfer {
             let answer: Claviger_V1_ChunkResponse = try await call(.readChunk, request, node: begun.node)
             let chunk = Array(answer.chunk)
             guard BackupCipher.name(of: chunk) == name else {
-                throw CommandFailure("node \(begun.node) sent a chunk that its manifest does not have")
+                throw CommandFailure("node \(begun.node) sent a chunk that is not listed in its manifest")
             }
             try await archive.store.put(chunk, as: archive.path(ofChunk: name))
             guard try await archive.chunk(name) != nil else { throw notKept("chunk \(name)", at: archive) }
@@ -197,7 +200,7 @@ struct BackupTransfer {
     private func store(manifest file: [UInt8], as id: String) async throws {
         guard try await archive.file(ofManifest: id) == nil else {
             // A clock that was set back gives a date twice. The next attempt has another.
-            throw ClientError(.generationConflict, "\(archive.location) already has another backup \(id)")
+            throw ClientError(.generationConflict, "\(archive.location) already has a different backup named \(id)")
         }
         try await archive.store.put(file, as: archive.path(ofManifest: id))
         guard try await archive.file(ofManifest: id) == file,
@@ -207,8 +210,8 @@ struct BackupTransfer {
 
     private func notKept(_ what: String, at place: BackupArchive) -> LastingFailure {
         LastingFailure(
-            "\(place.location) accepted \(what), but does not list it or give it back. The backup does not count: "
-                + "check that the location is a bucket or a directory, and that no proxy answers for it")
+            "\(place.location) accepted \(what), but does not list or return it. The backup does not count: check that "
+                + "the location is a bucket or a directory, and that no proxy answers in its place")
     }
 
     private func call<Response: Message>(

@@ -16,9 +16,9 @@ struct FederationPart: Encodable {
 
     /// What is said of a backup that has no such part.
     static let absence =
-        "this backup has neither the revoked certificates nor the federation's policies: if the federation was set up "
-        + "anew, revoke and put them again, and keep clients away with --hold until then. Nor can it fence the "
-        + "former disks: never start a node with one"
+        "this backup contains neither the revoked certificates nor the federation's policies. If the federation was "
+        + "created again, revoke the certificates and put the policies again, and use --hold to keep clients away "
+        + "until then. The backup also cannot fence the former disks: never start a node with one of them"
 
     init(_ message: Claviger_V1_RestoredFederation) {
         self.message = message
@@ -28,10 +28,10 @@ struct FederationPart: Encodable {
     }
 
     var text: String {
-        var lines = ["\(revocations.count) revocations of certificates are added, and none is removed"]
+        var lines = ["\(revocations.count) certificate revocations are added, and none is removed"]
         lines += revocations.map { "  \($0)" }
         guard installsPolicies else {
-            let kept = "the federation keeps its present policies; the backup has \(policies.joined(separator: ", "))"
+            let kept = "the federation keeps its current policies; the backup has \(policies.joined(separator: ", "))"
             return (lines + (policies.isEmpty ? [] : [kept])).joined(separator: "\n")
         }
         lines.append("these policies of the federation are installed:")
@@ -49,7 +49,7 @@ struct FederationPart: Encodable {
         } catch {
             guard named == nil else { throw error }
             Console.complain(
-                "warning: the backup's topology is not written (\(error)); name a file with --topology-out")
+                "warning: the backup's topology could not be written (\(error)); specify a file with --topology-out")
         }
     }
 }

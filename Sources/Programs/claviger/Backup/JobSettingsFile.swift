@@ -16,8 +16,8 @@ struct JobSettingsFile {
         let folder = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
         guard access(folder, W_OK) == 0 else {
             throw CommandFailure(
-                "\(path) cannot be written: \(SystemError.phrase). Install the package claviger-tools and run this as "
-                    + "root, or name another file with --env-file")
+                "\(path) cannot be written: \(SystemError.phrase). Install the package claviger-tools and run this "
+                    + "command as root, or specify another file with --env-file")
         }
         self.path = path
         let text = TextFile.exists(path) ? try TextFile.read(path, limit: Self.sizeLimit, droppingMark: true) : ""

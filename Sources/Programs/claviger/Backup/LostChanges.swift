@@ -81,8 +81,9 @@ extension AuditEvidence {
         guard origin.time > 0, !writes.contains(where: \.isRestore) else { return nil }
         let foreign = writes.count { $0.isBeyond(origin) && $0.time + Self.clockTolerance < origin.time }
         guard foreign > 0 else { return nil }
-        return "WARNING: \(foreign) of these writes are older than the state that is kept: the files may be of another "
-            + "federation, or from before a restore"
+        return
+            "WARNING: \(foreign) of these writes are older than the state that is kept: the files may come from "
+            + "another federation, or from before a restore"
     }
 
     /// The certificates whose last record in the files is a revocation, and that the list `revoked` lacks.
@@ -127,19 +128,19 @@ extension AuditEvidence {
     /// The lost writes and the reach of the files, for a person.
     func text(of changes: [LostChange], reach: [String], redoes: Bool) -> String {
         guard !files.isEmpty else {
-            return "which writes those are, the audit log knows: give exports of it with --audit"
+            return "only the audit log shows which writes are lost: specify exports of it with --audit"
         }
-        let limits = (["how far the audit files reach:"] + reach.map { "  \($0)" }).joined(separator: "\n")
+        let limits = (["coverage of the audit files:"] + reach.map { "  \($0)" }).joined(separator: "\n")
         guard !changes.isEmpty else {
             let finding =
                 hasRecords
-                ? "as far as they reach, the audit files have no such write"
-                : "the audit files say NOTHING of these writes"
+                ? "the audit files show no lost write in the period that they cover"
+                : "the audit files contain NO information about lost writes"
             return "\(finding)\n\(limits)"
         }
         let keysWithLostVersions = Set(changes.filter(\.makesVersion).map(\.key))
         let rows = changes.map { change in
-            let redo = keysWithLostVersions.contains(change.key) ? "is repeated IF the version is there" : "is repeated"
+            let redo = keysWithLostVersions.contains(change.key) ? "is repeated IF the version exists" : "is repeated"
             let notes = [change.uncertain ? "uncertain" : nil, redoes && change.repeatable ? redo : nil, change.note]
             return [
                 change.index == 0 ? "-" : "\(change.index)", change.time, change.action, change.key, change.principal,
@@ -148,13 +149,13 @@ extension AuditEvidence {
         }
         let advice =
             redoes
-            ? "do those again afterwards that are not repeated"
-            : "do these again afterwards, first of all those that disable, revoke or destroy"
+            ? "afterwards, repeat by hand the changes that are not marked as repeated"
+            : "afterwards, repeat these changes by hand, starting with those that disable, revoke or destroy"
         let table = Output.table(["entry", "time", "action", "key", "principal", "effect", "note"], rows)
         let makesVersions = changes.contains(where: \.makesVersion)
         let versions =
-            "a key version that was made meanwhile cannot be made again, and its ciphertexts do not open. If a "
-            + "backup has it, `claviger restore --key` brings it back\n"
+            "a lost key version cannot be created again, and its ciphertexts cannot be decrypted. If another backup "
+            + "contains the version, `claviger restore --key` restores it\n"
         return "\(table)\n\(advice)\n\(makesVersions ? versions : "")\(limits)"
     }
 }

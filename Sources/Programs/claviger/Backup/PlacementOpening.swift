@@ -31,14 +31,14 @@ struct PlacementOpening {
     static func check(_ evidence: AuditEvidence) throws {
         guard evidence.hasRecords else {
             throw CommandFailure(
-                "the audit files have no record of \(evidence.subject), so --redo would repeat nothing: give its "
+                "the audit files have no record of \(evidence.subject), so --redo would repeat nothing: specify its "
                     + "exports with --audit")
         }
         // The command line of 0.2 does not mark an export as partial.
         guard evidence.placement.isEmpty || evidence.hasRecordsOfNoTenant else {
             throw CommandFailure(
                 "the audit files have only records of tenants, and none of a backup or a signed head, so they look "
-                    + "like a partial export: give one by somebody who has readAudit for every tenant and key")
+                    + "like a partial export: use an export by a caller who has readAudit for every tenant and key")
         }
     }
 
@@ -49,7 +49,7 @@ struct PlacementOpening {
             return try await redo()
         } catch let error as ClientError {
             throw CommandFailure(
-                "\(error)\nthe redo has not ended: run `claviger placement open \(placement) --redo --audit FILE`")
+                "\(error)\nthe redo has not finished: run `claviger placement open \(placement) --redo --audit FILE`")
         }
     }
 
@@ -81,7 +81,7 @@ struct PlacementOpening {
         let rows = skipped.map { [$0.time, $0.action, $0.key, $0.effect] }
         return "NOT REPEATED, because placement \(placement) lacks the key or the version:\n"
             + Output.table(["time", "action", "key", "effect"], rows)
-            + "\nif you add them later with `claviger restore --key` or `--tenant`, give it --redo and the same files"
+            + "\nif you add them later with `claviger restore --key` or `--tenant`, use --redo and the same audit files"
     }
 
     /// Revokes the certificates again whose revocation the directory lacks, and returns their subjects.
@@ -126,12 +126,14 @@ enum RestoreStage: String, Encodable {
     func text(of placement: String) -> String {
         switch self {
         case .open: "placement \(placement) is open"
-        case .loading: "placement \(placement) has only a part of its backup: repeat `claviger restore \(placement)`"
+        case .loading: "placement \(placement) is only partly restored: run `claviger restore \(placement)` again"
         case .redoing:
-            "placement \(placement) waits for its redo: run `claviger placement open \(placement) --redo --audit FILE`"
-        case .held: "placement \(placement) serves operators only: open it by `claviger placement open \(placement)`"
+            "placement \(placement) is waiting for its redo: run `claviger placement open \(placement) --redo --audit "
+                + "FILE`"
+        case .held: "placement \(placement) serves operators only: open it with `claviger placement open \(placement)`"
         case .discarding: "placement \(placement) is being emptied: run `claviger restore \(placement) --abandon`"
-        case .unknown: "placement \(placement) is in a stage that this program does not know: use a newer one"
+        case .unknown:
+            "placement \(placement) is in a stage that this release does not know: use a newer release of claviger"
         }
     }
 }
@@ -194,7 +196,8 @@ extension CommandFailure {
             return try await body()
         } catch let error as ClientError where error.code == .unsupported {
             throw CommandFailure(
-                "a node runs an older program, which cannot do this: upgrade all, then run `claviger cluster upgrade`")
+                "a node runs an older release, which does not support this: upgrade all nodes, then run `claviger "
+                    + "federation upgrade`")
         }
     }
 }

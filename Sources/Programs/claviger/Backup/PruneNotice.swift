@@ -79,7 +79,7 @@ struct PruneWatch {
         let contested = chunks.filter { chunk in pending.contains { $0.names.contains(chunk) } }
         for notice in pending where seenAt[notice.path] == nil {
             seenAt[notice.path] = .now
-            Console.complain("waiting for a prune that is removing chunks of this backup, for two minutes at most")
+            Console.complain("waiting up to two minutes for a prune that is removing chunks of this backup")
         }
         while true {
             pending.removeAll { .now - (seenAt[$0.path] ?? .now) > PruneNotice.patience }

@@ -45,10 +45,10 @@ enum RedoPlan {
     /// What a person must see to, since no redo does.
     static func note(on line: AuditLine) -> String? {
         switch line.action {
-        case "cancelDestruction": "CANCEL AGAIN if the version is still scheduled, or it is destroyed"
+        case "cancelDestruction": "CANCEL AGAIN if the version is still scheduled, or it will be destroyed"
         case "putPolicy", "setApprovers", "setKeyFloor", "tagKey", "setLimit": "MAY HAVE TIGHTENED ACCESS"
         case "manageEpochs" where line.effect.contains("audit retention "): "MAY HAVE RAISED THE AUDIT RETENTION"
-        case "enableKey": "a redo enables nothing"
+        case "enableKey": "--redo never enables a key"
         default: nil
         }
     }

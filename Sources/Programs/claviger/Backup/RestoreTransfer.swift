@@ -112,7 +112,7 @@ struct RestoreTransfer {
     private static func files(of shares: [EpochShare], for manifest: BackupManifest) throws -> [Data] {
         let files = try shares.filter { manifest.epochs.contains($0.label.epoch) }.map { Data(try $0.file()) }
         guard shares.isEmpty || !files.isEmpty else {
-            throw CommandFailure("none of the shares is of an epoch of backup \(manifest.id)")
+            throw CommandFailure("none of the shares belongs to an epoch of backup \(manifest.id)")
         }
         return files
     }

@@ -33,7 +33,7 @@ enum Schedule {
 
     static func check(_ period: PeriodArgument?) throws {
         guard period.map({ intervals.contains($0.milliseconds) }) ?? true else {
-            throw ValidationError("--every: the time is not from 1m to 366d")
+            throw ValidationError("--every: the interval must be from 1m to 366d")
         }
     }
 }

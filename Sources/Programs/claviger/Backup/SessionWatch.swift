@@ -12,8 +12,8 @@ enum SessionWatch {
                 guard await isUnreachable(node, client) else { continue }
                 let seconds = timeout.nanoseconds / 1_000_000_000
                 return Console.complain(
-                    "warning: node \(node) does not answer; the call ends after \(seconds) s. "
-                        + "You can interrupt this command and repeat it at another holder")
+                    "warning: node \(node) does not answer; the call times out after \(seconds) s. You can interrupt "
+                        + "this command and retry it at another holder")
             }
         }
     }

@@ -12,16 +12,16 @@ struct ShareCheck: ParsableArguments {
     }
 
     @Option(
-        help: .location("Where the shares are; by default the directory of this host that the backup names"),
+        help: .location("The location of the shares (default: the directory on this host that the backup names)"),
         transform: ObjectLocation.init(argument:))
     var shares: ObjectLocation?
 
-    @Flag(help: "Does not look for the shares, as where they are out of this machine's reach.")
+    @Flag(help: "Skips the check of the shares, for example if this machine cannot reach them.")
     var skipShares = false
 
     func validate() throws {
         guard shares == nil || !skipShares else {
-            throw ValidationError("give at most one of --shares and --skip-shares")
+            throw ValidationError("specify at most one of --shares and --skip-shares")
         }
     }
 
@@ -29,7 +29,7 @@ struct ShareCheck: ParsableArguments {
     func run(for manifest: BackupManifest) async throws -> Outcome {
         if let shares { return try await Self.count(at: shares, for: manifest) }
         guard !skipShares else { return Outcome(text: "the custodians' shares were NOT checked") }
-        let unchecked = Outcome(text: "the custodians' shares were NOT checked: give their location with --shares")
+        let unchecked = Outcome(text: "the custodians' shares were NOT checked: specify their location with --shares")
         // A manifest is not authenticated here, so it must not lead the caller's credentials to a server.
         guard let text = manifest.sharesLocation, text.hasPrefix("file://"),
             let recorded = try? ObjectLocation(parsing: text)
@@ -52,16 +52,16 @@ struct ShareCheck: ParsableArguments {
         let census = ShareCensus(of: manifest, among: found)
         guard census.isEnough else {
             throw CommandFailure(
-                "backup \(manifest.id) cannot be opened: epoch \(census.epoch) needs the shares of \(census.required) "
-                    + "custodians, and \(location) has \(census.found). If they were moved, name the place with "
-                    + "--shares; if they are lost, run `claviger backup create` now")
+                "backup \(manifest.id) cannot be opened: epoch \(census.epoch) requires the shares of "
+                    + "\(census.required) custodians, and \(location) has \(census.found). If the shares were moved, "
+                    + "specify their location with --shares; if they are lost, run `claviger backup create` now")
         }
         if !census.lacking.isEmpty {
             Console.complain("warning: \(location) lacks shares of \(census.lacking.joined(separator: ", "))")
         }
         return Outcome(
             found: census.found,
-            text: "the shares of \(census.found) custodians are there, and \(census.required) are required")
+            text: "the shares of \(census.found) custodians are present, and \(census.required) are required")
     }
 
     /// A file counts only under its own name, where its custodian would look for it.

@@ -11,7 +11,8 @@ enum AccessCommands {
 /// `claviger grant`
 struct GrantCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "grant", abstract: "Lets somebody use one key until a date, without a change of policy.",
+        commandName: "grant",
+        abstract: "Manages grants, which let a principal use one key until a date without a policy change.",
         subcommands: [Create.self, List.self, Revoke.self])
 
     struct Target: ParsableArguments {
@@ -22,22 +23,26 @@ struct GrantCommand: ParsableCommand {
     }
 
     struct Create: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(commandName: "create", abstract: "Makes a grant on a key.")
+        static let configuration = CommandConfiguration(commandName: "create", abstract: "Creates a grant on a key.")
 
         @OptionGroup var target: Target
         @OptionGroup var grantee: PrincipalOption
 
-        @Option(help: "What: encrypt, decrypt, sign, …; repeated or with commas for more.")
+        @Option(
+            help: "An action to allow, such as encrypt, decrypt or sign. Repeat the option or use commas for several.")
         var action: [String]
 
-        @Option(help: ArgumentHelp("An entry that a call's context must have, repeated for more.", valueName: "k=v"))
+        @Option(
+            help: ArgumentHelp(
+                "An entry that the encryption context of a call must contain. Can be repeated.", valueName: "k=v"))
         var context: [NamedValue] = []
 
         @Flag(help: "Allows no other entries in the context.")
         var exactContext = false
 
         @Option(
-            help: ArgumentHelp("Its end, as 2030-01-31 (0:00 UTC) or 2030-01-31T18:00:00Z.", valueName: "date"),
+            help: ArgumentHelp(
+                "When the grant expires, such as 2030-01-31 (0:00 UTC) or 2030-01-31T18:00:00Z.", valueName: "date"),
             transform: DateArgument.parse)
         var until: DateArgument
 
@@ -55,19 +60,19 @@ struct GrantCommand: ParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "list", abstract: "Lists grants, and says which of them no longer work.")
+            commandName: "list", abstract: "Lists grants, and shows which of them no longer work.")
 
         @OptionGroup var federation: FederationOptions
 
         @Argument(help: ArgumentHelp("placement/tenant/key, placement/tenant or a placement.", valueName: "key"))
         var key: String
 
-        @Option(help: ArgumentHelp("Only the grants that this SPIFFE ID made.", valueName: "uri"))
+        @Option(help: ArgumentHelp("Lists only the grants that this SPIFFE ID created.", valueName: "uri"))
         var issuer: String?
 
         func validate() throws {
             guard let issuer, (try? SPIFFEID(issuer)) == nil else { return }
-            throw ValidationError("--issuer is a SPIFFE ID, as spiffe://keys.example/workload/till")
+            throw ValidationError("--issuer must be a SPIFFE ID, such as spiffe://keys.example/workload/till")
         }
 
         func run() async throws {
@@ -79,11 +84,11 @@ struct GrantCommand: ParsableCommand {
     }
 
     struct Revoke: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(commandName: "revoke", abstract: "Ends a grant now.")
+        static let configuration = CommandConfiguration(commandName: "revoke", abstract: "Revokes a grant immediately.")
 
         @OptionGroup var target: Target
 
-        @Argument(help: ArgumentHelp("The grant.", valueName: "id"))
+        @Argument(help: ArgumentHelp("The ID of the grant.", valueName: "id"))
         var id: String
 
         func run() async throws {
@@ -143,7 +148,7 @@ struct GrantRow: Encodable {
 /// `claviger limit`
 struct LimitCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "limit", abstract: "Limits the calls of principals, tenants and keys.",
+        commandName: "limit", abstract: "Manages rate limits for principals, tenants and keys.",
         subcommands: [Set.self, List.self, Remove.self])
 
     enum Scope: String, CaseIterable, ExpressibleByArgument { case principal, tenant, key, flagged }
@@ -152,35 +157,39 @@ struct LimitCommand: ParsableCommand {
         @OptionGroup var federation: FederationOptions
         @OptionGroup var placement: PlacementArgument
 
-        @Argument(help: "What calls are counted by; flagged is a principal while it behaves unusually.")
+        @Argument(
+            help: "What the limit applies to. The scope flagged applies to a principal while it behaves unusually.")
         var scope: Scope
 
         @Argument(help: ArgumentHelp("A SPIFFE ID, a tenant, or placement/tenant/key.", valueName: "name"))
         var subject: RequiredName?
 
-        @Flag(name: .customLong("default"), help: "Means each one of the scope that has no limit of its own.")
+        @Flag(
+            name: .customLong("default"),
+            help: "Selects the default limit, which applies to every subject of the scope without a limit of its own.")
         var isDefault = false
 
         var title: String { "\(placement.name.text) \(scope.rawValue) \(subject?.text ?? "(default)")" }
 
         func validate() throws {
-            guard isDefault == (subject == nil) else { throw ValidationError("give either a name or --default") }
+            guard isDefault == (subject == nil) else { throw ValidationError("specify either a name or --default") }
             // The call goes to the placement's holders, and a key's name must not leave its own.
             if scope == .key, let subject, !subject.text.hasPrefix("\(placement.name.text)/") {
-                throw ValidationError("a key of this placement is \(placement.name.text)/tenant/key")
+                throw ValidationError("a key of this placement has the form \(placement.name.text)/tenant/key")
             }
         }
     }
 
     struct Set: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(commandName: "set", abstract: "Stores or replaces a limit.")
+        static let configuration = CommandConfiguration(
+            commandName: "set", abstract: "Creates or replaces a rate limit.")
 
         @OptionGroup var target: Target
 
-        @Option(help: "Calls a second, at each node.")
+        @Option(help: "The allowed calls per second, at each node.")
         var rate: UInt32
 
-        @Option(help: "Calls that may come at once; the rate if absent.")
+        @Option(help: "The number of calls that may arrive at once. The default is the rate.")
         var burst: UInt32?
 
         func run() async throws {
@@ -196,7 +205,7 @@ struct LimitCommand: ParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "list", abstract: "Lists the limits of a placement.")
+            commandName: "list", abstract: "Lists the rate limits of a placement.")
 
         @OptionGroup var federation: FederationOptions
         @OptionGroup var placement: PlacementArgument
@@ -212,7 +221,7 @@ struct LimitCommand: ParsableCommand {
     }
 
     struct Remove: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(commandName: "remove", abstract: "Removes a limit.")
+        static let configuration = CommandConfiguration(commandName: "remove", abstract: "Removes a rate limit.")
 
         @OptionGroup var target: Target
 

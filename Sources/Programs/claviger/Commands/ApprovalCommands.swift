@@ -8,7 +8,7 @@ import ProgramSupport
 /// `claviger approval`
 struct ApprovalCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "approval", abstract: "Shows and signs changes that need more than one person.",
+        commandName: "approval", abstract: "Shows and signs changes that require the approval of several people.",
         subcommands: [
             List.self, Show.self, Approve.self, Reject.self, SignApproval.self, Keygen.self, Configure.self,
             Approvers.self,
@@ -17,7 +17,7 @@ struct ApprovalCommand: ParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "list", abstract: "Lists the open requests of a placement.")
+            commandName: "list", abstract: "Lists the open approval requests of a placement.")
 
         @OptionGroup var federation: FederationOptions
         @OptionGroup var placement: PlacementArgument
@@ -31,7 +31,7 @@ struct ApprovalCommand: ParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "show", abstract: "Prints a request as approvers sign it, and who has signed.")
+            commandName: "show", abstract: "Prints the text that approvers sign for a request, and who has signed it.")
 
         @OptionGroup var request: RequestArguments
 
@@ -61,11 +61,13 @@ struct ApprovalCommand: ParsableCommand {
 
     struct Keygen: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "keygen", abstract: "Makes an approver's key on this machine.")
+            commandName: "keygen", abstract: "Generates an approver's key on this machine.")
 
         @OptionGroup var global: GlobalOptions
 
-        @Argument(help: ArgumentHelp("Where the key goes; its public half goes to <file>.pub.", valueName: "file"))
+        @Argument(
+            help: ArgumentHelp(
+                "The file for the private key. The public key is written to <file>.pub.", valueName: "file"))
         var file: RequiredName
 
         func run() throws {
@@ -80,15 +82,16 @@ struct ApprovalCommand: ParsableCommand {
 
     struct Configure: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "configure", abstract: "Replaces the approvers of a placement. The present ones must approve.")
+            commandName: "configure",
+            abstract: "Replaces the approvers of a placement. The current approvers must approve the change.")
 
         @OptionGroup var federation: FederationOptions
         @OptionGroup var placement: PlacementArgument
 
-        @Option(help: ArgumentHelp("A SPIFFE ID and its public key, repeated for more.", valueName: "uri=file"))
+        @Option(help: ArgumentHelp("An approver's SPIFFE ID and public key. Can be repeated.", valueName: "uri=file"))
         var approver: [NamedValue] = []
 
-        @Option(help: ArgumentHelp("How many of them must approve a request.", valueName: "m"))
+        @Option(help: ArgumentHelp("How many approvers must approve a request.", valueName: "m"))
         var required: UInt32?
 
         @Flag(help: "Removes all approvers.")
@@ -96,7 +99,7 @@ struct ApprovalCommand: ParsableCommand {
 
         func validate() throws {
             guard off == approver.isEmpty, off == (required == nil) else {
-                throw ValidationError("give --approver and --required, or --off alone")
+                throw ValidationError("specify --approver and --required, or only --off")
             }
         }
 
@@ -105,7 +108,7 @@ struct ApprovalCommand: ParsableCommand {
             let members = try approver.map { ($0.name, try ApproverKey.publicKey(path: $0.value)) }
             _ = try await federation.use { try await $0.setApprovers(placement: name, members, required: required) }
             if !off, required == members.count {
-                Console.complain("warning: every approver is required: if one key is lost, nothing can be approved")
+                Console.complain("warning: every approver is required: if one key is lost, no request can be approved")
             }
             try federation.output.item(
                 ["required": Int(required), "approvers": members.count],
@@ -143,7 +146,7 @@ struct ApprovalCommand: ParsableCommand {
     struct AdoptRule: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "adopt-rule",
-            abstract: "Asks that a placement takes the topology's looser maxStaleness or servePlaintextAt.")
+            abstract: "Requests that a placement adopts a looser maxStaleness or servePlaintextAt from the topology.")
 
         @OptionGroup var federation: FederationOptions
         @OptionGroup var placement: PlacementArgument
@@ -161,13 +164,13 @@ struct RequestArguments: ParsableArguments {
     @OptionGroup var federation: FederationOptions
     @OptionGroup var placement: PlacementArgument
 
-    @Argument(help: ArgumentHelp("The request.", valueName: "id"))
+    @Argument(help: ArgumentHelp("The ID of the request.", valueName: "id"))
     var id: String
 
     var digest: [UInt8] { Hexadecimal.decode(id) ?? [] }
 
     func validate() throws {
-        guard digest.count == 32 else { throw ValidationError("the id of a request is 64 hexadecimal digits") }
+        guard digest.count == 32 else { throw ValidationError("the ID of a request must have 64 hexadecimal digits") }
     }
 
     /// The request, with a text that is checked against the id: a node cannot show one thing and get another signed.
@@ -175,7 +178,7 @@ struct RequestArguments: ParsableArguments {
         let name = placement.name.text
         let answer = try await federation.use { try await $0.listApprovals(placement: name, id: digest) }
         guard let row = answer.rows.first, let text = row.text, ApproverKey.isRequest(text, id: digest, placement: name)
-        else { throw CommandFailure("the node answered with a text that is not request \(id) of placement \(name)") }
+        else { throw CommandFailure("the node returned a text that is not request \(id) of placement \(name)") }
         return (row, text)
     }
 }
@@ -187,14 +190,16 @@ struct VoteArguments: ParsableArguments {
     @Option(help: ArgumentHelp("The approver's private key.", valueName: "file"))
     var key: String
 
-    @Flag(help: "Signs without asking.")
+    @Flag(help: "Signs without asking for confirmation.")
     var yes = false
 
     func cast(approving: Bool) async throws {
         let key = try ApproverKey(path: key)
         let text = try await request.fetch().text
         Console.complain(text)
-        if !yes { try Consent.ask("\(approving ? "Approve" : "Reject") this request?", otherwise: "nothing is signed") }
+        if !yes {
+            try Consent.ask("\(approving ? "Approve" : "Reject") this request?", otherwise: "nothing was signed")
+        }
         let signature = try key.sign(text, approving: approving)
         let row = try await request.federation.use {
             try await $0.vote(
@@ -224,7 +229,7 @@ private struct ApprovalRow: Encodable {
     ]
 
     var status: String {
-        let next = state == "approved" ? "; \(requester) can now repeat the call" : ""
+        let next = state == "approved" ? "; \(requester) can now retry the call" : ""
         let votes = approvedBy.map { "\n  approved by \($0)" } + rejectedBy.map { "\n  rejected by \($0)" }
         return "\(state): \(approvedBy.count) of \(required) approvals\(next)\(votes.joined())"
     }

@@ -20,19 +20,23 @@ struct AuditCommand: ParsableCommand {
             commandName: "export", abstract: "Writes all records to standard output, a file or a collector.")
 
         @OptionGroup var scope: AuditScope
-        @Option(help: "One that the destination is under, repeated for all of them.") var jurisdiction: [String] = []
+        @Option(help: "A jurisdiction that applies to the destination. Repeat the option for each of them.")
+        var jurisdiction: [String] = []
         @OptionGroup var target: ExportTarget
-        @Option(help: ArgumentHelp("Keeps how far records were delivered.", valueName: "file")) var cursor: String?
-        @Flag(help: "Goes on with new records; needs --cursor.") var follow = false
-        @Option(help: ArgumentHelp("Gets the exporter's state, as Prometheus text.", valueName: "file"))
+        @Option(help: ArgumentHelp("A file that stores which records have been delivered.", valueName: "file"))
+        var cursor: String?
+        @Flag(help: "Keeps running and exports new records. Requires --cursor.") var follow = false
+        @Option(
+            help: ArgumentHelp("A file to which the exporter writes its state, as Prometheus text.", valueName: "file"))
         var metrics: String?
 
         func validate() throws {
             try scope.require()
             guard !jurisdiction.isEmpty else {
-                throw ValidationError("--jurisdiction is needed: records stay where their placement allows")
+                throw ValidationError(
+                    "--jurisdiction is required, because records may only go where their placement allows")
             }
-            guard !follow || cursor != nil else { throw ValidationError("--follow needs --cursor") }
+            guard !follow || cursor != nil else { throw ValidationError("--follow requires --cursor") }
         }
 
         func run() async throws {
@@ -81,18 +85,21 @@ struct AuditCommand: ParsableCommand {
         private static func lock(_ cursor: String) throws -> LocatedError? {
             let file = open(cursor + ".lock", O_CREAT | O_RDWR | O_CLOEXEC, 0o600)
             guard file >= 0 else { return LocatedError(cursor, "cannot be locked: \(SystemError.phrase)") }
-            guard flock(file, LOCK_EX | LOCK_NB) == 0 else { throw LocatedError(cursor, "another exporter uses it") }
+            guard flock(file, LOCK_EX | LOCK_NB) == 0 else {
+                throw LocatedError(cursor, "another exporter is using this file")
+            }
             return nil
         }
     }
 
     struct Prune: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "prune", abstract: "Removes old audit files, with the records of every placement in them.")
+            commandName: "prune", abstract: "Removes old audit files, including the records of every placement in them."
+        )
 
         @OptionGroup var scope: AuditScope
         @Option(
-            help: ArgumentHelp("How old a file's last record must be: 400d, or a date.", valueName: "time"),
+            help: ArgumentHelp("The minimum age of a file's last record, such as 400d, or a date.", valueName: "time"),
             transform: MomentArgument.parsePast)
         var olderThan: MomentArgument
 
@@ -136,7 +143,7 @@ struct AuditCommand: ParsableCommand {
                 guard answer.last > row.through ?? 0 else {
                     guard let keptFrom = Timestamp.text(answer.keptFrom) else { return }
                     return Console.complain(
-                        "claviger: node \(row.node) keeps the files that end after \(keptFrom): they are inside the "
+                        "claviger: node \(row.node) keeps the files that end after \(keptFrom): they are within the "
                             + "minimum audit retention of placement \(PrintableText.escaped(answer.keptBy)), and no "
                             + "approval covers them")
                 }

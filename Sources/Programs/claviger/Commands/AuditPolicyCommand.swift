@@ -9,22 +9,26 @@ import ProgramSupport
 struct AuditPolicyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "policy", abstract: "Prints the text of a policy as the audit log recorded it.",
-        discussion: "Without a placement and --node, it looks among the federation's own policies at all nodes.")
+        discussion: "Without a placement and --node, the command searches the federation's own policies at all nodes.")
 
     @OptionGroup var scope: AuditScope
 
-    @Option(name: .customLong("sha256"), help: ArgumentHelp("As in the record of putPolicy.", valueName: "digest"))
+    @Option(
+        name: .customLong("sha256"),
+        help: ArgumentHelp("The SHA-256 of the policy, as the audit record of putPolicy shows it.", valueName: "digest")
+    )
     var digest: String
 
-    @Option(help: ArgumentHelp("Reads an export in json, and asks no node.", valueName: "file"))
+    @Option(help: ArgumentHelp("Reads this JSON export instead of asking a node.", valueName: "file"))
     var file: String?
 
     func validate() throws {
         guard Hexadecimal.decode(digest.lowercased())?.count == 32 else {
-            throw ValidationError("--sha256 has 64 hexadecimal digits: see `claviger audit search --action putPolicy`")
+            throw ValidationError(
+                "--sha256 must have 64 hexadecimal digits: see `claviger audit search --action putPolicy`")
         }
         guard file == nil || scope.placement == nil && scope.nodes.isEmpty else {
-            throw ValidationError("--file is searched as a whole: leave out the placement and --node")
+            throw ValidationError("--file is always searched as a whole: omit the placement and --node")
         }
     }
 
@@ -37,9 +41,9 @@ struct AuditPolicyCommand: AsyncParsableCommand {
         }
         guard let text = search.text else {
             throw CommandFailure(
-                "these records have no whole policy text with that SHA-256. A text is recorded only when a policy is "
-                    + "put at version 0.3 or later, and a restore does not bring records back. Search an export with "
-                    + "--file, or use 'claviger policy get' for a policy that is in force")
+                "these records contain no complete policy text with that SHA-256. A text is recorded only when a "
+                    + "policy is put at version 0.3 or later, and a restore does not restore audit records. Search an "
+                    + "export with --file, or use 'claviger policy get' for a policy that is in force")
         }
         try Console.emit(text)
     }

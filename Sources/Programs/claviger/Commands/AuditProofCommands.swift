@@ -40,11 +40,11 @@ private struct Evidence {
             keys += agreed.keys.filter { !keys.contains($0) }
             heads += agreed.heads
         }
-        guard !heads.isEmpty else { throw CommandFailure("no holder has given a head") }
+        guard !heads.isEmpty else { throw CommandFailure("no holder has returned a signed head") }
         let signed = heads.filter(\.isHolder).compactMap { HeadStatement(text: $0.statement) }
         for holder in holders
         where !signed.contains(where: { $0.node == holder.node && $0.placement == holder.placement }) {
-            Console.complain("claviger: \(holder): there is no head yet, and so no key")
+            Console.complain("claviger: \(holder): this holder has no signed head yet, and therefore no public key")
         }
     }
 
@@ -65,12 +65,12 @@ private struct Evidence {
                     sources.removeAll { $0 == source }
                 }
             }
-            guard !answers.isEmpty else { throw CommandFailure("no holder has given a head") }
+            guard !answers.isEmpty else { throw CommandFailure("no holder has returned a signed head") }
             agreed = HeadAgreement(answers: answers, holders: holders.map(\.node))
         }
         for key in agreed.unconfirmed {
             let name = "replica \(key.replica) of node \(PrintableText.escaped(key.node))"
-            Console.complain("claviger: a head and key of \(name) are left out: too few holders show them")
+            Console.complain("claviger: a head and key of \(name) are omitted: too few holders confirm them")
         }
         return agreed
     }
@@ -82,7 +82,8 @@ private struct Evidence {
         guard let statement = HeadStatement(text: text), statement.replica == head.replica,
             statement.placement == source.placement
         else {
-            throw CommandFailure("\(source): the head of replica \(head.replica) is not of format 1, or names another")
+            throw CommandFailure(
+                "\(source): the head of replica \(head.replica) does not have format 1, or names another replica")
         }
         return HeadAgreement.Shown(
             key: HeadKey(node: statement.node, replica: head.replica, publicKeys: Array(head.publicKeys)),
@@ -93,7 +94,7 @@ private struct Evidence {
 extension AuditCommand {
     struct Keys: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "keys", abstract: "Prints the public keys that heads are signed with, as JSON to keep.")
+            commandName: "keys", abstract: "Prints the public keys that verify audit heads, as JSON that you can save.")
 
         @OptionGroup var scope: AuditScope
 
@@ -109,10 +110,11 @@ extension AuditCommand {
 
     struct Heads: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "heads", abstract: "Prints the signed heads in the log of a placement, as JSON to keep.")
+            commandName: "heads",
+            abstract: "Prints the signed audit heads in the log of a placement, as JSON that you can save.")
 
         @OptionGroup var scope: AuditScope
-        @Flag(help: "Has the nodes sign what they have written first; needs readAudit.") var fresh = false
+        @Flag(help: "Asks the nodes to sign their latest records first. Requires readAudit.") var fresh = false
 
         func validate() throws { try scope.require() }
 
@@ -127,23 +129,29 @@ extension AuditCommand {
     struct Verify: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "verify",
-            abstract: "Proves records by signed heads: those of nodes, or offline those of files.")
+            abstract: "Verifies audit records against signed heads, either at the nodes or offline in files.")
 
         @OptionGroup var scope: AuditScope
-        @Option(help: "An export in JSON lines; no node is asked.") var file: String?
-        @Option(name: .customLong("directory"), help: "The audit files of a node; no node is asked.") var files: String?
-        @Option(help: ArgumentHelp("What `audit keys` printed, repeated for more.", valueName: "file"))
+        @Option(help: "Verifies this export in JSON lines, without asking a node.") var file: String?
+        @Option(
+            name: .customLong("directory"),
+            help: "Verifies a node's audit files in this directory, without asking a node.") var files: String?
+        @Option(help: ArgumentHelp("A file with the output of `audit keys`. Can be repeated.", valueName: "file"))
         var keys: [String] = []
-        @Option(help: ArgumentHelp("What `audit heads` printed, repeated for more.", valueName: "file"))
+        @Option(help: ArgumentHelp("A file with the output of `audit heads`. Can be repeated.", valueName: "file"))
         var heads: [String] = []
 
         func validate() throws {
             guard file != nil || files != nil else { return try scope.require() }
             guard file == nil || files == nil else {
-                throw ValidationError("--file and --directory exclude each other")
+                throw ValidationError("--file and --directory cannot be combined")
             }
-            guard Set(scope.nodes).count <= 1 else { throw ValidationError("files take one --node, or none for all") }
-            guard !keys.isEmpty, !heads.isEmpty else { throw ValidationError("files need --keys and --heads") }
+            guard Set(scope.nodes).count <= 1 else {
+                throw ValidationError("with --file or --directory, specify one --node, or none to verify all nodes")
+            }
+            guard !keys.isEmpty, !heads.isEmpty else {
+                throw ValidationError("--file and --directory require --keys and --heads")
+            }
         }
 
         func run() async throws {
@@ -164,7 +172,7 @@ extension AuditCommand {
             } else if let files {
                 let directory = try LogDirectory(files)
                 guard scope.node ?? directory.node == directory.node else {
-                    throw CommandFailure("\(files) has the log of node \(PrintableText.escaped(directory.node))")
+                    throw CommandFailure("\(files) contains the log of node \(PrintableText.escaped(directory.node))")
                 }
                 var verifier = try HeadVerifier(heads: heads, keys: keys, node: directory.node, isWholeLog: true)
                 try verifier.read(directory)
@@ -177,7 +185,9 @@ extension AuditCommand {
                 throw CommandFailure("there is neither a head nor a record of the placement")
             }
             try scope.federation.output.list(verdicts, Self.columns)
-            guard verdicts.allSatisfy({ $0.fault == nil }) else { throw CommandFailure("the audit log is not proven") }
+            guard verdicts.allSatisfy({ $0.fault == nil }) else {
+                throw CommandFailure("the audit log could not be verified")
+            }
         }
 
         /// Keys that were saved count in the place of those that nodes show; saved heads count beside theirs.

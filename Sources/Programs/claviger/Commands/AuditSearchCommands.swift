@@ -9,10 +9,12 @@ extension AuditCommand {
         @OptionGroup var scope: AuditScope
         @OptionGroup var conditions: AuditConditions
 
-        @Option(name: .customLong("format"), help: "One record a line; text if absent, json with --output json.")
+        @Option(
+            name: .customLong("format"),
+            help: "The output format, with one record per line. The default is text, or json with --output json.")
         var named: AuditFormat?
 
-        @Flag(help: "One line for each event, in the order of time, with the nodes that have its record.")
+        @Flag(help: "Prints one line for each event, in order of time, with the nodes that have its record.")
         var events = false
 
         var format: AuditFormat { named ?? (scope.federation.global.output == .json ? .json : .text) }
@@ -21,7 +23,8 @@ extension AuditCommand {
             try scope.require()
             try conditions.check(in: scope.placement)
             guard !events || format == .text || format == .json else {
-                throw ValidationError("--events prints text or json; \(format.rawValue) has a line for each record")
+                throw ValidationError(
+                    "--events supports only text and json; \(format.rawValue) always has one line for each record")
             }
         }
 
@@ -32,14 +35,14 @@ extension AuditCommand {
 
     struct Tail: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "tail", abstract: "Shows the latest records, in the order of their times.")
+            commandName: "tail", abstract: "Shows the latest records, in order of time.")
 
         @OptionGroup var selection: Selection
-        @Option(name: [.customShort("n"), .long], help: "How many.") var lines = 20
-        @Flag(name: .shortAndLong, help: "Goes on with new records.") var follow = false
+        @Option(name: [.customShort("n"), .long], help: "The number of records to show.") var lines = 20
+        @Flag(name: .shortAndLong, help: "Keeps running and shows new records.") var follow = false
 
         func validate() throws {
-            guard (1...100_000).contains(lines) else { throw ValidationError("--lines is from 1 to 100000") }
+            guard (1...100_000).contains(lines) else { throw ValidationError("--lines must be from 1 to 100000") }
         }
 
         func run() async throws {
@@ -91,7 +94,7 @@ extension AuditCommand {
     struct Search: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "search",
-            abstract: "Shows all records that meet the conditions: node after node, or with --events by time.")
+            abstract: "Shows all records that match the conditions, node by node, or with --events in order of time.")
 
         @OptionGroup var selection: Selection
 

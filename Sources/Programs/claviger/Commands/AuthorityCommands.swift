@@ -9,7 +9,7 @@ import Topology
 /// `claviger ca`
 struct AuthorityCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "ca", abstract: "Makes certificate authorities; issues, renews and revokes certificates.",
+        commandName: "ca", abstract: "Creates certificate authorities, and issues, renews and revokes certificates.",
         subcommands: [
             Init.self, Issue.self, Serve.self, Request.self, Sign.self, Accept.self, Renew.self, Trust.self,
             Status.self, Revoke.self, Unrevoke.self, Revoked.self,
@@ -17,20 +17,22 @@ struct AuthorityCommand: ParsableCommand {
 
     struct Init: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "init", abstract: "Makes an authority for one trust domain, valid for ten years.")
+            commandName: "init", abstract: "Creates a certificate authority for one trust domain, valid for ten years.")
 
         @OptionGroup var options: GlobalOptions
 
-        @Option(name: .customLong("dir"), help: "Where ca.pem and ca-key.pem go. Nothing is overwritten.")
+        @Option(
+            name: .customLong("dir"),
+            help: "The directory for ca.pem and ca-key.pem. Existing files are not overwritten.")
         var directory: String
 
-        @Option(help: "The SPIFFE trust domain, as claviger.local.")
+        @Option(help: "The SPIFFE trust domain, such as claviger.local.")
         var trustDomain: String
 
-        @Option(help: "Confines it to the nodes and placements of one jurisdiction, as EU.")
+        @Option(help: "Restricts the authority to the nodes and placements of one jurisdiction, such as EU.")
         var jurisdiction: String?
 
-        @Flag(help: "Confines it to operators and workloads, of all jurisdictions.")
+        @Flag(help: "Restricts the authority to operators and workloads, in all jurisdictions.")
         var callersOnly = false
 
         private struct Result: Encodable {
@@ -41,7 +43,9 @@ struct AuthorityCommand: ParsableCommand {
 
         func validate() throws {
             guard let jurisdiction else { return }
-            guard !callersOnly else { throw ValidationError("give at most one of --jurisdiction and --callers-only") }
+            guard !callersOnly else {
+                throw ValidationError("specify at most one of --jurisdiction and --callers-only")
+            }
             if let problem = Jurisdictions.problem([jurisdiction]) {
                 throw ValidationError("--jurisdiction: \(problem.message)")
             }
@@ -70,7 +74,7 @@ struct AuthorityCommand: ParsableCommand {
         @Option(help: "The identity: spiffe://DOMAIN/region/REGION/node/NAME, spiffe://DOMAIN/operator/NAME, …")
         var uri: String
 
-        @Option(help: "Where ca.pem, cert.pem and key.pem go. Nothing is overwritten.")
+        @Option(help: "The directory for ca.pem, cert.pem and key.pem. Existing files are not overwritten.")
         var out: String
 
         @Option(

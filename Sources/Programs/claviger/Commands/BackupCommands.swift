@@ -5,7 +5,7 @@ import ObjectStorage
 /// `claviger backup`
 struct BackupCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "backup", abstract: "Makes, checks and prunes the backups of a placement.",
+        commandName: "backup", abstract: "Creates, verifies and prunes the backups of a placement.",
         subcommands: [
             Init.self, Custodians.self, Destination.self, Status.self, Create.self, Scheduled.self, List.self,
             Verify.self, Prune.self, Unschedule.self,
@@ -13,7 +13,7 @@ struct BackupCommand: ParsableCommand {
 
     struct Unschedule: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Tells the nodes to expect no further backups, so that they stop complaining.")
+            abstract: "Tells the nodes to expect no further backups, so that they stop reporting missed backups.")
 
         @OptionGroup var federation: FederationOptions
         @OptionGroup var placement: BackupPlacement
@@ -27,14 +27,15 @@ struct BackupCommand: ParsableCommand {
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Writes a backup: what the location does not have yet, and the custodians' shares.",
-            discussion: "The backup counts once its files were listed and read back at --to.")
+            abstract:
+                "Writes a backup, and the custodians' shares. Data that the location already has is not written again.",
+            discussion: "The backup counts only after its files have been listed and read back at --to.")
 
         @OptionGroup var target: BackupTarget
 
         @Option(
             help: ArgumentHelp(
-                "The interval of the timer that runs this, as 1h. Nodes complain when it is missed.",
+                "The interval of the timer that runs this command, such as 1h. Nodes report a missed backup.",
                 valueName: "time"),
             transform: PeriodArgument.parse)
         var every: PeriodArgument?
@@ -46,13 +47,16 @@ struct BackupCommand: ParsableCommand {
 
     struct Scheduled: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "schedule", abstract: "Writes a backup now and again and again, until it is stopped.",
-            discussion: "Until its first backup it exits with 1 for a failure that no retry mends.")
+            commandName: "schedule",
+            abstract: "Writes a backup now and then at an interval, until the command is stopped.",
+            discussion:
+                "Before its first successful backup, the command exits with 1 on a failure that a retry cannot fix.")
 
         @OptionGroup var target: BackupTarget
 
         @Option(
-            help: ArgumentHelp("The time between two, as 1h. Nodes complain when it is missed.", valueName: "time"),
+            help: ArgumentHelp(
+                "The time between two backups, such as 1h. Nodes report a missed backup.", valueName: "time"),
             transform: PeriodArgument.parse)
         var every: PeriodArgument
 
@@ -67,20 +71,20 @@ struct BackupCommand: ParsableCommand {
 
     struct Prune: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Removes backups that are past the placement's retention, and chunks that no backup names.",
-            discussion: "The newest whole backup always stays. Shares are removed by `claviger custodian wipe`.")
+            abstract: "Removes backups that are older than the placement's retention, and chunks that no backup uses.",
+            discussion: "The newest intact backup is always kept. To remove shares, use `claviger custodian wipe`.")
 
         @OptionGroup var federation: FederationOptions
         @OptionGroup var source: BackupSource
         @OptionGroup var shares: ShareCheck
         @OptionGroup var job: JobMetrics
 
-        @Flag(help: "Says what would be removed, and changes nothing.")
+        @Flag(help: "Shows what would be removed, and changes nothing.")
         var dryRun = false
 
         func validate() throws {
             guard !dryRun || job.metrics == nil else {
-                throw ValidationError("--dry-run prunes nothing, so it writes no --metrics")
+                throw ValidationError("--metrics cannot be combined with --dry-run, which prunes nothing")
             }
         }
 
@@ -104,15 +108,16 @@ struct BackupTarget: ParsableArguments {
     @OptionGroup var placement: BackupPlacement
     @OptionGroup var job: JobMetrics
 
-    @Option(help: .location("Where the backup goes"), transform: ObjectLocation.init(argument:))
+    @Option(help: .location("The location for the backup"), transform: ObjectLocation.init(argument:))
     var to: ObjectLocation
 
-    @Option(help: .location("Where the custodians' shares go"), transform: ObjectLocation.init(argument:))
+    @Option(help: .location("The location for the custodians' shares"), transform: ObjectLocation.init(argument:))
     var shares: ObjectLocation
 
     func validate() throws {
         guard to.isApart(from: shares) else {
-            throw ValidationError("--shares must be apart from --to: shares are wiped, and copies of backups are not")
+            throw ValidationError(
+                "--shares and --to must be separate locations, because shares are wiped and copies of backups are not")
         }
     }
 

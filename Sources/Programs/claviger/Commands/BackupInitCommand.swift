@@ -12,8 +12,9 @@ extension BackupCommand {
     /// `claviger backup init`
     struct Init: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Sets backups up in a dialogue or from a file, makes the first one, and tries it.",
-            discussion: "It changes only what differs, so repeat it after a failure or once approvals are given.")
+            abstract: "Sets up backups interactively or from a file, creates the first backup, and tests it.",
+            discussion: "The command changes only the settings that differ. Run it again after a failure, or after "
+                + "approvers have signed.")
 
         private struct Result: Encodable {
             var changed: [String] = []
@@ -26,7 +27,7 @@ extension BackupCommand {
             var text: String {
                 let done = (changed.isEmpty ? ["the settings were already in place"] : changed) + checks
                 let steps = left.enumerated().map { "\($0.offset + 1). \($0.element)" }
-                return (done + (envFile.map { ["wrote \($0)"] } ?? []) + ["", "Left to do:"] + steps)
+                return (done + (envFile.map { ["wrote \($0)"] } ?? []) + ["", "Remaining steps:"] + steps)
                     .joined(separator: "\n")
             }
         }
@@ -37,26 +38,28 @@ extension BackupCommand {
         @OptionGroup var federation: FederationOptions
         @OptionGroup var placement: BackupPlacement
 
-        @Option(help: ArgumentHelp("The settings in YAML, in place of the dialogue.", valueName: "file"))
+        @Option(
+            help: ArgumentHelp("Reads the settings from this YAML file instead of asking for them.", valueName: "file"))
         var file: String?
 
         @Flag(help: "Writes the settings of the systemd units to /etc/claviger/backup/PLACEMENT.env.")
         var writeEnv = false
 
-        @Option(help: ArgumentHelp("Writes them to this file instead.", valueName: "file"))
+        @Option(help: ArgumentHelp("Writes the settings of the systemd units to this file instead.", valueName: "file"))
         var envFile: String?
 
         func run() async throws {
             let name = placement.name
             guard file != nil || isatty(STDIN_FILENO) == 1 else {
-                throw ValidationError("the dialogue needs a terminal: give the settings with --file")
+                throw ValidationError("the interactive setup requires a terminal: specify the settings with --file")
             }
             let written = try file.map(BackupSetup.init(file:))
             let units = try (envFile ?? (writeEnv ? JobSettingsFile.defaultPath(of: name) : nil))
                 .map(JobSettingsFile.init(path:))
             let setup = if let written { written } else { try await askAtTerminal() }
             guard units == nil || setup.every != nil else {
-                throw CommandFailure("the units need an interval: set 'every', as 1h. Nothing was changed")
+                throw CommandFailure(
+                    "the systemd units require an interval: set 'every', for example to 1h. Nothing was changed")
             }
             // A location that cannot be used shows here, before anybody signs for it.
             _ = try await BackupArchive.using(setup.backups.location, placement: name) { try await $0.listing() }
@@ -132,8 +135,11 @@ extension BackupCommand {
                 }
             }
             guard waiting.isEmpty else {
-                let advice = "Have them approved (`claviger approval list \(name)`), then repeat this command."
-                let lines = ["approvalRequired: no backup was made, because these changes wait:"] + waiting + [advice]
+                let advice =
+                    "Have these changes approved (`claviger approval list \(name)`), then run this command again."
+                let lines =
+                    ["approvalRequired: no backup was made, because these changes are waiting for approval:"] + waiting
+                    + [advice]
                 throw CommandFailure(lines.joined(separator: "\n"))
             }
             return changed
@@ -141,7 +147,7 @@ extension BackupCommand {
 
         /// The former custodians' epoch key encrypts no further backup. If the wait ends early, the backup says why.
         private func awaitTurnover(by client: FailoverClient) async throws {
-            Console.progress("waiting for the turnover that the change of custodians has begun")
+            Console.progress("waiting for the turnover that the change of custodians has started")
             let deadline = ContinuousClock.now + Self.turnoverPatience
             while ContinuousClock.now < deadline, try await !client.epochs(of: placement.name).complete {
                 try await Task.sleep(for: .milliseconds(250))
@@ -163,7 +169,7 @@ extension BackupCommand {
                 let versions = try await RestoreTransfer(client, archive, options: federation)
                     .restore(file, shares: [], node: nil, isRehearsal: true)
                 result.checks.append(
-                    "all \(manifest.chunks.count) chunks are whole; a drill opened \(versions) versions")
+                    "all \(manifest.chunks.count) chunks are intact; a drill opened \(versions) versions")
                 return manifest
             }
             do {
@@ -181,11 +187,12 @@ extension BackupCommand {
                 let missing = ["CLAVIGER_ENDPOINT", "CLAVIGER_IDENTITY"].filter { !units.has($0) }
                 if !missing.isEmpty {
                     steps.append(
-                        "Add \(missing.joined(separator: " and ")) to \(units.path). The identity needs createBackup.")
+                        "Add \(missing.joined(separator: " and ")) to \(units.path). The identity requires "
+                            + "createBackup.")
                 }
                 steps.append(
-                    "Let the user claviger-backup use both locations: it must own a directory, and needs credentials "
-                        + "for a bucket.")
+                    "Give the user claviger-backup access to both locations: the user must own a directory, and "
+                        + "requires credentials for a bucket.")
                 steps.append(
                     "Run `systemctl daemon-reload`, and `systemctl enable --now "
                         + "claviger-{backup,prune,drill}@\(name).timer`.")
@@ -197,9 +204,10 @@ extension BackupCommand {
             }
             return steps + [
                 "Have each custodian run `claviger custodian wipe \(name)` daily, on their own machine.",
-                "Try the custodians' keys, which nothing has checked yet: `claviger custodian release`, then `claviger "
-                    + "drill restore \(name)` with --node and --share.",
-                "Keep the topology file and the authority apart from the nodes, and export the audit log.",
+                "Test the custodians' keys, which have not been checked yet: run `claviger custodian release`, then "
+                    + "`claviger drill restore \(name)` with --node and --share.",
+                "Keep copies of the topology file and the certificate authority away from the nodes, and export the "
+                    + "audit log.",
             ]
         }
     }

@@ -6,7 +6,9 @@ import ProgramSupport
 extension BackupCommand {
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Lists the backups at a location in the order of their history, the newest last. Asks no node.")
+            abstract:
+                "Lists the backups at a location in the order of their history, with the newest last. Contacts no node."
+        )
 
         private struct Row: Encodable {
             let backup: String
@@ -62,8 +64,8 @@ extension BackupCommand {
 
     struct Verify: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Checks that every file of a backup is undamaged, and that enough shares exist. Asks no node.",
-            discussion: "That the keys in it open is shown by `claviger drill restore`.")
+            abstract: "Checks that every file of a backup is intact, and that enough shares exist. Contacts no node.",
+            discussion: "To check that the keys in the backup can be decrypted, use `claviger drill restore`.")
 
         private struct Result: Encodable {
             let backup: String
@@ -84,7 +86,7 @@ extension BackupCommand {
             let shares = try await shareCheck.run(for: manifest)
             try federation.output.item(
                 Result(backup: manifest.id, sharesChecked: shares.found != nil, shares: shares.found),
-                text: "backup \(manifest.id): all \(manifest.chunks.count) chunks are whole; \(shares.text)")
+                text: "backup \(manifest.id): all \(manifest.chunks.count) chunks are intact; \(shares.text)")
         }
 
         static func checkChunks(of manifest: BackupManifest, in archive: BackupArchive) async throws {

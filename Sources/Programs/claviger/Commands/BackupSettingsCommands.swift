@@ -8,15 +8,19 @@ import SwiftProtobuf
 /// The commands of `claviger backup` that change or show what the nodes know of backups.
 extension BackupCommand {
     struct Custodians: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Names who can open later backups together.")
+        static let configuration = CommandConfiguration(
+            abstract: "Sets the custodians who together can open future backups.")
 
         @OptionGroup var federation: FederationOptions
         @OptionGroup var placement: BackupPlacement
 
-        @Option(help: ArgumentHelp("A SPIFFE ID and its public key, repeated for each.", valueName: "uri=file"))
+        @Option(
+            help: ArgumentHelp(
+                "A custodian's SPIFFE ID and public key. Repeat the option for each custodian.", valueName: "uri=file"))
         var custodian: [NamedValue]
 
-        @Option(help: ArgumentHelp("How many of them open a backup; two or more.", valueName: "m"))
+        @Option(
+            help: ArgumentHelp("How many custodians are required to open a backup. The minimum is 2.", valueName: "m"))
         var required: UInt32
 
         func run() async throws {
@@ -33,22 +37,27 @@ extension BackupCommand {
 
     struct Destination: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Signs for the jurisdiction of a location, and of all below it.")
+            abstract:
+                "Declares the jurisdictions of a location and of everything below it. You sign for the declaration.")
 
         @OptionGroup var federation: FederationOptions
         @OptionGroup var placement: BackupPlacement
 
-        @Argument(help: .location("The place"), transform: ObjectLocation.init(argument:))
+        @Argument(help: .location("The location"), transform: ObjectLocation.init(argument:))
         var location: ObjectLocation
 
-        @Option(help: ArgumentHelp("A law that has power over it, repeated for each.", valueName: "tag"))
+        @Option(
+            help: ArgumentHelp(
+                "A jurisdiction that applies to the location. Repeat the option for each of them.", valueName: "tag"))
         var jurisdiction: [String] = []
 
-        @Flag(help: "Takes the signature back.")
+        @Flag(help: "Withdraws the declaration.")
         var remove = false
 
         func validate() throws {
-            guard remove || !jurisdiction.isEmpty else { throw ValidationError("--jurisdiction or --remove is needed") }
+            guard remove || !jurisdiction.isEmpty else {
+                throw ValidationError("--jurisdiction or --remove is required")
+            }
         }
 
         func run() async throws {
@@ -60,7 +69,8 @@ extension BackupCommand {
 
     struct Status: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Shows custodians, destinations, the shares that are out, and what custodians reported of them.")
+            abstract: "Shows the custodians, the destinations, the issued shares, and what custodians have reported "
+                + "about them.")
 
         @OptionGroup var federation: FederationOptions
         @OptionGroup var placement: BackupPlacement

@@ -12,10 +12,11 @@ import Topology
 extension AuthorityCommand {
     struct Request: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "request", abstract: "Makes a key in --identity, and request.pem for 'claviger ca sign'.")
+            commandName: "request",
+            abstract: "Generates a private key in --identity, and the file request.pem for 'claviger ca sign'.")
 
         @OptionGroup var options: GlobalOptions
-        @Option(help: "The SPIFFE ID to ask for.", transform: { try SPIFFEID($0) }) var uri: SPIFFEID
+        @Option(help: "The SPIFFE ID to request.", transform: { try SPIFFEID($0) }) var uri: SPIFFEID
 
         func run() throws {
             let directory = try options.identityDirectory()
@@ -30,13 +31,15 @@ extension AuthorityCommand {
 
     struct Sign: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "sign", abstract: "Issues a certificate for a request, for 'claviger ca accept'.")
+            commandName: "sign",
+            abstract: "Issues a certificate for a signing request. Install the result with 'claviger ca accept'.")
 
         @OptionGroup var options: GlobalOptions
         @Option(name: .customLong("ca"), help: "The authority's directory.") var authority: String
         @Option(help: "The file with the request (PKCS #10 in PEM).") var request: String
-        @Option(help: "The SPIFFE ID that its maker is to have.", transform: { try SPIFFEID($0) }) var uri: SPIFFEID
-        @Option(help: "The file for the certificate and the authorities. Nothing is overwritten.") var out: String
+        @Option(help: "The SPIFFE ID that the requester receives.", transform: { try SPIFFEID($0) }) var uri: SPIFFEID
+        @Option(help: "The file for the certificate and the authorities. An existing file is not overwritten.") var out:
+            String
         @Option(
             help: "How long the certificate is valid, from 1 to 3650 days. (default: 365)",
             transform: DurationParser.days)
@@ -55,7 +58,9 @@ extension AuthorityCommand {
                 CertificateFile.pem([leaf] + issuer.bundle(for: uri).certificates), to: out, mode: 0o644)
             let omitted = asked.hostNames.subtracting(names)
             if !omitted.isEmpty {
-                Console.complain("warning: the request asks for \(omitted); only --dns and --ip put those in")
+                Console.complain(
+                    "warning: the request asks for \(omitted); the certificate gets such names only from --dns and --ip"
+                )
             }
             let key = CertificateSummary(leaf).key
             try Output(options.output).item(
@@ -66,10 +71,10 @@ extension AuthorityCommand {
 
     struct Accept: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "accept", abstract: "Puts what 'claviger ca sign' has made into --identity.")
+            commandName: "accept", abstract: "Installs the output of 'claviger ca sign' in --identity.")
 
         @OptionGroup var options: GlobalOptions
-        @Argument(help: "The certificate, followed by the authorities to trust.") var file: String
+        @Argument(help: "The file with the certificate, followed by the authorities to trust.") var file: String
 
         func run() throws {
             let directory = try options.identityDirectory()
@@ -77,7 +82,8 @@ extension AuthorityCommand {
             let bundle = TrustBundle(Array(all.dropFirst()))
             let identity = try directory.install(all[0], trusting: bundle, source: file).identity
             for foreign in identity.map({ bundle.foreignAuthorities(to: $0.trustDomain) }) ?? [] {
-                Console.complain("warning: the authority \(foreign) is trusted now; see 'claviger ca trust --remove'")
+                Console.complain(
+                    "warning: the authority \(foreign) is now trusted; to undo this, use 'claviger ca trust --remove'")
             }
             try options.report(directory)
         }
@@ -86,36 +92,52 @@ extension AuthorityCommand {
     struct Renew: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "renew",
-            abstract: "Gives --identity a new certificate for its name and key, and the present authorities.")
+            abstract:
+                "Renews the certificate of --identity for the same name and key, and updates its trusted authorities.")
 
         @OptionGroup var options: GlobalOptions
 
-        @Option(help: ArgumentHelp("The signer to ask.", valueName: "host:port"), transform: HostPort.init(option:))
+        @Option(
+            help: ArgumentHelp("The address of the signer to ask.", valueName: "host:port"),
+            transform: HostPort.init(option:))
         var signer: HostPort?
 
-        @Option(name: .customLong("ca"), help: "The authority's directory, in place of a signer.")
+        @Option(name: .customLong("ca"), help: "The authority's directory, to renew without a signer.")
         var authority: String?
 
         @Option(
-            help: "With --ca: how many days the certificate is valid; as many as before if absent.",
+            help: ArgumentHelp(
+                "With --ca: how many days the certificate is valid. The default is the lifetime of the current "
+                    + "certificate."),
             transform: DurationParser.days) var days: Int?
 
-        @Flag(help: "With --signer: keeps a certificate of its authority until two thirds of the term are over.")
+        @Flag(
+            help: ArgumentHelp(
+                "With --signer: keeps a certificate from the signer's authority until two thirds of its lifetime have "
+                    + "passed.")
+        )
         var ifDue = false
 
-        @Option(help: "With --signer: its jurisdiction, for an identity that comes from the authority for all.")
+        @Option(
+            help: ArgumentHelp(
+                "With --signer: the signer's jurisdiction, for an identity that was issued by the unrestricted "
+                    + "authority.")
+        )
         var jurisdiction: String?
 
         @OptionGroup var hosts: HostNameOptions
 
         func validate() throws {
-            guard (signer == nil) != (authority == nil) else { throw ValidationError("give one of --signer and --ca") }
-            guard signer == nil || days == nil else { throw ValidationError("--days needs --ca") }
+            guard (signer == nil) != (authority == nil) else {
+                throw ValidationError("specify one of --signer and --ca")
+            }
+            guard signer == nil || days == nil else { throw ValidationError("--days requires --ca") }
             guard try signer == nil || hosts.names().isEmpty else {
-                throw ValidationError("--dns and --ip need --ca; a signer keeps the names that a certificate has")
+                throw ValidationError(
+                    "--dns and --ip require --ca, because a signer keeps the names that a certificate has")
             }
             guard signer != nil || !ifDue && jurisdiction == nil else {
-                throw ValidationError("--if-due and --jurisdiction need --signer")
+                throw ValidationError("--if-due and --jurisdiction require --signer")
             }
             if let days { try checkDays(days) }
         }
@@ -146,13 +168,15 @@ extension AuthorityCommand {
     struct Trust: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "trust",
-            abstract: "Shows and changes the authorities that --identity trusts, or that an authority hands out.")
+            abstract: "Shows or changes the authorities that --identity trusts, or that an authority distributes.")
 
         @OptionGroup var options: GlobalOptions
         @Option(name: .customLong("ca"), help: "The authority's directory.") var authority: String?
-        @Option(help: ArgumentHelp("Authorities to trust, repeated for more.", valueName: "file")) var add: [String] =
-            []
-        @Option(help: ArgumentHelp("Authorities to trust no longer.", valueName: "file")) var remove: [String] = []
+        @Option(help: ArgumentHelp("A file with authorities to trust. Can be repeated.", valueName: "file")) var add:
+            [String] =
+                []
+        @Option(help: ArgumentHelp("A file with authorities to stop trusting.", valueName: "file")) var remove:
+            [String] = []
 
         private struct Row: Encodable {
             let authority: String
@@ -162,7 +186,7 @@ extension AuthorityCommand {
 
         func run() throws {
             guard (authority == nil) != (options.identity == nil) else {
-                throw ValidationError("give one of --ca and --identity")
+                throw ValidationError("specify one of --ca and --identity")
             }
             let added = try Self.authorities(in: add)
             let removed = try Self.authorities(in: remove)
@@ -194,7 +218,7 @@ extension AuthorityCommand {
             try files.reduce(TrustBundle([])) { all, file in
                 let found = try TrustBundle(path: file)
                 guard found.certificates.allSatisfy({ CertificateSummary($0).isAuthority }) else {
-                    throw LocatedError(file, "has a certificate that is not an authority's")
+                    throw LocatedError(file, "contains a certificate that is not a CA certificate")
                 }
                 return all.adding(found)
             }
@@ -203,7 +227,7 @@ extension AuthorityCommand {
 
     /// The range of `--days`.
     static func checkDays(_ days: Int) throws {
-        guard (1...3650).contains(days) else { throw ValidationError("--days: \(days) is not from 1 to 3650") }
+        guard (1...3650).contains(days) else { throw ValidationError("--days: \(days) is not in the range 1 to 3650") }
     }
 }
 
@@ -220,7 +244,7 @@ extension GlobalOptions {
     /// The identity that a command works on.
     func identityDirectory() throws -> IdentityDirectory {
         guard let path = identity?.unlessEmpty ?? EnvironmentVariable.identity.value else {
-            throw ValidationError("--identity is needed")
+            throw ValidationError("--identity is required")
         }
         return IdentityDirectory(path)
     }

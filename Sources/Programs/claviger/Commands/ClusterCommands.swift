@@ -5,14 +5,13 @@ import ClientAPI
 struct ClusterCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cluster",
-        abstract: "Looks at the federation as a whole, completes upgrades, and says who may change it.",
+        abstract: "Shows the state of the federation, completes upgrades, and manages the federation's own policies.",
         subcommands: [Status.self, Upgrade.self, ClusterPolicyCommand.self])
 
     struct Status: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "status",
-            abstract: "Asks every node for its state and shows nodes and groups; a node that does not answer is shown "
-                + "as such.")
+            abstract: "Shows the state of all nodes and Raft groups, including nodes that do not answer.")
 
         @OptionGroup var federation: FederationOptions
 
@@ -23,7 +22,7 @@ struct ClusterCommand: ParsableCommand {
             var parts = [nodes, groups]
             if !status.findings.isEmpty {
                 parts.append(Output.table(ClusterStatus.findingColumns, of: status.findings))
-                parts.append("'claviger doctor' says what to do.")
+                parts.append("Run 'claviger doctor' to see what to do.")
             }
             try federation.output.item(status, text: parts.joined(separator: "\n\n"))
         }
@@ -31,15 +30,16 @@ struct ClusterCommand: ParsableCommand {
 
     struct Upgrade: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "upgrade", abstract: "Completes an upgrade: switches on what the programs of all nodes know.",
+            commandName: "upgrade",
+            abstract: "Completes an upgrade by enabling the highest feature level that all nodes support.",
             discussion: """
-                Run it when every node runs the new program. Until then the federation decides as the older programs \
-                do, and every node can go back to them; afterwards none can.
+                Run this command after every node has been upgraded. Until then, the federation behaves like the older \
+                release, and you can downgrade any node. Afterwards, no node can be downgraded.
                 """)
 
         @OptionGroup var federation: FederationOptions
 
-        @Flag(help: "Only asks the nodes what their programs know.")
+        @Flag(help: "Shows which feature level each node supports, and changes nothing.")
         var dryRun = false
 
         private struct Row: Encodable {
@@ -74,11 +74,11 @@ struct ClusterCommand: ParsableCommand {
                 let highest = result.nodes.compactMap(\.featureLevel).max() ?? 0
                 let rest =
                     highest > result.formerLevel
-                    ? "level \(highest) needs the new program on every node" : "there is nothing more to switch on"
+                    ? "level \(highest) requires the new release on every node" : "there is no higher level to enable"
                 return "feature level \(result.formerLevel) is in force, and \(rest)"
             }
             return dryRun
-                ? "feature level \(result.formerLevel) is in force, \(result.featureLevel) can be switched on"
+                ? "feature level \(result.formerLevel) is in force, and level \(result.featureLevel) can be enabled"
                 : "feature level \(result.featureLevel) is in force, in place of \(result.formerLevel)"
         }
     }

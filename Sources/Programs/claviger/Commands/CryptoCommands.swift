@@ -16,19 +16,21 @@ enum CryptoCommands {
 
 /// How a command uses its key.
 struct UseOptions: ParsableArguments {
-    @Option(help: "Uses this version of the key and no other.")
+    @Option(help: "Uses exactly this version of the key.")
     var version: UInt32?
 
-    @Flag(help: "Lets a compromised version process what it once protected.")
+    @Flag(help: "Allows a compromised version to process data that it protected earlier.")
     var allowCompromised = false
 
     @Option(
         help: ArgumentHelp(
-            "Seen by policies, and bound into ciphertexts of aes-256; repeated for more.", valueName: "k=v"))
+            "An entry of the encryption context. Policies can check it, and aes-256 binds it to the ciphertext. Can be "
+                + "repeated.",
+            valueName: "k=v"))
     var context: [NamedValue] = []
 
     func validate() throws {
-        if version == 0 { throw ValidationError("--version: versions count from 1") }
+        if version == 0 { throw ValidationError("--version: version numbers start at 1") }
         _ = try pairs()
     }
 
@@ -40,14 +42,14 @@ struct UseOptions: ParsableArguments {
 }
 
 struct OAEPOptions: ParsableArguments {
-    @Flag(help: "Uses an RSA key, by OAEP.")
+    @Flag(help: "Uses an RSA key with OAEP.")
     var oaep = false
 
-    @Option(help: "The hash of OAEP: sha256, sha384 or sha512; sha256 if absent.")
+    @Option(help: "The hash for OAEP: sha256, sha384 or sha512. The default is sha256.")
     var hash: String?
 
     func validate() throws {
-        if hash != nil, !oaep { throw ValidationError("--hash needs --oaep") }
+        if hash != nil, !oaep { throw ValidationError("--hash requires --oaep") }
     }
 }
 

@@ -13,7 +13,8 @@ import SwiftProtobuf
 /// `claviger custodian`
 struct CustodianCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "custodian", abstract: "What those do who keep the shares that open backups.",
+        commandName: "custodian",
+        abstract: "Provides the commands for custodians, who keep the shares that open backups.",
         subcommands: [Keygen.self, ChangePassphrase.self, Prove.self, Release.self, Wipe.self, AttestWipe.self])
 
     /// Throws if there are problems, with one on each line.
@@ -23,8 +24,8 @@ struct CustodianCommand: ParsableCommand {
 
     struct Release: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Seals this custodian's shares to one node, for a restore there.",
-            discussion: "The file is of use to that node only. Remove it after the restore.")
+            abstract: "Encrypts this custodian's shares for one node, so that the node can restore a backup.",
+            discussion: "Only that node can use the file. Remove the file after the restore.")
 
         @OptionGroup var custodian: CustodianOptions
 
@@ -33,10 +34,12 @@ struct CustodianCommand: ParsableCommand {
 
         @OptionGroup var passphrase: PassphraseOption
 
-        @Option(help: ArgumentHelp("The node that restores.", valueName: "name"))
+        @Option(help: ArgumentHelp("The node that performs the restore.", valueName: "name"))
         var node: String
 
-        @Option(help: ArgumentHelp("Where the released shares go. Nothing is overwritten.", valueName: "file"))
+        @Option(
+            help: ArgumentHelp(
+                "The file for the released shares. An existing file is not overwritten.", valueName: "file"))
         var out: String
 
         func run() async throws {
@@ -44,7 +47,7 @@ struct CustodianCommand: ParsableCommand {
             let (key, secret) = try CustodianKey.privateKey(path: self.key, passphraseFile: passphrase.file)
             let files = try await custodian.withShares { try await $0.files(of: key.fingerprint, openedBy: secret) }
             for file in files where file.share == nil {
-                Console.complain("warning: \(file.complaint); it is passed over")
+                Console.complain("warning: \(file.complaint); the file is skipped")
             }
             guard files.contains(where: { $0.share != nil }) else { throw CommandFailure(custodian.noShareForKey) }
             let (shares, target) = try await custodian.federation.use { client in
@@ -52,8 +55,8 @@ struct CustodianCommand: ParsableCommand {
                 let shares = files.without(federationsOtherThan: try federation.knownClusterID()).compactMap(\.share)
                 guard !shares.isEmpty else {
                     throw CommandFailure(
-                        "\(custodian.shares): all shares for this key are of another federation than "
-                            + "\(federation.clusterID); check --shares, and the cluster in the topology file")
+                        "\(custodian.shares): all shares for this key belong to a federation other than "
+                            + "\(federation.clusterID); check --shares, and the field 'cluster' in the topology file")
                 }
                 guard let region = federation.nodes.first(where: { $0.name == node })?.region,
                     let laws = federation.regions.first(where: { $0.name == region })?.jurisdictions
@@ -80,29 +83,37 @@ struct CustodianCommand: ParsableCommand {
 
     struct Wipe: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Wipes this custodian's shares whose date has come, and confirms that.",
+            abstract: "Wipes this custodian's shares that are due, and confirms the wipe to the placement.",
             discussion: """
-                The shares of the newest backup stay, however old it is. No key is needed. Exits with 1 if a share \
-                that is not due is missing or damaged.
+                The shares of the newest backup are always kept, regardless of its age. The command requires no key. \
+                It exits with 1 if a share that is not yet due is missing or damaged.
                 """)
 
         @OptionGroup var custodian: CustodianOptions
 
         @Option(
             help: ArgumentHelp(
-                "A public key of the custodian that the placement no longer has, repeated for each.", valueName: "file")
+                "A former public key of the custodian, which the placement no longer lists. Repeat the option for each "
+                    + "key.",
+                valueName: "file")
         )
         var key: [String] = []
 
         @OptionGroup var passphrase: PassphraseOption
 
-        @Flag(help: "Confirms also for shares that are not at the location: they were wiped elsewhere.")
+        @Flag(help: "Also confirms the wipe of shares that are not at the location, because they were wiped elsewhere.")
         var alsoAbsent = false
 
-        @Flag(help: "Wipes also this federation's shares that the placement does not list, by the date in them.")
+        @Flag(
+            help: ArgumentHelp(
+                "Also wipes this federation's shares that the placement does not list, when the date in them has "
+                    + "passed.")
+        )
         var alsoUnlisted = false
 
-        @Option(help: ArgumentHelp("Confirms for a share that went missing before its date.", valueName: "epoch"))
+        @Option(
+            help: ArgumentHelp(
+                "Confirms the wipe of this epoch's share, which was lost before it was due.", valueName: "epoch"))
         var lost: [UInt32] = []
 
         @OptionGroup var job: JobMetrics
@@ -132,12 +143,13 @@ struct CustodianCommand: ParsableCommand {
 
     struct AttestWipe: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Vouches that the shares of a custodian who cannot confirm it are gone, as far as they are due.")
+            abstract:
+                "Attests that the due shares of a custodian are destroyed, if that custodian cannot confirm the wipe.")
 
         @OptionGroup var federation: FederationOptions
         @OptionGroup var placement: BackupPlacement
 
-        @Argument(help: ArgumentHelp("The custodian.", valueName: "uri"))
+        @Argument(help: ArgumentHelp("The custodian's SPIFFE ID.", valueName: "uri"))
         var custodian: String
 
         func run() async throws {

@@ -10,19 +10,19 @@ import ProgramSupport
 
 extension CustodianCommand {
     struct Keygen: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Makes a custodian's key on this machine.")
+        static let configuration = CommandConfiguration(abstract: "Generates a custodian's key on this machine.")
 
         @OptionGroup var key: KeyPairFile
 
-        @Flag(help: "Encrypts the key under a passphrase that is typed at the terminal.")
+        @Flag(help: "Encrypts the key with a passphrase that you type at the terminal.")
         var askPassphrase = false
 
-        @Option(help: ArgumentHelp("Encrypts the key under the passphrase in this file.", valueName: "file"))
+        @Option(help: ArgumentHelp("Encrypts the key with the passphrase in this file.", valueName: "file"))
         var passphraseFile: String?
 
         func validate() throws {
             guard !askPassphrase || passphraseFile == nil else {
-                throw ValidationError("give at most one of --ask-passphrase and --passphrase-file")
+                throw ValidationError("specify at most one of --ask-passphrase and --passphrase-file")
             }
         }
 
@@ -36,7 +36,7 @@ extension CustodianCommand {
     struct ChangePassphrase: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "passphrase", abstract: "Adds, changes or removes the passphrase of a custodian's key.",
-            discussion: "The key stays the same. Copies of its file keep the passphrase that they had.")
+            discussion: "The key itself does not change. Copies of the key file keep their old passphrase.")
 
         @OptionGroup var global: GlobalOptions
 
@@ -45,15 +45,16 @@ extension CustodianCommand {
 
         @OptionGroup var passphrase: PassphraseOption
 
-        @Option(help: ArgumentHelp("The new passphrase. The default is to ask.", valueName: "file"))
+        @Option(
+            help: ArgumentHelp("A file with the new passphrase. The default is to prompt for it.", valueName: "file"))
         var newPassphraseFile: String?
 
-        @Flag(help: "Leaves the key without a passphrase.")
+        @Flag(help: "Removes the passphrase from the key.")
         var remove = false
 
         func validate() throws {
             guard !remove || newPassphraseFile == nil else {
-                throw ValidationError("give at most one of --remove and --new-passphrase-file")
+                throw ValidationError("specify at most one of --remove and --new-passphrase-file")
             }
         }
 
@@ -76,10 +77,11 @@ extension CustodianCommand {
             let path = resolved.map { String(cString: $0) } ?? ""
             let attributes = try? FileManager.default.attributesOfItem(atPath: path)
             guard attributes?[.type] as? FileAttributeType == .typeRegular else {
-                throw CommandFailure("\(key.text) is no regular file, so it cannot be replaced")
+                throw CommandFailure("\(key.text) is not a regular file, so it cannot be replaced")
             }
             guard !TextFile.exists(path + ".new") else {
-                throw CommandFailure("\(path).new is in the way of the new file; move it elsewhere")
+                throw CommandFailure(
+                    "\(path).new already exists, and the command needs that name for the new file; move it elsewhere")
             }
             return path
         }
@@ -87,7 +89,7 @@ extension CustodianCommand {
 
     struct Prove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Shows that this custodian's key opens their shares. Asks no node, and shows no secret.")
+            abstract: "Checks that this custodian's key opens their shares. Contacts no node, and prints no secret.")
 
         private struct Outcome: Encodable {
             let fingerprint: String
@@ -98,7 +100,7 @@ extension CustodianCommand {
 
             var text: String {
                 let reach =
-                    askedPlacement ? "" : "; no node was asked whether any is missing (see --ask-placement)"
+                    askedPlacement ? "" : "; no node was asked whether a share is missing (see --ask-placement)"
                 return "shares that the key opens: \(opened.count)\(reach)"
             }
         }
@@ -110,7 +112,7 @@ extension CustodianCommand {
 
         @OptionGroup var passphrase: PassphraseOption
 
-        @Flag(help: "Also asks the placement whether it has this key, and which shares should be there.")
+        @Flag(help: "Also asks the placement whether it lists this key, and which shares should exist.")
         var askPlacement = false
 
         func run() async throws {
@@ -131,7 +133,7 @@ extension CustodianCommand {
         ) async throws -> (files: [ShareFile], problems: [String]) {
             let files = try await location.files(of: key.fingerprint, openedBy: key.secret)
             let damaged = files.filter { $0.share == nil && $0.checkValue != nil }
-            return (files, damaged.map { "a share does not open: \($0.complaint)" })
+            return (files, damaged.map { "a share cannot be opened: \($0.complaint)" })
         }
 
         private func proveWithPlacement(
@@ -143,7 +145,7 @@ extension CustodianCommand {
                 try await shares.finding.report(of: location.placement, to: client)
                 var problems = shares.finding.problems(schedule: shares.schedule, files: shares.files)
                 if let current = shares.currentFingerprint, current != key.fingerprint {
-                    problems.append("new shares of \(principal) are sealed to another key, \(current)")
+                    problems.append("new shares of \(principal) are encrypted for another key, \(current)")
                 }
                 return (shares.files, problems)
             }

@@ -6,15 +6,20 @@ import KeyFormats
 extension CryptoCommands {
     struct Reencrypt: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Moves the ciphertext on standard input to a key; the plaintext stays in the node.")
+            abstract: "Re-encrypts the ciphertext on standard input under a key. The plaintext stays in the node.")
 
         @OptionGroup var key: KeyOptions
         @OptionGroup var use: UseOptions
 
-        @Option(help: ArgumentHelp("The context of the new ciphertext; that of --context if absent.", valueName: "k=v"))
+        @Option(
+            help: ArgumentHelp(
+                "The encryption context of the new ciphertext. The default is --context.", valueName: "k=v"))
         var newContext: [NamedValue] = []
 
-        @Option(help: ArgumentHelp("Refuses a ciphertext of another key.", valueName: "name"))
+        @Option(
+            help: ArgumentHelp(
+                "The key that the ciphertext must belong to. A ciphertext of another key is refused.", valueName: "name"
+            ))
         var from: String?
 
         func run() async throws {
@@ -29,23 +34,25 @@ extension CryptoCommands {
 
     struct DataKey: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Prints a new data key and its ciphertext in base64; 'decrypt' recovers the key.")
+            abstract:
+                "Prints a new data key and its ciphertext in base64. 'decrypt' recovers the key from the ciphertext.")
 
         @OptionGroup var key: KeyOptions
         @OptionGroup var use: UseOptions
 
-        @Option(help: "The length, 16 to 1024; 32 if absent.")
+        @Option(help: "The length of the key, from 16 to 1024 bytes. The default is 32.")
         var bytes: UInt32?
 
-        @Option(help: ArgumentHelp("Makes a key pair, such as ecdsa-p256.", valueName: "algorithm"))
+        @Option(
+            help: ArgumentHelp("Generates a key pair of this algorithm, such as ecdsa-p256.", valueName: "algorithm"))
         var pair: String?
 
-        @Flag(help: "Leaves the plaintext out.")
+        @Flag(help: "Omits the plaintext key from the output.")
         var noPlaintext = false
 
         func validate() throws {
-            if bytes != nil, pair != nil { throw ValidationError("--pair takes no --bytes") }
-            if bytes == 0 { throw ValidationError("--bytes: 0 is not from 16 to 1024") }
+            if bytes != nil, pair != nil { throw ValidationError("--pair cannot be combined with --bytes") }
+            if bytes == 0 { throw ValidationError("--bytes: 0 is not in the range 16 to 1024") }
         }
 
         func run() async throws {
@@ -66,10 +73,11 @@ extension CryptoCommands {
 
         @OptionGroup var federation: FederationOptions
 
-        @Argument(help: "A placement, placement/tenant or placement/tenant/key, as policies are asked about it.")
+        @Argument(
+            help: "A placement, placement/tenant or placement/tenant/key. Policies are checked against this name.")
         var name: String
 
-        @Option(help: "How many, 1 to 65536.")
+        @Option(help: "The number of bytes, from 1 to 65536.")
         var bytes: UInt32 = 32
 
         func run() async throws { try await federation.emit { try await $0.random(bytes, scope: name) } }

@@ -9,16 +9,19 @@ struct DemoCommand: ParsableCommand {
         commandName: "demo",
         abstract: "Runs a six-region federation, kills a region under load, and checks every claim it makes.",
         discussion: """
-            Prints PASS or FAIL for each claim and exits with 1 if any failed. Takes less than two minutes.
-            Everything it starts is stopped at the end.
+            The demo prints PASS or FAIL for each claim, and exits with 1 if a claim failed. It takes less than two \
+            minutes.
+            At the end, it stops every process that it has started.
             """)
 
     @OptionGroup var options: GlobalOptions
 
-    @Option(name: .customLong("dir"), help: "An empty directory for its files; a temporary one if absent.")
+    @Option(
+        name: .customLong("dir"), help: "An empty directory for the demo's files. The default is a temporary directory."
+    )
     var directory: String?
 
-    @Flag(help: "Keeps the files. They are kept whenever a claim failed.")
+    @Flag(help: "Keeps the files. They are always kept if a claim failed.")
     var keep = false
 
     @Option(help: ArgumentHelp("The directory of clavigerd and claviger-kms-plugin.", valueName: "dir"))
@@ -31,13 +34,16 @@ struct DemoCommand: ParsableCommand {
     var measure = 12
 
     func validate() throws {
-        guard (10...600).contains(measure) else { throw ValidationError("--measure: \(measure) is not from 10 to 600") }
+        guard (10...600).contains(measure) else {
+            throw ValidationError("--measure: \(measure) is not in the range 10 to 600")
+        }
     }
 
     /// The demo is a program of its own, so that this one carries no plugin. It takes the place of this process.
     func run() throws {
         guard let own = realpath("/proc/self/exe", nil) else {
-            throw CommandFailure("this program's own path is not known, and claviger-demo is beside it")
+            throw CommandFailure(
+                "claviger cannot determine its own path, so it cannot find claviger-demo in the same directory")
         }
         defer { free(own) }
         let path = String(cString: own)

@@ -10,31 +10,41 @@ import Verification
 /// `claviger doctor`
 struct DoctorCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "doctor", abstract: "Checks a federation or this machine, and says what to do.",
+        commandName: "doctor", abstract: "Checks a federation or this machine, and recommends what to do.",
         discussion: """
-            Asks every node for its clock, disks, certificate, limits, seals, exporters, replicas, restores and \
-            backups, and works out what the loss of each region would do now. Changes nothing. \
-            Exits with 1 if a finding is a failure.
+            The command asks every node about its clock, disks, certificate, limits, seals, exporters, replicas, \
+            restores and backups. It also computes what the loss of each region would cause now. It changes nothing, \
+            and exits with 1 if a finding is a failure.
             """)
 
     @OptionGroup var options: FederationOptions
 
-    @Flag(help: "Calls no node: checks this machine's disks, this shell's limits, and the node's --identity.")
+    @Flag(
+        help: "Checks this machine's disks, this shell's limits and the node's --identity, without contacting a node.")
     var host = false
 
-    @Option(help: ArgumentHelp("With --host: the node's data; /var/lib/claviger if absent.", valueName: "dir"))
+    @Option(
+        help: ArgumentHelp(
+            "With --host: the node's data directory. The default is /var/lib/claviger.", valueName: "dir"))
     var data: String?
 
-    @Option(help: ArgumentHelp("Fails unless this region can go now; repeated for several.", valueName: "region"))
+    @Option(
+        help: ArgumentHelp(
+            "Fails unless the federation can lose this region now. Can be repeated.", valueName: "region"))
     var without: [String] = []
 
-    @Flag(help: "Exits with 1 for warnings, too.")
+    @Flag(help: "Also exits with 1 if a finding is a warning.")
     var strict = false
 
     func validate() throws {
-        guard host || data == nil else { throw ValidationError("--data needs --host") }
-        guard !host || without.isEmpty else { throw ValidationError("--without asks nodes, and --host asks none") }
-        guard !options.only else { throw ValidationError("--only: majorities cannot be judged by one node's answer") }
+        guard host || data == nil else { throw ValidationError("--data requires --host") }
+        guard !host || without.isEmpty else {
+            throw ValidationError("--without cannot be combined with --host, which contacts no node")
+        }
+        guard !options.only else {
+            throw ValidationError(
+                "--only is not supported here, because the doctor needs the answers of all nodes to judge majorities")
+        }
     }
 
     func run() async throws {
@@ -47,7 +57,9 @@ struct DoctorCommand: AsyncParsableCommand {
     private func examineHost(_ diagnosis: inout Diagnosis) {
         let data = data ?? "/var/lib/claviger"
         if !TextFile.exists(data) {
-            diagnosis.add(.warning, .disk, data, "there is no such directory", advice: "name the node's with --data")
+            diagnosis.add(
+                .warning, .disk, data, "there is no such directory",
+                advice: "specify the node's data directory with --data")
         }
         diagnosis.examine(HostState(storePath: "\(data)/store", auditPath: "\(data)/audit"), of: "this host")
         examine(IdentityDirectory(options.global.identity ?? "\(data)/identity"), &diagnosis)
@@ -63,10 +75,11 @@ struct DoctorCommand: AsyncParsableCommand {
             return diagnosis.add(
                 .failure, .node, "federation", "\(error)",
                 advice: isRefused
-                    ? "the nodes that answer take no part in the federation: keep their disks, and start the others or "
-                        + "name one with --endpoint. Only if all others are lost for good: 'claviger placement "
-                        + "recover --directory --from-fenced NODE'"
-                    : "name a running node and an operator's identity, or run 'claviger doctor --host' at a node")
+                    ? "the nodes that answer do not take part in the federation: keep their disks, and start the other "
+                        + "nodes or specify one with --endpoint. Only if all other nodes are permanently lost, run "
+                        + "'claviger placement recover --directory --from-fenced NODE'"
+                    : "specify a running node and an operator's identity, or run 'claviger doctor --host' on a node's "
+                        + "machine")
         }
         diagnosis.examine(health, without: without, now: Date().milliseconds)
     }
@@ -80,7 +93,7 @@ struct DoctorCommand: AsyncParsableCommand {
         }
         if let unknown = without.first(where: { survey.region(named: $0) == nil }) {
             let known = survey.federation.regions.map(\.name).joined(separator: ", ")
-            throw ValidationError("--without: there is no region '\(unknown)'; known are \(known)")
+            throw ValidationError("--without: there is no region '\(unknown)'; the regions are \(known)")
         }
         var health = survey.health
         // Clocks are read by calls of their own, on connections that are open by now.
@@ -125,11 +138,12 @@ struct DoctorCommand: AsyncParsableCommand {
         } catch {
             diagnosis.add(
                 .failure, .certificate, "own identity", "\(error)",
-                advice: "check --identity and this host's clock; 'claviger ca issue' or 'node join' makes a new one")
+                advice:
+                    "check --identity and this host's clock; 'claviger ca issue' or 'node join' creates a new identity")
         }
         if let mode = PrivateFile.permissions(of: identity.keyPath), mode & 0o007 != 0 {
             diagnosis.add(
-                .warning, .certificate, "own identity", "the private key's file is open to every user",
+                .warning, .certificate, "own identity", "every user has access to the private key's file",
                 advice: "chmod o= \(identity.keyPath)")
         }
     }

@@ -9,57 +9,64 @@ import Verification
 /// `claviger drill`
 struct DrillCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "drill", abstract: "Plays a failure against a running federation, and measures what callers see.",
+        commandName: "drill", abstract: "Simulates a failure in a running federation, and measures what callers see.",
         subcommands: [RegionLoss.self, RestoreDrill.self])
 
     struct RegionLoss: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "region-loss", abstract: "Takes all nodes of a region out of service for a while.",
+            commandName: "region-loss", abstract: "Temporarily takes all nodes of a region out of service.",
             discussion: """
-                The nodes hand over what they lead and refuse calls for keys; they go on replicating. They come back \
-                by themselves when their time is over, also if this program or its machine does not live to tell \
-                them. Ctrl-C brings them back at once.
+                The nodes transfer their leaderships and refuse calls for keys, but they continue to replicate. They \
+                return to service automatically after --hold, even if this command or its machine fails. Ctrl-C \
+                returns them to service immediately.
 
-                Exit code 1: a bound was not met, an acknowledged write is gone, or a node did not leave or come back.
+                The command exits with 1 if a limit was exceeded, an acknowledged write was lost, or a node did not \
+                leave service or return to it.
                 """)
 
         @OptionGroup var federation: FederationOptions
 
-        @Option(help: ArgumentHelp("The region that is lost.", valueName: "name"))
+        @Option(help: ArgumentHelp("The region to take out of service.", valueName: "name"))
         var region: String
 
         @Option(
-            help: "How long its nodes are out of service, 1s to 30m. (default: 30s)", transform: DurationArgument.parse)
+            help: "How long the region's nodes are out of service, from 1s to 30m. (default: 30s)",
+            transform: DurationArgument.parse)
         var hold = DurationArgument(.seconds(30))
 
-        @Option(help: "How long probes run before that, and after. (default: 5s)", transform: DurationArgument.parse)
+        @Option(
+            help: "How long probes run before and after the outage. (default: 5s)", transform: DurationArgument.parse)
         var around = DurationArgument(.seconds(5))
 
-        @Option(help: "Longest time without an acknowledged write. (default: 10s)", transform: DurationArgument.parse)
+        @Option(
+            help: "The longest allowed time without an acknowledged write. (default: 10s)",
+            transform: DurationArgument.parse)
         var writesBack = DurationArgument(.seconds(10))
 
         @Option(
-            help: "Longest time without an answered crypto call, from any region. (default: 5s)",
+            help: "The longest allowed time without an answered crypto call, from any region. (default: 5s)",
             transform: DurationArgument.parse)
         var cryptoGap = DurationArgument(.seconds(5))
 
-        @Option(help: ArgumentHelp("Where to write the figures as Prometheus text.", valueName: "file"))
+        @Option(help: ArgumentHelp("A file to which the results are written as Prometheus text.", valueName: "file"))
         var metrics: String?
 
-        @Flag(help: "Also if a placement may be left without a majority of healthy nodes.")
+        @Flag(help: "Runs the drill even if a placement may be left without a majority of healthy nodes.")
         var force = false
 
         func validate() throws {
-            guard !federation.only else { throw ValidationError("--only: a drill needs all nodes of the region") }
-            guard !region.isEmpty else { throw ValidationError("--region: a name is needed") }
+            guard !federation.only else {
+                throw ValidationError("--only is not supported here, because a drill requires all nodes of the region")
+            }
+            guard !region.isEmpty else { throw ValidationError("--region: a name is required") }
             guard hold.duration >= .seconds(1), hold.duration <= .seconds(1800) else {
-                throw ValidationError("--hold: \(hold) is not from 1s to 30m")
+                throw ValidationError("--hold: \(hold) is not in the range 1s to 30m")
             }
             guard around.duration >= .seconds(1), around.duration <= .seconds(600) else {
-                throw ValidationError("--around: \(around) is not from 1s to 10m")
+                throw ValidationError("--around: \(around) is not in the range 1s to 10m")
             }
             for (name, bound) in [("--writes-back", writesBack), ("--crypto-gap", cryptoGap)]
-            where bound.duration <= .zero { throw ValidationError("\(name): a bound is more than nothing") }
+            where bound.duration <= .zero { throw ValidationError("\(name): the limit must be greater than zero") }
         }
 
         func run() async throws {
@@ -67,7 +74,7 @@ struct DrillCommand: ParsableCommand {
                 let plan = try await plan(client)
                 guard force || plan.objections.isEmpty else {
                     let objections = plan.objections.joined(separator: "; ")
-                    throw CommandFailure("the drill is refused: \(objections); --force does it all the same")
+                    throw CommandFailure("the drill is refused: \(objections); use --force to run it anyway")
                 }
                 for objection in plan.objections { Console.complain("claviger: \(objection)") }
                 let settings = RegionLossDrill.Settings(
@@ -120,7 +127,7 @@ extension DrillOutcome {
     fileprivate var text: String {
         let table = Output.table(Self.columns, of: rows)
         let writes = written.map { written in
-            let found = written.isVerified ? "\(written.lost) lost" : "and nobody could say which are there"
+            let found = written.isVerified ? "\(written.lost) lost" : "which could not be verified"
             return "\(written.placement): \(written.acknowledged) acknowledged writes, \(found)"
         }
         let verdict = isGood ? "PASS" : "FAIL"

@@ -6,7 +6,7 @@ import StreamEncryption
 extension CryptoCommands {
     struct Encrypt: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Encrypts standard input to standard output, raw bytes both.")
+            abstract: "Encrypts standard input to standard output. Both are raw bytes.")
 
         @OptionGroup var key: KeyOptions
         @OptionGroup var use: UseOptions
@@ -17,7 +17,9 @@ extension CryptoCommands {
         var stream = false
 
         func validate() throws {
-            if stream, rsa.oaep { throw ValidationError("--stream needs an aes-256 key, so it excludes --oaep") }
+            if stream, rsa.oaep {
+                throw ValidationError("--stream requires an aes-256 key, so it cannot be combined with --oaep")
+            }
         }
 
         func run() async throws {
@@ -48,12 +50,16 @@ extension CryptoCommands {
 
     struct Decrypt: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Decrypts standard input to standard output, raw bytes both.",
-            discussion: "It recognizes the output of 'encrypt --stream' by itself.")
+            abstract: "Decrypts standard input to standard output. Both are raw bytes.",
+            discussion: "The command detects the output of 'encrypt --stream' automatically.")
 
         @OptionGroup var federation: FederationOptions
 
-        @Argument(help: "The key. Without --oaep the ciphertext names it, and one of another key is refused.")
+        @Argument(
+            help: ArgumentHelp(
+                "The key. It is optional without --oaep, because the ciphertext names its key. A ciphertext of another "
+                    + "key is refused.")
+        )
         var name: String?
 
         @OptionGroup var use: UseOptions
@@ -64,11 +70,13 @@ extension CryptoCommands {
         var stream = false
 
         func validate() throws {
-            if rsa.oaep, name == nil { throw ValidationError("--oaep needs the key's name") }
+            if rsa.oaep, name == nil { throw ValidationError("--oaep requires the key's name") }
             if !rsa.oaep, use.version != nil {
-                throw ValidationError("--version needs --oaep: other ciphertexts name theirs")
+                throw ValidationError("--version requires --oaep, because other ciphertexts name their own version")
             }
-            if stream, rsa.oaep { throw ValidationError("--stream needs an aes-256 key, so it excludes --oaep") }
+            if stream, rsa.oaep {
+                throw ValidationError("--stream requires an aes-256 key, so it cannot be combined with --oaep")
+            }
         }
 
         func run() async throws {

@@ -9,7 +9,7 @@ import Topology
 /// `claviger key`
 struct KeyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "key", abstract: "Makes keys and changes them. A key's full name is placement/tenant/key.",
+        commandName: "key", abstract: "Creates and changes keys. A key's full name is placement/tenant/key.",
         subcommands: [Create.self, List.self, Show.self, Rotate.self, Disable.self, Enable.self, Tag.self]
             + [Public.self, Import.self, Export.self] + KeyLifecycleCommands.all)
 
@@ -19,7 +19,9 @@ struct KeyCommand: ParsableCommand {
 
         @OptionGroup var federation: FederationOptions
 
-        @Argument(help: ArgumentHelp("As eu, eu/acme (a whole tenant), eu/acme/or or 'eu/ac*'.", valueName: "prefix"))
+        @Argument(
+            help: ArgumentHelp(
+                "The prefix, such as eu, eu/acme (a whole tenant), eu/acme/or or 'eu/ac*'.", valueName: "prefix"))
         var prefix: String
 
         @Option(help: "How many keys are fetched at a time.")
@@ -27,10 +29,10 @@ struct KeyCommand: ParsableCommand {
 
         func validate() throws {
             guard (1...1000).contains(pageSize) else {
-                throw ValidationError("--page-size: \(pageSize) is not from 1 to 1000")
+                throw ValidationError("--page-size: \(pageSize) is not in the range 1 to 1000")
             }
             guard !prefix.dropLast().contains("*") else {
-                throw ValidationError("a list takes the beginning of a name, so * can stand only at its end")
+                throw ValidationError("the argument is a prefix, so * is allowed only at its end")
             }
         }
 
@@ -65,7 +67,7 @@ struct KeyCommand: ParsableCommand {
 
     struct Rotate: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rotate", abstract: "Makes a new version that new data is encrypted with.")
+            commandName: "rotate", abstract: "Creates a new version of a key, which then encrypts new data.")
 
         @OptionGroup var key: KeyOptions
         @OptionGroup var expected: KeyGeneration
@@ -81,8 +83,8 @@ struct KeyCommand: ParsableCommand {
             }
             if let newest = row.versions.last, newest.state == KeyStatus.pending.text {
                 Console.complain(
-                    "version \(newest.version) is pending, because a holder does not answer: it comes into use by "
-                        + "itself when every holder has it or can serve no more without it")
+                    "version \(newest.version) is pending, because a holder does not answer. It comes into use "
+                        + "automatically when every holder has received it, or is too stale to serve requests")
             }
         }
     }
@@ -117,7 +119,7 @@ struct KeyCommand: ParsableCommand {
         @OptionGroup var expected: KeyGeneration
 
         func validate() throws {
-            guard try !tags.dictionary().isEmpty else { throw ValidationError("a tag is needed: k=v") }
+            guard try !tags.dictionary().isEmpty else { throw ValidationError("at least one tag is required, as k=v") }
         }
 
         func run() async throws {
@@ -149,19 +151,23 @@ struct KeyOptions: ParsableArguments {
 
 /// What a new key is, for its whole life.
 struct KeyKindOptions: ParsableArguments {
-    @Option(help: "Such as ecdsa-p256, ed25519, rsa-3072, hmac-sha256, ml-dsa-65 or x-wing.")
+    @Option(help: "The algorithm, such as ecdsa-p256, ed25519, rsa-3072, hmac-sha256, ml-dsa-65 or x-wing.")
     var algorithm = "aes-256"
 
-    @Option(help: "For an algorithm with several: sign, encrypt or import for RSA; encapsulate or import for ML-KEM.")
+    @Option(
+        help: ArgumentHelp(
+            "The purpose, if the algorithm has several: sign, encrypt or import for RSA; encapsulate or import for "
+                + "ML-KEM.")
+    )
     var purpose: String?
 
-    @Flag(help: "Lets the key be exported with an approval.")
+    @Flag(help: "Allows the key to be exported with an approval.")
     var exportable = false
 }
 
 /// The generation that a change expects; 0 for any.
 struct KeyGeneration: ParsableArguments {
-    @Option(help: "Refuses if the key has changed since this generation.")
+    @Option(help: "Refuses the change if the key has changed since this generation.")
     var generation: UInt64 = 0
 }
 
@@ -170,7 +176,7 @@ struct TagOptions: ParsableArguments {
     @Argument(help: ArgumentHelp("Tags.", valueName: "k=v"))
     var tags: [NamedValue] = []
 
-    @Option(name: .customLong("tag"), help: ArgumentHelp("A tag, repeated for more.", valueName: "k=v"))
+    @Option(name: .customLong("tag"), help: ArgumentHelp("A tag. Can be repeated.", valueName: "k=v"))
     var tagOptions: [NamedValue] = []
 
     /// Throws if a tag is given twice.

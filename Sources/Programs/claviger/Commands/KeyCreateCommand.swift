@@ -7,23 +7,24 @@ extension KeyCommand {
     /// `claviger key create`
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "create", abstract: "Makes a key, or all keys that a file names.")
+            commandName: "create", abstract: "Creates a key, or all keys that a file lists.")
 
         @OptionGroup var federation: FederationOptions
 
         @Argument(help: ArgumentHelp("placement/tenant/key", valueName: "name"))
         var name: String?
 
-        @Option(help: "Has a name on each line, and the other options hold for all; - is standard input.")
+        @Option(
+            help: "A file with one key name per line, or - for standard input. The other options apply to every key.")
         var file: String?
 
         @OptionGroup var kind: KeyKindOptions
         @OptionGroup var tags: TagOptions
 
         func validate() throws {
-            guard name != nil || file != nil else { throw ValidationError("a key's name is needed, or --file") }
+            guard name != nil || file != nil else { throw ValidationError("a key's name or --file is required") }
             guard file == nil || name == nil || firstTag != nil else {
-                throw ValidationError("--file takes the place of a key's name")
+                throw ValidationError("--file cannot be combined with a key's name")
             }
             if file != nil { try check(allTags()) }
         }
@@ -59,7 +60,8 @@ extension KeyCommand {
             try federation.output.item(summary, text: summary.text)
             let missing = summary.failures.count + summary.skipped
             guard missing == 0 else {
-                throw CommandFailure("\(missing) of \(names.count) keys are not confirmed; the command can be repeated")
+                throw CommandFailure(
+                    "\(missing) of \(names.count) keys are not confirmed; it is safe to retry the command")
             }
         }
 
@@ -81,7 +83,8 @@ extension KeyCommand {
         ) throws -> Value? {
             if text.isEmpty { return nil }
             guard let value = Value(rawValue: text.lowercased()) else {
-                throw ValidationError("\(option) is one of \(Value.allCases.map(\.rawValue).joined(separator: ", "))")
+                throw ValidationError(
+                    "\(option) must be one of \(Value.allCases.map(\.rawValue).joined(separator: ", "))")
             }
             return value
         }

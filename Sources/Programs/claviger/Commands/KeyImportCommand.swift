@@ -9,19 +9,21 @@ import ProgramSupport
 extension KeyCommand {
     struct Import: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Makes a key, or a new version, of the wrapped material on standard input or of --material.")
+            abstract: "Imports a key, or a new version, from wrapped material on standard input or from --material.")
 
         @OptionGroup var key: KeyOptions
 
         @Option(
-            help:
-                "Such as ecdsa-p256, rsa-3072 or hmac-sha256. The default is aes-256, or the key's with --new-version.")
+            help: ArgumentHelp(
+                "The algorithm, such as ecdsa-p256, rsa-3072 or hmac-sha256. The default is aes-256, or the key's "
+                    + "algorithm with --new-version.")
+        )
         var algorithm: String?
 
-        @Option(help: "For RSA: sign or encrypt.")
+        @Option(help: "The purpose of an RSA key: sign or encrypt.")
         var purpose: String?
 
-        @Flag(help: "Lets the key be exported with an approval.")
+        @Flag(help: "Allows the key to be exported with an approval.")
         var exportable = false
 
         @OptionGroup var tags: TagOptions
@@ -36,18 +38,21 @@ extension KeyCommand {
 
         @Option(
             help: ArgumentHelp(
-                "The secret of AES or HMAC, or a private key in PEM, DER, a JWK or OpenSSH's format. It is wrapped on "
-                    + "this machine. - is standard input.", valueName: "file"))
+                "A file with an AES or HMAC secret, or with a private key in PEM, DER, JWK or OpenSSH format. Use - "
+                    + "for standard input. The material is wrapped on this machine.",
+                valueName: "file"))
         var material: String?
 
         @Option(
             help: ArgumentHelp(
-                "How --material holds a secret of AES or HMAC: raw, which is the default, text (one line without its "
-                    + "end), hex or base64.", valueName: "encoding"))
+                "The encoding of an AES or HMAC secret in --material: raw (the default), text (one line, without its "
+                    + "line ending), hex or base64.",
+                valueName: "encoding"))
         var materialEncoding: String?
 
         @Option(
-            help: ArgumentHelp("The material's end, as 2031-05-01 or 2031-05-01T12:00:00Z.", valueName: "date"),
+            help: ArgumentHelp(
+                "When the material expires, such as 2031-05-01 or 2031-05-01T12:00:00Z.", valueName: "date"),
             transform: DateArgument.parse)
         var expires: DateArgument?
 
@@ -57,15 +62,17 @@ extension KeyCommand {
 
         func validate() throws {
             if materialEncoding != nil, encoding == nil {
-                throw ValidationError("--material-encoding is one of raw, text, hex, base64")
+                throw ValidationError("--material-encoding must be one of raw, text, hex, base64")
             }
             if materialEncoding != nil, material == nil {
-                throw ValidationError("--material-encoding needs --material")
+                throw ValidationError("--material-encoding requires --material")
             }
-            if expected.generation != 0, !newVersion { throw ValidationError("--generation needs --new-version") }
+            if expected.generation != 0, !newVersion { throw ValidationError("--generation requires --new-version") }
             let hasTags = try !tags.dictionary().isEmpty
             if newVersion, purpose != nil || exportable || hasTags {
-                throw ValidationError("--new-version takes no --purpose, --exportable or tags: those are the key's")
+                throw ValidationError(
+                    "--new-version cannot be combined with --purpose, --exportable or tags, which apply to the whole "
+                        + "key")
             }
         }
 
@@ -90,8 +97,8 @@ extension KeyCommand {
             }
             if let newest = row.versions.last, newest.state == "pending" {
                 Console.complain(
-                    "version \(newest.version) is pending, because a holder does not answer: it comes into use by "
-                        + "itself when every holder has it or can serve no more without it")
+                    "version \(newest.version) is pending, because a holder does not answer. It comes into use "
+                        + "automatically when every holder has received it, or is too stale to serve requests")
             }
         }
 
@@ -102,7 +109,7 @@ extension KeyCommand {
                 return try await client.describeKey(key.name).algorithm
             } catch {
                 guard error.code == .permissionDenied else { throw error }
-                throw CommandFailure("this caller may not describe \(key.name): name its algorithm with --algorithm")
+                throw CommandFailure("this caller may not describe \(key.name): specify its algorithm with --algorithm")
             }
         }
 
@@ -127,7 +134,7 @@ extension KeyCommand {
         }
 
         private func symmetricKey(in path: String, of algorithm: String) throws -> SharedSecret {
-            let file = try Input.read(path == "-" ? nil : path, limit: KeyFile.limit, advice: ", so it is no key")
+            let file = try Input.read(path == "-" ? nil : path, limit: KeyFile.limit, advice: ", so it is not a key")
             if encoding == nil {
                 let keyFile = KeyFile(file, path: path)
                 if let found = try? keyFile.privateKey() { throw mismatch(found.type, in: path, wanted: algorithm) }
@@ -142,7 +149,9 @@ extension KeyCommand {
         private func privateKey(in path: String, of algorithm: String, _ client: FailoverClient) async throws
             -> SharedSecret
         {
-            guard encoding != .text else { throw CommandFailure("--material-encoding text is for AES and HMAC") }
+            guard encoding != .text else {
+                throw CommandFailure("--material-encoding text applies only to AES and HMAC")
+            }
             let file = try Input.keyFile(path == "-" ? nil : path)
             let found = try file.privateKey()
             guard found.type.algorithmNames.contains(algorithm) else {
@@ -156,8 +165,8 @@ extension KeyCommand {
             }
             if found.hadPSSParameters {
                 Console.complain(
-                    "warning: \(path): the key fixes a hash and a salt length, which Claviger does not keep: give them "
-                        + "to sign and verify with --hash and --salt-length")
+                    "warning: \(path): the key specifies a hash and a salt length, which Claviger does not store: pass "
+                        + "them to sign and verify with --hash and --salt-length")
             }
             return found.material
         }
@@ -169,17 +178,17 @@ extension KeyCommand {
             }
             if labels.hasID {
                 Console.complain(
-                    "warning: \(path): the kid is not kept: Claviger publishes the key's thumbprint, so keep the "
-                        + "former JWK published until its tokens have ended")
+                    "warning: \(path): the kid is not stored: Claviger publishes the key's thumbprint instead, so keep "
+                        + "the former JWK published until its tokens have expired")
             }
             if let algorithm = labels.rsaSignatureAlgorithm, algorithm != "PS256" {
-                Console.complain("warning: \(path): the alg is not kept: use 'key public --alg \(algorithm)'")
+                Console.complain("warning: \(path): the alg is not stored: use 'key public --alg \(algorithm)'")
             }
         }
 
         private func mismatch(_ type: KeyType, in path: String, wanted: String) -> LocatedError {
             let names = type.algorithmNames.joined(separator: " or ")
-            let advice = newVersion ? "all versions of a key have one algorithm" : "use --algorithm \(names)"
+            let advice = newVersion ? "all versions of a key must have the same algorithm" : "use --algorithm \(names)"
             return LocatedError(path, "this is a private key of \(names), not of \(wanted): \(advice)")
         }
     }

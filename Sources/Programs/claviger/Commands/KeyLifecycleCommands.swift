@@ -13,10 +13,10 @@ enum KeyLifecycleCommands {
     struct StateOptions: ParsableArguments {
         @OptionGroup var key: KeyOptions
 
-        @Option(help: ArgumentHelp("One version; all if absent.", valueName: "n"))
+        @Option(help: ArgumentHelp("The version to change. The default is all versions.", valueName: "n"))
         var version: UInt32?
 
-        @Option(help: ArgumentHelp("Why, for the audit log.", valueName: "text"))
+        @Option(help: ArgumentHelp("The reason, which is recorded in the audit log.", valueName: "text"))
         var reason: String?
 
         @OptionGroup var expected: KeyGeneration
@@ -33,7 +33,8 @@ enum KeyLifecycleCommands {
 
     struct Deactivate: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "deactivate", abstract: "Ends encrypting and signing; decrypting and verifying go on.")
+            commandName: "deactivate",
+            abstract: "Stops encrypting and signing with a key or version. Decrypting and verifying continue.")
 
         @OptionGroup var change: StateOptions
 
@@ -42,7 +43,7 @@ enum KeyLifecycleCommands {
 
     struct Compromise: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "compromise", abstract: "Marks a key or version as known to others, for good.")
+            commandName: "compromise", abstract: "Permanently marks a key or version as compromised.")
 
         @OptionGroup var change: StateOptions
 
@@ -51,16 +52,17 @@ enum KeyLifecycleCommands {
 
     struct ScheduleDestroy: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "schedule-destroy", abstract: "Stops all use now, and destroys after a waiting period.")
+            commandName: "schedule-destroy",
+            abstract: "Stops all use of a key or version now, and destroys it after a waiting period.")
 
         @OptionGroup var change: StateOptions
 
         @Option(
-            help: ArgumentHelp("The waiting period, 7 to 90. (default: 30)", valueName: "d"),
+            help: ArgumentHelp("The waiting period, from 7 to 90 days. (default: 30)", valueName: "d"),
             transform: DurationParser.days)
         var days: UInt32 = 30
 
-        @Flag(help: "Also if it was used in the last 7 days.")
+        @Flag(help: "Proceeds even if the key was used in the last 7 days.")
         var evenIfUsed = false
 
         func run() async throws { try await change.run(.scheduleDestruction, days: days, evenIfUsed: evenIfUsed) }
@@ -68,7 +70,7 @@ enum KeyLifecycleCommands {
 
     struct CancelDestroy: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "cancel-destroy", abstract: "Takes back a destruction that still waits.")
+            commandName: "cancel-destroy", abstract: "Cancels a scheduled destruction.")
 
         @OptionGroup var change: StateOptions
 
@@ -77,11 +79,11 @@ enum KeyLifecycleCommands {
 
     struct Destroy: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "destroy", abstract: "Destroys now what is scheduled for destruction. There is no way back.")
+            commandName: "destroy", abstract: "Carries out a scheduled destruction now. This cannot be undone.")
 
         @OptionGroup var change: StateOptions
 
-        @Flag(help: "Also if it was used in the last 7 days.")
+        @Flag(help: "Proceeds even if the key was used in the last 7 days.")
         var evenIfUsed = false
 
         func run() async throws { try await change.run(.destroyKey, evenIfUsed: evenIfUsed) }
@@ -89,13 +91,13 @@ enum KeyLifecycleCommands {
 
     struct Usage: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "usage", abstract: "Says who used which version last, when, and in which region.")
+            commandName: "usage", abstract: "Shows who last used each version, when, and in which region.")
 
         @OptionGroup var key: KeyOptions
 
         func run() async throws {
             let row = UsageRow(try await key.federation.use { try await $0.usage(of: key.name) })
-            try key.federation.output.item(row, text: row.text(ifEmpty: "no use is on record"))
+            try key.federation.output.item(row, text: row.text(ifEmpty: "no use has been recorded"))
         }
     }
 
@@ -114,7 +116,7 @@ enum KeyLifecycleCommands {
         @Option(help: ArgumentHelp("The oldest version that stays usable.", valueName: "n"))
         var version: UInt32
 
-        @Flag(help: "Only says who would be hit.")
+        @Flag(help: "Shows which callers would be affected, and changes nothing.")
         var dryRun = false
 
         @OptionGroup var expected: KeyGeneration
@@ -124,15 +126,15 @@ enum KeyLifecycleCommands {
                 try await $0.setFloor(version, of: key.name, isDryRun: dryRun, expectedGeneration: expected.generation)
             }
             let hit = UsageRow(answer.hit)
-            let title = "the floor \(dryRun ? "would be" : "is") version \(version), which hits:\n"
+            let title = "the floor \(dryRun ? "would be" : "is") version \(version), which affects:\n"
             try key.federation.output.item(
-                Row(floor: version, dryRun: dryRun, hit: hit), text: title + hit.text(ifEmpty: "no caller on record"))
+                Row(floor: version, dryRun: dryRun, hit: hit), text: title + hit.text(ifEmpty: "no recorded caller"))
         }
     }
 
     struct AutoRotate: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "auto-rotate", abstract: "Shows or replaces the bounds at which a key rotates by itself.")
+            commandName: "auto-rotate", abstract: "Shows or sets the limits at which a key rotates automatically.")
 
         private struct Row: Encodable {
             @Nullable var age: String?
@@ -147,26 +149,31 @@ enum KeyLifecycleCommands {
         var name: String
 
         @Option(
-            help: ArgumentHelp("The age of the primary version, as 12h or 90d.", valueName: "time"),
+            help: ArgumentHelp(
+                "Rotates when the primary version reaches this age, such as 12h or 90d.", valueName: "time"),
             transform: PeriodArgument.parse)
         var age: PeriodArgument?
 
-        @Option(help: ArgumentHelp("How often it has encrypted or signed.", valueName: "n"))
+        @Option(
+            help: ArgumentHelp(
+                "Rotates after the primary version has encrypted or signed this many times.", valueName: "n"))
         var uses: UInt64?
 
-        @Option(help: ArgumentHelp("How many bytes it has encrypted or signed.", valueName: "n"))
+        @Option(
+            help: ArgumentHelp(
+                "Rotates after the primary version has encrypted or signed this many bytes.", valueName: "n"))
         var bytes: UInt64?
 
-        @Flag(help: "No bounds, whatever the tenant's default is.")
+        @Flag(help: "Turns automatic rotation off, regardless of the tenant's default.")
         var off = false
 
-        @Flag(help: "The tenant's default.")
+        @Flag(help: "Uses the tenant's default.")
         var inherit = false
 
         private var choices: Int { [age != nil || uses != nil || bytes != nil, off, inherit].count { $0 } }
 
         func validate() throws {
-            guard choices <= 1 else { throw ValidationError("bounds, --off and --inherit exclude each other") }
+            guard choices <= 1 else { throw ValidationError("limits, --off and --inherit cannot be combined") }
         }
 
         func run() async throws {
@@ -182,7 +189,7 @@ enum KeyLifecycleCommands {
                 inherited: found.inherited)
             let bounds = [row.age, row.uses.map { "\($0) uses" }, row.bytes.map { "\($0) bytes" }].compactMap { $0 }
             let rule = "after " + bounds.joined(separator: " or ") + (row.inherited ? ", by the tenant's default" : "")
-            try federation.output.item(row, text: "\(name) rotates \(bounds.isEmpty ? "by hand only" : rule)")
+            try federation.output.item(row, text: "\(name) rotates \(bounds.isEmpty ? "only manually" : rule)")
         }
     }
 }

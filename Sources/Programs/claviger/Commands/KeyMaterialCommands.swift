@@ -10,7 +10,7 @@ import SwiftASN1
 extension KeyCommand {
     struct Public: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Prints the public half of a key in PEM, or as a JWK or a JWK set.")
+            abstract: "Prints the public key in PEM, as a JWK, or as a JWK set.")
 
         enum Format: String, CaseIterable, ExpressibleByArgument { case pem, jwk, jwks }
 
@@ -24,14 +24,17 @@ extension KeyCommand {
         @OptionGroup var key: KeyOptions
         @OptionGroup var use: UseOptions
 
-        @Option(help: "pem and jwk print the primary version, jwks every version that verifies.")
+        @Option(
+            help:
+                "The output format. pem and jwk print the primary version, and jwks prints every version that verifies."
+        )
         var format = Format.pem
 
         @Option(help: "The alg of an RSA key's JWK, such as RS256. The default is PS256.")
         var alg: String?
 
         func validate() throws {
-            if alg != nil, format == .pem { throw ValidationError("--alg needs --format jwk or jwks") }
+            if alg != nil, format == .pem { throw ValidationError("--alg requires --format jwk or jwks") }
         }
 
         func run() async throws {
@@ -54,7 +57,7 @@ extension KeyCommand {
     struct Export: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Writes an exportable key's material, wrapped to a public key.",
-            discussion: "The first call asks for an approval. Repeat it when the approvers have signed.")
+            discussion: "The first call opens an approval request. Retry the command after the approvers have signed.")
 
         @OptionGroup var key: KeyOptions
         @OptionGroup var use: UseOptions

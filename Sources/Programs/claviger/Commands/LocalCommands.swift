@@ -14,7 +14,8 @@ struct LocalCommand: ParsableCommand {
     struct Up: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "up",
-            abstract: "Makes what is missing, starts the nodes, applies the topology and waits until keys can be used.")
+            abstract: "Creates missing files, starts the nodes, applies the topology, and waits until keys can be used."
+        )
 
         @OptionGroup var local: LocalOptions
         @OptionGroup var daemon: DaemonOptions
@@ -23,7 +24,7 @@ struct LocalCommand: ParsableCommand {
         @Option(parsing: .upToNextOption, help: ArgumentHelp("Starts these nodes only.", valueName: "node"))
         var only: [String] = []
 
-        @Flag(inversion: .prefixedNo, help: "Whether the topology is applied. Never with --only.")
+        @Flag(inversion: .prefixedNo, help: "Whether to apply the topology. With --only, it is never applied.")
         var apply = true
 
         func run() async throws {
@@ -39,7 +40,8 @@ struct LocalCommand: ParsableCommand {
 
     struct Down: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "down", abstract: "Stops every node: asks first, kills after 15 seconds. Files and keys stay.")
+            commandName: "down",
+            abstract: "Stops every node, and kills those that still run after 15 seconds. Files and keys are kept.")
 
         @OptionGroup var options: GlobalOptions
         @OptionGroup var directory: LocalDirectory
@@ -79,7 +81,7 @@ struct LocalCommand: ParsableCommand {
         @OptionGroup var local: LocalOptions
         @OptionGroup var daemon: DaemonOptions
 
-        @Argument(help: ArgumentHelp("The nodes.", valueName: "node"))
+        @Argument(help: ArgumentHelp("The names of the nodes.", valueName: "node"))
         var names: [String]
 
         func run() throws {
@@ -91,18 +93,18 @@ struct LocalCommand: ParsableCommand {
 
     struct Kill: ParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "kill", abstract: "Ends nodes as a crash would (SIGKILL), for drills.")
+            commandName: "kill", abstract: "Kills nodes with SIGKILL to simulate a crash.")
 
         @OptionGroup var local: LocalOptions
 
-        @Argument(help: ArgumentHelp("The nodes.", valueName: "node"))
+        @Argument(help: ArgumentHelp("The names of the nodes.", valueName: "node"))
         var names: [String]
 
         func run() throws {
             let federation = try local.federation()
             for node in try federation.nodes(named: names) {
                 guard federation.process(of: node).crash() else {
-                    throw CommandFailure("node \(node.name) does not run")
+                    throw CommandFailure("node \(node.name) is not running")
                 }
             }
             try local.show(federation, names)
@@ -114,7 +116,7 @@ struct LocalCommand: ParsableCommand {
 
 /// Where a local federation is.
 struct LocalDirectory: ParsableArguments {
-    @Option(name: .customLong("dir"), help: "Where the federation keeps its files; .local if absent.")
+    @Option(name: .customLong("dir"), help: "The directory for the federation's files. The default is .local.")
     var directory: String?
 
     func layout() throws -> LocalLayout { try LocalLayout(named: directory) }
@@ -126,7 +128,8 @@ struct LocalOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "The topology; the one last used in the directory, or topology/local.yaml.", valueName: "file"))
+            "The topology file. The default is the one last used in the directory, or topology/local.yaml.",
+            valueName: "file"))
     var topology: String?
 
     @OptionGroup var directory: LocalDirectory
@@ -153,14 +156,18 @@ struct LocalOptions: ParsableArguments {
 
 /// How nodes are started.
 struct DaemonOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("The node program; clavigerd beside this one if absent.", valueName: "path"))
+    @Option(
+        help: ArgumentHelp(
+            "The path of the node program. The default is clavigerd in the directory of claviger.", valueName: "path"))
     var daemon: String?
 
     @Option(help: "How many seconds nodes have to become ready. (default: 60)", transform: DurationParser.seconds)
     var timeout = 60
 
     func validate() throws {
-        guard (1...3600).contains(timeout) else { throw ValidationError("--timeout: \(timeout) is not from 1 to 3600") }
+        guard (1...3600).contains(timeout) else {
+            throw ValidationError("--timeout: \(timeout) is not in the range 1 to 3600")
+        }
     }
 
     /// Prepares a local federation and starts the nodes named, or all.
@@ -188,7 +195,7 @@ struct DaemonOptions: ParsableArguments {
     private func path() throws -> String {
         if let daemon { return daemon }
         guard let own = realpath("/proc/self/exe", nil) else {
-            throw CommandFailure("this program's own path is not known; use --daemon")
+            throw CommandFailure("claviger cannot determine its own path; specify the path of clavigerd with --daemon")
         }
         defer { free(own) }
         let path = String(cString: own)

@@ -7,13 +7,14 @@ import Verification
 /// `claviger node`
 struct NodeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "node", abstract: "Adds and removes nodes, and takes them out of service and back.",
+        commandName: "node", abstract: "Adds, removes, drains and readmits nodes.",
         subcommands: [Add.self, Join.self, Remove.self, Replace.self, Drain.self, Rejoin.self])
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "remove",
-            abstract: "Moves the replicas and the vote of a node to others, has it wipe its keys, and removes it.")
+            abstract: "Moves a node's replicas and its vote to other nodes, has the node wipe its keys, and removes it."
+        )
 
         @OptionGroup var removal: RemovalOptions
 
@@ -22,7 +23,7 @@ struct NodeCommand: ParsableCommand {
 
     struct Replace: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "replace", abstract: "Removes a node, and gives all that it holds to one other node.")
+            commandName: "replace", abstract: "Removes a node, and moves everything that it holds to one other node.")
 
         @OptionGroup var removal: RemovalOptions
 
@@ -38,7 +39,7 @@ struct NodeCommand: ParsableCommand {
 
     struct Drain: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "drain", abstract: "Hands the leaderships of a node over and ends its process in order.")
+            commandName: "drain", abstract: "Transfers a node's leaderships, and then stops its process cleanly.")
 
         @OptionGroup var node: NodeOptions
 
@@ -48,11 +49,11 @@ struct NodeCommand: ParsableCommand {
     struct Rejoin: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "rejoin",
-            abstract: "Takes a node back that lost its disk: as a new replica under its old name.")
+            abstract: "Readmits a node that lost its disk, as a new replica under its old name.")
 
         @OptionGroup var node: NodeOptions
 
-        @Flag(help: "Takes a fenced node back with its disk. It keeps the replicas that a recovery may need.")
+        @Flag(help: "Readmits a fenced node with its disk. The node keeps the replicas that a recovery may need.")
         var keepStores = false
 
         func run() async throws {
@@ -63,7 +64,8 @@ struct NodeCommand: ParsableCommand {
                 }
                 let fence = keepStores ? try? await client.nodeStatus(node: node.name, timeout: .seconds(3)).fence : nil
                 if let fence, !fence.isEmpty, !NodeFacts.Standing.fenced(fence).mayReturnWithStores {
-                    throw CommandFailure("this disk cannot come back (\(fence)): start the node with another one")
+                    throw CommandFailure(
+                        "this disk cannot rejoin the federation (\(fence)): start the node with another disk")
                 }
                 return try await client.rejoinNode(node.name, keepingStores: keepStores)
             }
@@ -75,7 +77,7 @@ struct NodeCommand: ParsableCommand {
 struct NodeOptions: ParsableArguments {
     @OptionGroup var federation: FederationOptions
 
-    @Argument(help: ArgumentHelp("The node.", valueName: "name"))
+    @Argument(help: ArgumentHelp("The name of the node.", valueName: "name"))
     var name: String
 
     /// Changes the node if the federation has it, and prints the notes of the answer.
@@ -83,7 +85,7 @@ struct NodeOptions: ParsableArguments {
         try await federation.change { client in
             let names = try await client.describeFederation().nodes.map(\.name)
             guard names.contains(name) else {
-                throw CommandFailure("there is no node '\(name)'; there are \(names.joined(separator: ", "))")
+                throw CommandFailure("there is no node '\(name)'; the nodes are \(names.joined(separator: ", "))")
             }
             return try await call(client)
         }
@@ -106,7 +108,7 @@ struct RemovalOptions: ParsableArguments {
             let (plan, output) = (FederationChange(try await call(dryRun: true)), node.federation.output)
             guard !dryRun else { return try plan.show(on: output) }
             try await plan.carryOut(within: change.wait, on: output) { try await call(dryRun: false) }
-            if output.format == .table { try Console.say("take node \(node.name) out of the topology file") }
+            if output.format == .table { try Console.say("remove node \(node.name) from the topology file") }
         }
     }
 }

@@ -7,7 +7,7 @@ import Verification
 struct PlacementCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "placement",
-        abstract: "Shows where keys may be, proves where they are, and turns epoch keys over.",
+        abstract: "Shows where keys may be stored, verifies where they are, and replaces epoch keys.",
         subcommands: [List.self, Show.self, Verify.self, RecoverCommand.self, PlacementOpenCommand.self]
             + TurnoverCommands.all)
 
@@ -28,14 +28,15 @@ struct PlacementCommand: ParsableCommand {
 
         @OptionGroup var federation: FederationOptions
 
-        @Argument(help: ArgumentHelp("The placement.", valueName: "name"))
+        @Argument(help: ArgumentHelp("The name of the placement.", valueName: "name"))
         var name: String
 
         func run() async throws {
             let survey = try await federation.survey()
             guard let placement = survey.placement(named: name) else {
                 let known = survey.federation.placements.map(\.name).joined(separator: ", ")
-                throw CommandFailure("there is no placement '\(name)'; there are: \(known.isEmpty ? "none" : known)")
+                throw CommandFailure(
+                    "there is no placement '\(name)'; the placements are: \(known.isEmpty ? "none" : known)")
             }
             let row = PlacementRow(placement, survey)
             try federation.output.item(row, text: row.details)
@@ -45,12 +46,12 @@ struct PlacementCommand: ParsableCommand {
     struct Verify: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "verify",
-            abstract:
-                "Asks every node what it holds; fails if material is outside its placement or a node does not answer.")
+            abstract: "Asks every node what it holds. Fails if key material is outside its placement, or if a node "
+                + "does not answer.")
 
         @OptionGroup var federation: FederationOptions
 
-        @Flag(help: "Nodes that do not answer are named but do not fail the command.")
+        @Flag(help: "Lists nodes that do not answer, but does not fail because of them.")
         var allowUnreachable = false
 
         private struct Result: Encodable {
@@ -163,7 +164,8 @@ extension PlacementVerdict {
                 "\(placement.name) [\(place)]: nothing at \(others.isEmpty ? "-" : others.joined(separator: ", "))")
         }
         lines += FormerHolder.all(in: survey).map(\.text)
-        let finding = violations.isEmpty ? "everything seen is inside its placement" : "\(violations.count) violations"
+        let finding =
+            violations.isEmpty ? "all key material found is inside its placement" : "\(violations.count) violations"
         lines.append("\(nodes.count - gaps.count) of \(nodes.count) nodes answered; \(finding)")
         return lines.joined(separator: "\n")
     }

@@ -5,7 +5,7 @@ import ProgramSupport
 /// `claviger placement open`
 struct PlacementOpenCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "open", abstract: "Lets a placement serve everybody after a restore or a recovery.")
+        commandName: "open", abstract: "Opens a placement to all callers after a restore or a recovery.")
 
     private struct Result: Encodable {
         let placement: String
@@ -20,18 +20,20 @@ struct PlacementOpenCommand: AsyncParsableCommand {
     @OptionGroup var placement: BackupPlacement
     @OptionGroup var evidence: AuditFiles
 
-    @Flag(help: "First repeats the disables and revocations in the audit files.")
+    @Flag(help: "Before opening, repeats the disables and revocations that the audit files record.")
     var redo = false
 
-    @Flag(help: "Opens a placement that waits for its redo without one.")
+    @Flag(help: "Opens a placement that is waiting for its redo, and skips the redo.")
     var withoutRedo = false
 
-    @Flag(help: "Says what is lost and what would be repeated, and changes nothing.")
+    @Flag(help: "Shows what is lost and what would be repeated, and changes nothing.")
     var dryRun = false
 
     func validate() throws {
-        guard !redo || !withoutRedo else { throw ValidationError("give at most one of --redo and --without-redo") }
-        guard !redo || !evidence.audit.isEmpty else { throw ValidationError("--redo needs exports in --audit") }
+        guard !redo || !withoutRedo else { throw ValidationError("specify at most one of --redo and --without-redo") }
+        guard !redo || !evidence.audit.isEmpty else {
+            throw ValidationError("--redo requires exports of the audit log in --audit")
+        }
     }
 
     func run() async throws {
@@ -40,7 +42,7 @@ struct PlacementOpenCommand: AsyncParsableCommand {
         let result = try await CommandFailure.ifUnsupported {
             try await federation.use { try await open(by: $0, records) }
         }
-        let unchanged = result.stage == .open ? "placement \(placement.name) was open already" : "nothing was changed"
+        let unchanged = result.stage == .open ? "placement \(placement.name) was already open" : "nothing was changed"
         let lines = [result.redo?.text, result.opened ? result.stage.text(of: placement.name) : unchanged]
         try federation.output.item(result, text: lines.compactMap(\.self).joined(separator: "\n"))
     }
@@ -51,10 +53,11 @@ struct PlacementOpenCommand: AsyncParsableCommand {
         var result = Result(placement: name, stage: state.knownStage)
         switch result.stage {
         case .open where !redo: return result
-        case .open: throw CommandFailure("placement \(name) is open already, so nothing was repeated")
+        case .open: throw CommandFailure("placement \(name) is already open, so nothing was repeated")
         case .redoing where !redo && !withoutRedo:
             throw CommandFailure(
-                "\(result.stage.text(of: name)); with --without-redo, what was disabled or revoked works again")
+                "\(result.stage.text(of: name)); if you use --without-redo instead, keys, grants and certificates that "
+                    + "were disabled or revoked work again")
         case .redoing, .held: break
         case .loading, .discarding, .unknown: throw CommandFailure(result.stage.text(of: name))
         }

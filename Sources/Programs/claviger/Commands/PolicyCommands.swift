@@ -8,7 +8,8 @@ import Topology
 /// `claviger policy`
 struct PolicyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "policy", abstract: "Stores and explains who may do what with which keys.",
+        commandName: "policy",
+        abstract: "Manages and explains the policies that decide who may do what with which keys.",
         subcommands: [Put.self, Get.self, Explain.self, Delete.self])
 
     struct Put: AsyncParsableCommand {
@@ -47,7 +48,7 @@ struct PolicyCommand: ParsableCommand {
     struct Explain: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "explain",
-            abstract: "Says whether somebody may do something with a key, a tenant or a placement, and why.")
+            abstract: "Explains whether a principal may perform an action on a key, a tenant or a placement, and why.")
 
         @OptionGroup var federation: FederationOptions
 
@@ -56,17 +57,18 @@ struct PolicyCommand: ParsableCommand {
 
         @OptionGroup var principal: PrincipalOption
 
-        @Option(help: "What: encrypt, decrypt, rotateKey, …")
+        @Option(help: "The action, such as encrypt, decrypt or rotateKey.")
         var action: String
 
         @Option(
             name: .customLong("context"),
-            help: ArgumentHelp("What the call brings, repeated for more.", valueName: "k=v"))
+            help: ArgumentHelp("An entry of the call's encryption context. Can be repeated.", valueName: "k=v"))
         var context: [NamedValue] = []
 
         @Option(
             name: .customLong("tag"),
-            help: ArgumentHelp("A tag that createKey or importKey brings, repeated for more.", valueName: "k=v"))
+            help: ArgumentHelp(
+                "A tag that the createKey or importKey call would set. Can be repeated.", valueName: "k=v"))
         var tags: [NamedValue] = []
 
         func run() async throws {
@@ -81,7 +83,7 @@ struct PolicyCommand: ParsableCommand {
 struct ClusterPolicyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "policy",
-        abstract: "Stores and explains who may do what with the federation itself: its topology, nodes and leaders.",
+        abstract: "Manages and explains the policies for the federation itself: its topology, nodes and leaders.",
         subcommands: [Get.self, Put.self, Delete.self, Explain.self])
 
     struct Get: AsyncParsableCommand {
@@ -116,12 +118,13 @@ struct ClusterPolicyCommand: ParsableCommand {
 
     struct Explain: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "explain", abstract: "Says whether somebody may do something with the federation, and why.")
+            commandName: "explain",
+            abstract: "Explains whether a principal may perform an action on the federation, and why.")
 
         @OptionGroup var federation: FederationOptions
         @OptionGroup var principal: PrincipalOption
 
-        @Option(help: "What: applyTopology, manageNodes, transferLeadership, …")
+        @Option(help: "The action, such as applyTopology, manageNodes or transferLeadership.")
         var action: String
 
         func run() async throws { try await principal.explain(federation, action: action) }
@@ -143,13 +146,14 @@ struct RequiredName: ExpressibleByArgument {
 
 /// The placement whose policies are meant.
 struct PlacementArgument: ParsableArguments {
-    @Argument(help: ArgumentHelp("The placement.", valueName: "placement"))
+    @Argument(help: ArgumentHelp("The name of the placement.", valueName: "placement"))
     var name: RequiredName
 }
 
 /// `get`; without a placement, of the federation's own policies.
 struct PolicyGet: ParsableArguments {
-    @Argument(help: ArgumentHelp("The policy; all are listed if absent.", valueName: "name"))
+    @Argument(
+        help: ArgumentHelp("The name of the policy. Without it, the command lists all policies.", valueName: "name"))
     var name: String?
 
     func run(_ federation: FederationOptions, placement: String = "") async throws {
@@ -169,10 +173,10 @@ struct PolicyPut: ParsableArguments {
     /// The largest document that is sent, in bytes.
     private static let limit = 256 * 1024
 
-    @Argument(help: ArgumentHelp("The policy.", valueName: "name"))
+    @Argument(help: ArgumentHelp("The name of the policy.", valueName: "name"))
     var name: String
 
-    @Argument(help: ArgumentHelp("The document.", valueName: "file"))
+    @Argument(help: ArgumentHelp("The file with the policy document.", valueName: "file"))
     var file: String
 
     @OptionGroup var expected: PolicyGeneration
@@ -202,7 +206,7 @@ struct PolicyPut: ParsableArguments {
             defects = try await client.checkPolicy(placement: placement, name: name, document: document)
         } catch {
             guard error.code == .unsupported else { throw error }
-            throw CommandFailure("nothing was stored: the node runs an older program; upgrade it, or omit --strict")
+            throw CommandFailure("nothing was stored: the node runs an older release; upgrade it, or omit --strict")
         }
         guard !defects.isEmpty else { return }
         for defect in defects { Console.complain("policy \(name): \(defect)") }
@@ -212,7 +216,7 @@ struct PolicyPut: ParsableArguments {
 
 /// `delete`; without a placement, of a policy of the federation.
 struct PolicyDelete: ParsableArguments {
-    @Argument(help: ArgumentHelp("The policy.", valueName: "name"))
+    @Argument(help: ArgumentHelp("The name of the policy.", valueName: "name"))
     var name: String
 
     @OptionGroup var expected: PolicyGeneration
@@ -234,13 +238,13 @@ struct PolicyDelete: ParsableArguments {
 
 /// The generation that a change expects; 0 for any.
 struct PolicyGeneration: ParsableArguments {
-    @Option(help: "Refuses if the policy has changed since this generation.")
+    @Option(help: "Refuses the change if the policy has changed since this generation.")
     var generation: UInt64 = 0
 }
 
 /// Whose permissions are explained.
 struct PrincipalOption: ParsableArguments {
-    @Option(help: ArgumentHelp("Who: a SPIFFE ID.", valueName: "uri"))
+    @Option(help: ArgumentHelp("The SPIFFE ID of the principal.", valueName: "uri"))
     var principal: String
 
     private struct Result: Encodable {
@@ -261,7 +265,8 @@ struct PrincipalOption: ParsableArguments {
             try await $0.explainPolicy(key: key, identity: principal, action: action, context: context, tags: tags)
         }
         if !answer.hasPartial, let known = Action(rawValue: action), known.scope != .key, !key.isEmpty {
-            Console.complain("warning: the node runs an older program, whose calls of \(action) may differ from this")
+            Console.complain(
+                "warning: the node runs an older release, so it may decide real calls of \(action) differently")
         }
         let lines = [answer.allowed ? "allowed" : "denied"] + answer.reasons.map { "  \($0)" }
         try federation.output.item(

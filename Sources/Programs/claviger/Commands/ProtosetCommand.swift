@@ -9,7 +9,7 @@ struct ProtosetCommand: ParsableCommand {
         commandName: "protoset",
         abstract: "Writes the descriptor set of a node's gRPC services to standard output.",
         discussion: """
-            Nodes have no server reflection. Run `claviger protoset > claviger.protoset`, and give that file to \
+            Nodes have no server reflection. Run `claviger protoset > claviger.protoset`, and pass that file to \
             grpcurl's -protoset or to protoc's --descriptor_set_in.
             """)
 

@@ -8,13 +8,13 @@ import ProgramSupport
 /// `claviger key receipt`
 struct ReceiptCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "receipt", abstract: "Says since when a destroyed version is gone, and whether it was exported.",
-        discussion: "With --out or --format a holder signs the receipt, and `claviger report verify` checks it offline."
-    )
+        commandName: "receipt", abstract: "Shows since when a destroyed version is gone, and whether it was exported.",
+        discussion: "With --out or --format, a holder signs the receipt. `claviger report verify` checks a signed "
+            + "receipt offline.")
 
     @OptionGroup var key: KeyOptions
 
-    @Option(help: ArgumentHelp("The primary one if absent.", valueName: "n"))
+    @Option(help: ArgumentHelp("The version. The default is the primary version.", valueName: "n"))
     var version: UInt32?
 
     @Option(help: "Writes a signed receipt in this format.")
@@ -106,7 +106,7 @@ private struct ReceiptRow: Encodable {
         importedAt = Timestamp.text(copies.importedAt)
     }
 
-    private static let olderNode = "unknown: the node is older than 0.3, and does not say"
+    private static let olderNode = "unknown: the node is older than 0.3, and does not report this"
 
     var text: String { "\(progress)\n\n\(outsideCopies)" }
 
@@ -117,7 +117,7 @@ private struct ReceiptRow: Encodable {
             exported                          \(exportSummary)
             """
         if imported == true || exportCount > 0 {
-            text += "\nthe destruction does not reach copies outside the placement"
+            text += "\nthe destruction does not affect copies outside the placement"
         }
         guard !recordedExports.isEmpty else { return text }
         let rows = recordedExports.map { [$0.exportedAt ?? "-", $0.requester, $0.recipient, $0.approval ?? "-"] }

@@ -10,8 +10,9 @@ import Verification
 /// `claviger placement recover`
 struct RecoverCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "recover", abstract: "Goes on with a placement whose majority is lost for good.",
-        discussion: "Voters that do not answer are fenced: they serve nothing once they learn of that.")
+        commandName: "recover", abstract: "Recovers a placement that has permanently lost the majority of its holders.",
+        discussion:
+            "Voters that do not answer are fenced. A fenced node stops serving as soon as it learns of the recovery.")
 
     private typealias Plan = Claviger_V1_RecoverResponse
 
@@ -35,39 +36,45 @@ struct RecoverCommand: AsyncParsableCommand {
 
     @OptionGroup var federation: FederationOptions
 
-    @Argument(help: ArgumentHelp("The placement.", valueName: "placement"))
+    @Argument(help: ArgumentHelp("The name of the placement.", valueName: "placement"))
     var name: RequiredName?
 
-    @Flag(help: "Recovers the directory, which comes first if it has lost its majority too.")
+    @Flag(help: "Recovers the directory. If the directory has also lost its majority, recover it first.")
     var directory = false
 
-    @Option(help: ArgumentHelp("With --directory: a fenced node, where nothing else is left.", valueName: "node"))
+    @Option(
+        help: ArgumentHelp(
+            "With --directory: recovers from this fenced node, if no other node is left.", valueName: "node"))
     var fromFenced: String?
 
-    @Option(help: .location("Where the backups are, to compare the newest"), transform: ObjectLocation.init(argument:))
+    @Option(
+        help: .location("The location of the backups, whose newest is compared with the survivor"),
+        transform: ObjectLocation.init(argument:))
     var backups: ObjectLocation?
 
     @OptionGroup var evidence: AuditFiles
 
-    @Flag(help: "Repeats the disables and revocations in the --audit files before anything is served.")
+    @Flag(help: "Repeats the disables and revocations in the --audit files before the placement serves requests.")
     var redo = false
 
-    @Flag(help: "Serves operators only, until `placement open`.")
+    @Flag(help: "Serves only operators until you run `placement open`.")
     var hold = false
 
-    @Option(help: ArgumentHelp("Where the request for approvers goes.", valueName: "file"))
+    @Option(help: ArgumentHelp("The file to which the request for the approvers is written.", valueName: "file"))
     var request: String?
 
-    @Option(help: ArgumentHelp("A file of `approval sign`, repeated for each approver.", valueName: "file"))
+    @Option(
+        help: ArgumentHelp("A file written by `approval sign`. Repeat the option for each approver.", valueName: "file")
+    )
     var approval: [String] = []
 
     @OptionGroup var consent: Consent
 
     func validate() throws {
-        guard directory == (name == nil) else { throw ValidationError("give a placement, or --directory") }
+        guard directory == (name == nil) else { throw ValidationError("specify a placement, or --directory") }
         guard !redo || !evidence.audit.isEmpty else { throw ValidationError("--redo requires --audit") }
         guard !directory || !hold && backups == nil else {
-            throw ValidationError("--hold and --backups are for a placement: the directory has no keys")
+            throw ValidationError("--hold and --backups apply only to a placement, because the directory has no keys")
         }
         guard fromFenced.map({ directory && !$0.isEmpty }) ?? true else {
             throw ValidationError("--from-fenced requires a node, and --directory")
@@ -90,9 +97,9 @@ struct RecoverCommand: AsyncParsableCommand {
         let records = try evidence.read(placement: call.placement)
         if redo { try PlacementOpening.check(records) }
         let plan = try await plan(call, client)
-        guard let best = plan.survivors.first else { throw CommandFailure("the node named no survivor") }
+        guard let best = plan.survivors.first else { throw CommandFailure("the node reported no surviving replica") }
         guard plan.knowsOptions || !redo && !hold && fromFenced == nil else {
-            throw CommandFailure("node \(best.node) runs an older program, which knows neither --redo nor --hold")
+            throw CommandFailure("node \(best.node) runs an older release, which supports neither --redo nor --hold")
         }
         if redo, directory {
             call.revocations = records.lostRevocations(revoked: plan.revoked).compactMap(\.revokes)
@@ -120,8 +127,8 @@ struct RecoverCommand: AsyncParsableCommand {
         guard consent.dryRun || plan.approvedBy.count >= plan.threshold else {
             Console.complain(consequences(result, loss))
             throw CommandFailure(
-                "the recovery has \(plan.approvedBy.count) of \(plan.threshold) valid approvals: approvers run "
-                    + "`claviger approval sign` on the file of --request; give theirs with --approval")
+                "the recovery has \(plan.approvedBy.count) of \(plan.threshold) valid approvals: have approvers run "
+                    + "`claviger approval sign` on the file from --request, and pass their files with --approval")
         }
         guard try consent.isGiven(to: "Recover", after: consequences(result, loss)) else { return result }
         call.fromIndex = best.lastIndex
@@ -156,14 +163,15 @@ struct RecoverCommand: AsyncParsableCommand {
         let holders = replicas.filter { !$0.isNodeFenced }.map(\.node)
         guard let first = holders.first else {
             try refuse(for: replicas.max { $0.end < $1.end })
-            throw CommandFailure("no node that answers has anything left of it: see `claviger restore`")
+            throw CommandFailure("no node that answers has any of its data left: see `claviger restore`")
         }
         let seen = try await send(call, to: first, client)
         let plan =
             seen.survivors.first?.node == first ? seen : try await send(call, to: seen.survivors.first?.node, client)
         // The survivor may be the one that is cut off.
         if let alive = plan.lost.first(where: holders.contains) {
-            throw CommandFailure("node \(alive) is not lost: it answers here, and the survivors do not reach it")
+            throw CommandFailure(
+                "node \(alive) is not lost: it answers this command, although the survivors cannot reach it")
         }
         if let best = plan.survivors.first, !directory {
             let end = LogEnd(generation: 0, term: best.lastTerm, index: best.lastIndex)
@@ -176,9 +184,9 @@ struct RecoverCommand: AsyncParsableCommand {
     private func refuse(for fenced: Replica?) throws {
         guard let fenced else { return }
         throw CommandFailure(
-            "node \(fenced.node) is fenced, and has the most of it, up to entry \(fenced.end.index) of term "
-                + "\(fenced.end.term): run `claviger node rejoin \(fenced.node) --keep-stores` and repeat this "
-                + "command, or stop that node to give its writes up")
+            "node \(fenced.node) is fenced, and has the most recent data, up to entry \(fenced.end.index) of term "
+                + "\(fenced.end.term): run `claviger node rejoin \(fenced.node) --keep-stores` and retry this command, "
+                + "or stop that node to give up its writes")
     }
 
     private func send(_ call: Claviger_V1_RecoverRequest, to node: String?, _ client: FailoverClient) async throws
@@ -191,20 +199,20 @@ struct RecoverCommand: AsyncParsableCommand {
 
     private func consequences(_ result: Result, _ loss: LossReport) -> String {
         let rows = result.survivors.map { [$0.node, "\($0.lastTerm)", "\($0.lastIndex)", "\($0.commit)"] }
-        let since = result.confirmed.map { "were acknowledged after \($0)" } ?? "it did not hear of"
-        let givenUp = result.lost.isEmpty ? "" : "; \(result.lost.joined(separator: ", ")) are given up for good"
+        let since = result.confirmed.map { "were acknowledged after \($0)" } ?? "this node never received"
+        let givenUp = result.lost.isEmpty ? "" : "; \(result.lost.joined(separator: ", ")) are given up permanently"
         let fence = fromFenced.map { "WARNING: \($0) was fenced, so all writes since that recovery are lost too" }
         let lines: [String?] = [
             Output.table(["survivor", "last term", "last entry", "known as committed"], rows), "",
             "the whole log of \(rows[0][0]) is kept\(givenUp)",
-            "lost are the writes behind entry \(rows[0][2]), if any: those that \(since)", fence,
+            "any writes after entry \(rows[0][2]) are lost: those that \(since)", fence,
             result.newestBackup?.text, loss.text,
         ]
         return (lines.compactMap(\.self) + result.warnings.map { "WARNING: \($0)" }).joined(separator: "\n")
     }
 
     private func outcome(_ result: Result) -> String {
-        var text = "recovered, with one copy until the others are back"
+        var text = "recovered, with only one copy until the other nodes are back"
         let absent = result.lost.filter { !result.returned.contains($0) }.joined(separator: ", ")
         if !result.placementsInNeed.isEmpty {
             text +=

@@ -12,7 +12,7 @@ extension ReportFormat: ExpressibleByArgument {}
 /// `claviger report`
 struct ReportCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "report", abstract: "Makes signed reports on a placement, and verifies them.",
+        commandName: "report", abstract: "Creates signed reports on a placement, and verifies them.",
         subcommands: [Residency.self, Keys.self, Access.self, CryptoInventory.self, PublicKeys.self, Verify.self])
 
     /// What all reports take.
@@ -20,19 +20,20 @@ struct ReportCommand: ParsableCommand {
         @OptionGroup var federation: FederationOptions
         @OptionGroup var placement: PlacementArgument
 
-        @Option(help: "How the report is written; as --output says if absent.")
+        @Option(help: "The format of the report. The default follows --output.")
         var format: ReportFormat?
 
-        @Option(help: ArgumentHelp("What keys and settings are measured against.", valueName: "file"))
+        @Option(
+            help: ArgumentHelp("A compliance policy, against which keys and settings are checked.", valueName: "file"))
         var policy: RequiredName?
 
         @Option(help: ArgumentHelp("Reports on the keys of this tenant only.", valueName: "name"))
         var tenant: RequiredName?
 
-        @Option(help: ArgumentHelp("Where the report goes; standard output if absent.", valueName: "file"))
+        @Option(help: ArgumentHelp("The file for the report. The default is standard output.", valueName: "file"))
         var out: RequiredName?
 
-        @Flag(help: "Ends with 1 if the report has findings.")
+        @Flag(help: "Exits with 1 if the report has findings.")
         var strict = false
 
         func make(_ kind: Report.Kind) async throws {
@@ -61,7 +62,7 @@ struct ReportCommand: ParsableCommand {
         } else if format == .text, isatty(STDOUT_FILENO) == 1, let end = bytes.dropLast().lastIndex(of: 0x0A) {
             // The signature would push the report off the screen.
             try Console.emit(Array(bytes[..<end]))
-            Console.complain("The signature is not shown; --out or a pipe keeps it.")
+            Console.complain("The signature is not shown on a terminal; use --out or a pipe to keep it.")
         } else {
             try Console.emit(bytes)
         }
@@ -113,7 +114,7 @@ struct ReportCommand: ParsableCommand {
                             !holders.contains($0)
                         }
                     } catch {
-                        Console.complain("warning: the public keys of \(node) are left out: \(error)")
+                        Console.complain("warning: the public keys of \(node) are omitted: \(error)")
                     }
                 }
                 return holders.sorted { $0.node < $1.node }
@@ -132,7 +133,7 @@ struct ReportCommand: ParsableCommand {
         @Argument(help: ArgumentHelp("The report or receipt, in any format.", valueName: "file"))
         var report: String
 
-        @Option(help: ArgumentHelp("What `claviger report public-keys` printed.", valueName: "file"))
+        @Option(help: ArgumentHelp("A file with the output of `claviger report public-keys`.", valueName: "file"))
         var keys: String
 
         func run() throws {
@@ -148,8 +149,8 @@ struct ReportCommand: ParsableCommand {
             // A node can hold several placements, and signs for all with the same keys.
             if let subject = DocumentPlacement.find(in: text, purpose: found.purpose), subject != trusted.placement {
                 throw CommandFailure(
-                    "\(report): not verified: it is about placement \(subject), and \(keys) has the keys of "
-                        + "\(trusted.placement); get the right ones with 'claviger report public-keys \(subject)'")
+                    "\(report): not verified: it is about placement \(subject), but \(keys) has the keys of "
+                        + "\(trusted.placement); get the right keys with 'claviger report public-keys \(subject)'")
             }
             let node = found.signer.node
             let digest = Hexadecimal.encode(found.digest)

@@ -25,17 +25,17 @@ extension RestoreCommand {
 
     /// Nil for the whole placement.
     func part() throws -> Part? {
-        guard key == nil || tenant == nil else { throw ValidationError("give at most one of --key and --tenant") }
+        guard key == nil || tenant == nil else { throw ValidationError("specify at most one of --key and --tenant") }
         let prefix = placement.name + "/"
         if let key {
             guard let name = try? KeyName(parsing: key), key.hasPrefix(prefix) else {
-                throw ValidationError("--key takes the full name of a key, as \(prefix)TENANT/KEY")
+                throw ValidationError("--key requires the full name of a key, as \(prefix)TENANT/KEY")
             }
             return Part(tenant: name.tenant.rawValue, key: name.key)
         }
         guard let tenant else { return nil }
         guard let name = try? TenantName(String(tenant.dropFirst(tenant.hasPrefix(prefix) ? prefix.count : 0))) else {
-            throw ValidationError("--tenant takes the name of a tenant, as TENANT or \(prefix)TENANT")
+            throw ValidationError("--tenant requires the name of a tenant, as TENANT or \(prefix)TENANT")
         }
         return Part(tenant: name.rawValue, key: "")
     }
@@ -66,7 +66,7 @@ extension RestoreCommand {
                     missingApprovals: plan.missingApprovals, later: later)
                 guard result.keys.contains(where: \.isChanged) else { return result }
                 let lines = [
-                    "backup \(manifest.id) of \(result.time ?? "-") would give:", RestoredKeyRow.text(result.keys),
+                    "backup \(manifest.id) of \(result.time ?? "-") would restore:", RestoredKeyRow.text(result.keys),
                     try await text(of: later, in: records, after: manifest, by: client),
                     Self.text(ofMissingApprovals: plan.missingApprovals),
                 ]
@@ -95,16 +95,17 @@ extension RestoreCommand {
         of later: [LostChange], in records: AuditEvidence, after manifest: BackupManifest, by client: FailoverClient
     ) async throws -> String {
         guard redo else {
-            return "what is added has the state of the backup: a later compromise, disable or revocation is lost "
-                + "unless you give --redo and exports of the audit log in --audit"
+            return
+                "the added versions get their state from the backup: a later compromise, disable or revocation is lost "
+                + "unless you specify --redo and exports of the audit log in --audit"
         }
         let reach = records.reach(after: manifest.time, backup: manifest.id, in: try await client.describeFederation())
         let rows = later.map { [$0.time, $0.action, $0.key, $0.effect] }
         let changes =
             later.isEmpty
-            ? ["as far as they reach, the audit files have no later change to repeat"]
+            ? ["the audit files show no later change to repeat in the period that they cover"]
             : [
-                "these changes are repeated on what is added:",
+                "these changes are repeated on the added versions:",
                 Output.table(["time", "action", "key", "effect"], rows),
             ]
         return (changes + ["how far the audit files reach:"] + reach.map { "  \($0)" }).joined(separator: "\n")
@@ -121,9 +122,10 @@ extension RestoreCommand {
             } else if versions > 0 {
                 "nothing was changed"
             } else if isInVain {
-                "\(table)\nnothing was changed: backup \(result.backup) cannot bring back what the placement lacks"
+                "\(table)\nnothing was changed: backup \(result.backup) cannot restore the versions that the placement "
+                    + "lacks"
             } else {
-                "nothing was changed: the placement has every one of these versions"
+                "nothing was changed: the placement already has all of these versions"
             }
         try federation.output.item(result, text: text)
         if isInVain { throw ExitCode.failure }
@@ -161,7 +163,7 @@ private struct RestoredKeyRow: Encodable {
         }
         let titles = ["key", "added", "brought back", "gone for good", "differs", "present", "grants added"]
         let rest = keys.count - shown.count
-        return Output.table(titles, rows) + (rest == 0 ? "" : "\n\(rest) further keys lack nothing")
+        return Output.table(titles, rows) + (rest == 0 ? "" : "\n\(rest) other keys are already complete")
     }
 
     /// As `1-3,7`.

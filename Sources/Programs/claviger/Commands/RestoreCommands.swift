@@ -14,8 +14,8 @@ struct RestoreCommand: AsyncParsableCommand {
         commandName: "restore",
         abstract: "Restores a backup into an empty placement, or one tenant or key into a running one.",
         discussion: """
-            The backup is first rehearsed, and nothing changes unless every version opens. A restore that was \
-            interrupted goes on when the command is repeated.
+            The command first tests the backup, and changes nothing unless every version can be decrypted. To resume \
+            an interrupted restore, run the command again.
             """)
 
     private struct Result: Encodable {
@@ -37,13 +37,17 @@ struct RestoreCommand: AsyncParsableCommand {
     @OptionGroup var federation: FederationOptions
     @OptionGroup var placement: BackupPlacement
 
-    @Option(help: .location("Where the backups are"))
+    @Option(help: .location("The location of the backups"))
     var from: String?
 
-    @Option(help: ArgumentHelp("The backup, as `backup list` names it; the newest if absent.", valueName: "id"))
+    @Option(
+        help: ArgumentHelp(
+            "The backup's name, as `backup list` shows it. The default is the newest backup.", valueName: "id"))
     var backup: String?
 
-    @Option(help: ArgumentHelp("The newest backup up to this time, as 2031-05-01T12:00:00Z.", valueName: "time"))
+    @Option(
+        help: ArgumentHelp(
+            "Selects the newest backup up to this time, such as 2031-05-01T12:00:00Z.", valueName: "time"))
     var at: String?
 
     @OptionGroup var released: ReleasedShares
@@ -52,25 +56,31 @@ struct RestoreCommand: AsyncParsableCommand {
     @Flag(help: "Repeats the disables and revocations in the audit files before the placement opens.")
     var redo = false
 
-    @Flag(help: "Keeps the placement closed to all but operators, until `placement open`.")
+    @Flag(help: "Serves only operators until you run `placement open`.")
     var hold = false
 
-    @Flag(help: "Takes the place of a restore or a recovery that has not opened yet.")
+    @Flag(help: "Replaces a restore or a recovery whose placement has not opened yet.")
     var replace = false
 
-    @Flag(help: "Gives up a restore that has not opened yet, and leaves the placement empty.")
+    @Flag(help: "Abandons a restore whose placement has not opened yet, and leaves the placement empty.")
     var abandon = false
 
-    @Option(help: ArgumentHelp("Where the backup's topology goes; topology-BACKUP.yaml if absent.", valueName: "file"))
+    @Option(
+        help: ArgumentHelp(
+            "The file for the backup's topology. The default is topology-BACKUP.yaml.", valueName: "file"))
     var topologyOut: String?
 
-    @Option(help: ArgumentHelp("A revocation of the backup that was taken back later.", valueName: "subject"))
+    @Option(
+        help: ArgumentHelp(
+            "Skips a revocation that the backup contains, but that was withdrawn later.", valueName: "subject"))
     var skipRevocation: [String] = []
 
-    @Option(help: ArgumentHelp("Adds only what a running placement lacks of this key.", valueName: "name"))
+    @Option(help: ArgumentHelp("Adds only the parts of this key that a running placement lacks.", valueName: "name"))
     var key: String?
 
-    @Option(help: ArgumentHelp("Adds only what a running placement lacks of this tenant's keys.", valueName: "name"))
+    @Option(
+        help: ArgumentHelp(
+            "Adds only the parts of this tenant's keys that a running placement lacks.", valueName: "name"))
     var tenant: String?
 
     @OptionGroup var consent: Consent
@@ -80,7 +90,8 @@ struct RestoreCommand: AsyncParsableCommand {
         if abandon {
             let namesBackup = [from, backup, at, key, tenant, released.node].contains { $0 != nil }
             guard !namesBackup, !hasWholeOptions, !redo, evidence.audit.isEmpty else {
-                throw ValidationError("--abandon takes no backup; to restore another one instead, use --replace")
+                throw ValidationError(
+                    "--abandon does not accept a backup; to restore another backup instead, use --replace")
             }
             return
         }
@@ -88,15 +99,19 @@ struct RestoreCommand: AsyncParsableCommand {
         if try part() != nil {
             guard !hasWholeOptions else {
                 throw ValidationError(
-                    "--hold, --replace, --topology-out and --skip-revocation do not go with --key or --tenant")
+                    "--hold, --replace, --topology-out and --skip-revocation cannot be combined with --key or --tenant")
             }
             guard redo == !evidence.audit.isEmpty else {
-                throw ValidationError("with --key or --tenant, give both --redo and --audit, or neither")
+                throw ValidationError("with --key or --tenant, specify both --redo and --audit, or neither")
             }
             return
         }
-        guard released.node != nil else { throw ValidationError("--node and the custodians' --share files are needed") }
-        guard !redo || !evidence.audit.isEmpty else { throw ValidationError("--redo needs exports in --audit") }
+        guard released.node != nil else {
+            throw ValidationError("--node and the custodians' --share files are required")
+        }
+        guard !redo || !evidence.audit.isEmpty else {
+            throw ValidationError("--redo requires exports of the audit log in --audit")
+        }
     }
 
     /// These options are not a group of this command, because `--abandon` does without the required `--from`.
@@ -160,7 +175,7 @@ struct RestoreCommand: AsyncParsableCommand {
         result.seconds = ((ContinuousClock.now - began) / .milliseconds(1)).rounded() / 1000
         let lines = [
             "restored \(result.keys) keys in \(result.seconds) s; make a backup, and remove the released shares",
-            result.federation?.topologyFile.map { "the topology of that time is in \($0), and was not applied" },
+            result.federation?.topologyFile.map { "the backup's topology was written to \($0), and was not applied" },
             result.redo?.text, result.stage == .open ? nil : result.stage?.text(of: placement.name),
         ]
         try federation.output.item(
@@ -168,20 +183,23 @@ struct RestoreCommand: AsyncParsableCommand {
     }
 
     private func consequences(_ manifest: BackupManifest, _ result: Result, _ loss: LossReport) -> String {
-        let unchecked = "the node runs an older program, which has not checked your right, the holders or the approvers"
+        let unchecked =
+            "the node runs an older release, which has not checked your permission, the holders or the approvers"
         let lines = [
             "backup \(manifest.id) opens: \(manifest.keys) keys of placement \(manifest.placement)",
             result.missingApprovals.map(Self.text(ofMissingApprovals:)) ?? unchecked,
-            replace ? "what an unopened restore or recovery has left in the placement is removed first" : nil,
-            "\(result.laterBackups.count) later backups are passed over",
-            "writes after \(result.time ?? "-") (entry \(manifest.index)) are lost, and what they ended is back",
+            replace ? "the data of an unopened restore or recovery is removed from the placement first" : nil,
+            "\(result.laterBackups.count) later backups are skipped",
+            "writes after \(result.time ?? "-") (entry \(manifest.index)) are lost, so anything that they disabled, "
+                + "revoked or destroyed is usable again",
             result.protections?.text, result.federation?.text ?? FederationPart.absence, loss.text,
         ]
         return lines.compactMap(\.self).joined(separator: "\n")
     }
 
     static func text(ofMissingApprovals count: UInt32) -> String? {
-        count == 0 ? nil : "the restore waits for \(count) more approvals: the real run names the request"
+        count == 0
+            ? nil : "the restore requires \(count) more approvals: running it opens the approval request and names it"
     }
 
     private func giveUp() async throws {
@@ -222,11 +240,13 @@ struct ReleasedShares: ParsableArguments {
     @Option(help: ArgumentHelp("The node that the shares were released to.", valueName: "name"))
     var node: String?
 
-    @Option(help: ArgumentHelp("A file of `custodian release`, repeated for each custodian.", valueName: "file"))
+    @Option(
+        help: ArgumentHelp(
+            "A file written by `custodian release`. Repeat the option for each custodian.", valueName: "file"))
     var share: [String] = []
 
     func validate() throws {
-        guard share.isEmpty || node != nil else { throw ValidationError("--share needs --node") }
+        guard share.isEmpty || node != nil else { throw ValidationError("--share requires --node") }
     }
 
     func read() throws -> [EpochShare] {
@@ -234,7 +254,7 @@ struct ReleasedShares: ParsableArguments {
             let lines = try TextFile.read(path, limit: 16 << 20, droppingMark: true).split(whereSeparator: \.isNewline)
                 .filter { !$0.allSatisfy(\.isWhitespace) }
             guard !lines.isEmpty, let shares = try? lines.map({ try EpochShare(file: Array($0.utf8)) }) else {
-                throw CommandFailure("\(path) is not a file of `claviger custodian release`")
+                throw CommandFailure("\(path) was not written by `claviger custodian release`")
             }
             return shares
         }

@@ -9,10 +9,11 @@ import Verification
 /// `claviger drill restore`
 struct RestoreDrill: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "restore", abstract: "Restores a backup into a scratch copy on a holder, and opens every version.",
+        commandName: "restore",
+        abstract: "Restores a backup into a temporary copy on a holder, and decrypts every version.",
         discussion: """
-            Without --share the holder uses its own epoch keys, which it has until their turnover. The custodians' \
-            shares are then counted at their location, and not opened.
+            Without --share, the holder uses its own epoch keys, which it keeps until their turnover. In that case the \
+            drill counts the custodians' shares at their location, but does not open them.
             """)
 
     @OptionGroup var federation: FederationOptions
@@ -21,11 +22,12 @@ struct RestoreDrill: AsyncParsableCommand {
     @OptionGroup var shareCheck: ShareCheck
 
     @Option(
-        help: ArgumentHelp("Repeats the drill until it is stopped, as 24h.", valueName: "time"),
+        help: ArgumentHelp(
+            "Repeats the drill at this interval, such as 24h, until the command is stopped.", valueName: "time"),
         transform: PeriodArgument.parse)
     var every: PeriodArgument?
 
-    @Option(help: ArgumentHelp("Where to write the figures as Prometheus text.", valueName: "file"))
+    @Option(help: ArgumentHelp("A file to which the results are written as Prometheus text.", valueName: "file"))
     var metrics: String?
 
     func validate() throws { try Schedule.check(every) }
@@ -70,7 +72,7 @@ struct RestoreDrill: AsyncParsableCommand {
             backup: manifest.id, keys: manifest.keys, versions: versions, recoverySeconds: seconds,
             dataLossSeconds: max(0, (started * 1000).rounded() - Double(manifest.time)) / 1000,
             sharesChecked: areSharesTried || counted?.found != nil)
-        return (outcome, counted?.text ?? "the released shares open it")
+        return (outcome, counted?.text ?? "the released shares open the backup")
     }
 
     private func export(_ outcome: RestoreOutcome?, started: Double) throws {

@@ -9,17 +9,17 @@ import Topology
 extension AuthorityCommand {
     struct Revoke: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "revoke", abstract: "Makes all nodes refuse a certificate, on open connections too.")
+            commandName: "revoke", abstract: "Makes all nodes refuse a certificate, including on open connections.")
 
         @OptionGroup var subject: RevocationOptions
-        @Option(help: "Why, for the list, which every caller may read.") var reason = ""
+        @Option(help: "The reason. It appears in the revocation list, which every caller may read.") var reason = ""
 
         func run() async throws { try await subject.setRevoked(true, reason: reason) }
     }
 
     struct Unrevoke: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "unrevoke", abstract: "Takes an entry off the list of revoked certificates.")
+            commandName: "unrevoke", abstract: "Removes an entry from the revocation list.")
 
         @OptionGroup var subject: RevocationOptions
 
@@ -27,7 +27,7 @@ extension AuthorityCommand {
     }
 
     struct Revoked: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(commandName: "revoked", abstract: "Lists what is revoked.")
+        static let configuration = CommandConfiguration(commandName: "revoked", abstract: "Prints the revocation list.")
 
         @OptionGroup var federation: FederationOptions
 
@@ -47,8 +47,8 @@ extension AuthorityCommand {
 
     struct Status: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "status", abstract: "Shows each node's certificate and whom it trusts; fails if one is silent."
-        )
+            commandName: "status",
+            abstract: "Shows each node's certificate and trusted authorities. Fails if a node does not answer.")
 
         @OptionGroup var federation: FederationOptions
 
@@ -91,7 +91,7 @@ extension AuthorityCommand {
                     node: node, key: summary.key, ends: summary.notAfter.formatted(.iso8601),
                     issuer: bundle.issuer(of: leaf)?.description, trusts: bundle.anchors.map(\.description).sorted())
             } catch let error as ClientError where error.code == .unsupported {
-                return Row(node: node, problem: "its program is too old to say")
+                return Row(node: node, problem: "the node's release is too old to report this")
             } catch {
                 return Row(node: node, problem: "\(error)")
             }
@@ -103,9 +103,12 @@ extension AuthorityCommand {
 struct RevocationOptions: ParsableArguments {
     @OptionGroup var federation: FederationOptions
 
-    @Option(help: ArgumentHelp("This certificate and all others of its key.", valueName: "file")) var cert: String?
-    @Option(help: ArgumentHelp("All certificates of this key.", valueName: "sha256:hex")) var key: String?
-    @Option(help: "All certificates of this SPIFFE ID, future ones too.", transform: { try SPIFFEID($0) })
+    @Option(
+        help: ArgumentHelp("Selects this certificate, and all other certificates with the same key.", valueName: "file")
+    ) var cert: String?
+    @Option(help: ArgumentHelp("Selects all certificates with this key.", valueName: "sha256:hex")) var key: String?
+    @Option(
+        help: "Selects all certificates with this SPIFFE ID, including future ones.", transform: { try SPIFFEID($0) })
     var uri: SPIFFEID?
 
     private struct Result: Encodable {
@@ -119,7 +122,7 @@ struct RevocationOptions: ParsableArguments {
 
     func validate() throws {
         guard [cert, key, uri?.uri].count(where: { $0 != nil }) == 1 else {
-            throw ValidationError("give one of --cert, --key and --uri")
+            throw ValidationError("specify one of --cert, --key and --uri")
         }
     }
 
@@ -128,14 +131,15 @@ struct RevocationOptions: ParsableArguments {
         let certificate = try cert.map { try CertificateSummary(path: $0) }
         let subject = certificate?.key ?? key?.lowercased() ?? uri?.uri ?? ""
         let issuer = (uri ?? certificate?.identity)?.uri
-        let words = isRevoked ? ("is revoked", "was revoked before") : ("is no longer revoked", "was not on the list")
+        let words = isRevoked ? ("is revoked", "was already revoked") : ("is no longer revoked", "was not on the list")
         try await federation.use { client in
             let isChanged: Bool
             do throws(ClientError) {
                 isChanged = try await client.setRevoked(isRevoked, subject: subject, reason: reason)
             } catch {
                 guard error.code == .unsupported else { throw error }
-                throw CommandFailure("a node runs an older program: upgrade all, then run 'claviger cluster upgrade'")
+                throw CommandFailure(
+                    "a node runs an older release: upgrade all nodes, then run 'claviger federation upgrade'")
             }
             // Taking a key off the list changes nothing about grants.
             let concernsGrants = isRevoked || uri != nil

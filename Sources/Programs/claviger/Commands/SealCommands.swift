@@ -10,12 +10,13 @@ import UnaryGRPC
 /// `claviger seal`
 struct SealCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "seal", abstract: "Shows and changes what protects the secrets of the node on this machine.",
-        discussion: "Run it as root or as the node's user.",
+        commandName: "seal",
+        abstract: "Shows and changes the seals that protect the secrets of the node on this machine.",
+        discussion: "Run these commands as root or as the node's user.",
         subcommands: [List.self, Add.self, Prove.self, Remove.self, Rotate.self, Keygen.self, Unlock.self])
 
     struct List: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Lists the seals, and how each last answered.")
+        static let configuration = CommandConfiguration(abstract: "Lists the seals, with the last result of each.")
 
         @OptionGroup var node: SealOptions
 
@@ -24,32 +25,38 @@ struct SealCommand: ParsableCommand {
 
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Adds a seal of the seals file, once it has given the root key back.")
+            abstract: "Adds a seal that the seals file defines, after checking that the seal returns the root key.")
 
         @OptionGroup var node: SealOptions
-        @Argument(help: "Its name in the file.") var name: RequiredName
+        @Argument(help: "The seal's name in the seals file.") var name: RequiredName
 
         func run() async throws { try node.show(await node.call(.add, [name.text])) }
     }
 
     struct Prove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Has seals give the root key back, as a start would. Ends with 1 if one does not.")
+            abstract: "Tests that seals return the root key, as they must when the node starts. Exits with 1 if a seal "
+                + "does not.")
 
         @OptionGroup var node: SealOptions
-        @Argument(help: "All unless given.") var names: [String] = []
-        @Option(help: ArgumentHelp("The private key of the one escrow that is named.", valueName: "file"))
+        @Argument(help: "The seals to test. The default is all seals.") var names: [String] = []
+        @Option(
+            help: ArgumentHelp(
+                "The private key of the escrow to test. Name exactly one escrow with it.", valueName: "file"))
         var key: String?
 
         func validate() throws {
-            guard key == nil || names.count == 1 else { throw ValidationError("--key is for one escrow: name it") }
+            guard key == nil || names.count == 1 else {
+                throw ValidationError("--key requires the name of exactly one escrow")
+            }
         }
 
         func run() async throws {
             if let key { return try node.show(await node.unlock(names[0], with: key)) }
             let answer = try await node.call(.prove, names)
             if let escrow = answer.seals.first(where: { $0.kind == "escrow" && names.contains($0.name) }) {
-                throw CommandFailure("\(escrow.name) is an escrow, which only its private key proves: give --key")
+                throw CommandFailure(
+                    "\(escrow.name) is an escrow, which can only be tested with its private key: specify --key")
             }
             try node.show(answer)
             let failing = answer.seals.filter { !$0.problem.isEmpty && (names.isEmpty || names.contains($0.name)) }
@@ -57,23 +64,27 @@ struct SealCommand: ParsableCommand {
                 throw CommandFailure("not proved: \(failing.map(\.name).joined(separator: ", "))")
             }
             // A new node that waits for its seals has none to prove yet.
-            guard !answer.sealed else { throw CommandFailure("not proved: the node is sealed, and its log says why") }
+            guard !answer.sealed else {
+                throw CommandFailure("not proved: the node is sealed; see its log for the reason")
+            }
         }
     }
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Removes seals, by a new root key under all others. Each of those has to answer.")
+            abstract:
+                "Removes seals, by creating a new root key under the remaining seals. Each remaining seal must respond."
+        )
 
         @OptionGroup var node: SealOptions
-        @Argument(help: "The seals that go.") var names: [String]
+        @Argument(help: "The seals to remove.") var names: [String]
 
         func run() async throws { try node.show(await node.call(.remove, names)) }
     }
 
     struct Rotate: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Makes a new root key under all seals, with the passphrases and keys that their files name now.")
+            abstract: "Creates a new root key under all seals, using the passphrases and keys that are now configured.")
 
         @OptionGroup var node: SealOptions
 
@@ -81,7 +92,7 @@ struct SealCommand: ParsableCommand {
     }
 
     struct Keygen: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Makes an X-Wing key pair for an escrow.")
+        static let configuration = CommandConfiguration(abstract: "Generates an X-Wing key pair for an escrow.")
 
         @OptionGroup var key: KeyPairFile
 
@@ -89,11 +100,11 @@ struct SealCommand: ParsableCommand {
     }
 
     struct Unlock: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Opens a sealed node by an escrow's private key.")
+        static let configuration = CommandConfiguration(abstract: "Unseals a sealed node with an escrow's private key.")
 
         @OptionGroup var node: SealOptions
-        @Argument(help: "The escrow.") var name: RequiredName
-        @Option(help: ArgumentHelp("Its private key in PEM or DER.", valueName: "file")) var key: String
+        @Argument(help: "The name of the escrow.") var name: RequiredName
+        @Option(help: ArgumentHelp("The escrow's private key, in PEM or DER.", valueName: "file")) var key: String
 
         func run() async throws { try node.show(await node.unlock(name.text, with: key)) }
     }
@@ -110,8 +121,9 @@ struct SealOptions: ParsableArguments {
         let client = SealClient(data: data)
         guard access(client.socketPath, W_OK) == 0 else {
             let code = errno
-            let absence = "no node runs there, or one of version 0.2 or older without --seals; check --data"
-            let advice = code == EACCES ? "run this as root or as the node's user" : absence
+            let absence =
+                "no node is running there, or the node has version 0.2 or older and runs without --seals; check --data"
+            let advice = code == EACCES ? "run this command as root or as the node's user" : absence
             throw CommandFailure("\(client.socketPath): \(SystemError.phrase(for: code)); \(advice)")
         }
         var request = Claviger_V1_SealRequest()

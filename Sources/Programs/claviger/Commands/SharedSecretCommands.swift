@@ -6,7 +6,7 @@ import KeyFormats
 extension CryptoCommands {
     struct Agree: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Writes the secret of ECDH or X25519 with the public key on standard input.")
+            abstract: "Writes the ECDH or X25519 secret that is shared with the public key on standard input.")
 
         @OptionGroup var key: KeyOptions
         @OptionGroup var use: UseOptions
@@ -32,8 +32,8 @@ extension CryptoCommands {
     struct Decapsulate: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Writes the shared secret of the ciphertext on standard input.",
-            discussion:
-                "The input is raw bytes, base64, or all that 'encapsulate' printed, which also names the version.")
+            discussion: "The input can be raw bytes, base64, or the whole output of 'encapsulate', which also names "
+                + "the version.")
 
         @OptionGroup var key: KeyOptions
         @OptionGroup var use: UseOptions

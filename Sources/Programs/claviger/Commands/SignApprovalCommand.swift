@@ -10,20 +10,20 @@ import SwiftProtobuf
 /// `claviger approval sign`
 struct SignApproval: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "sign", abstract: "Shows the request of `placement recover` and signs it. Asks no node.")
+        commandName: "sign", abstract: "Shows the request of `placement recover` and signs it. Contacts no node.")
 
     @OptionGroup var global: GlobalOptions
 
-    @Argument(help: ArgumentHelp("The request.", valueName: "file"))
+    @Argument(help: ArgumentHelp("The file with the request.", valueName: "file"))
     var request: String
 
     @Option(help: ArgumentHelp("The approver's private key.", valueName: "file"))
     var key: String
 
-    @Option(help: ArgumentHelp("Where the signature goes. Nothing is overwritten.", valueName: "file"))
+    @Option(help: ArgumentHelp("The file for the signature. An existing file is not overwritten.", valueName: "file"))
     var out: String
 
-    @Flag(help: "Signs without asking.")
+    @Flag(help: "Signs without asking for confirmation.")
     var yes = false
 
     func run() throws {
@@ -37,7 +37,7 @@ struct SignApproval: ParsableCommand {
             text.utf8.allSatisfy({ $0 == 0x0a || (0x20...0x7e).contains($0) })
         else { throw CommandFailure("\(request) is not a request of `claviger placement recover`") }
         Console.complain(text)
-        if !yes { try Consent.ask("Approve this request?", otherwise: "nothing is signed") }
+        if !yes { try Consent.ask("Approve this request?", otherwise: "nothing was signed") }
         let words = [key.publicKey, try key.sign(text, approving: true)].map(Hexadecimal.encode)
         try PrivateFile.write(([SignedApproval.mark] + words).joined(separator: "\n") + "\n", to: out, mode: 0o644)
         try Output(global.output).item(["approval": out], text: "\(out): signed")
@@ -52,7 +52,7 @@ enum SignedApproval {
         let words = try TextFile.read(path, limit: 4096, droppingMark: true).split(whereSeparator: \.isWhitespace)
         let parts = words.dropFirst().compactMap { Hexadecimal.decode($0.lowercased()) }
         guard words.count == 3, words[0].lowercased() == mark, parts.count == 2 else {
-            throw CommandFailure("\(path) is not a file of `claviger approval sign`")
+            throw CommandFailure("\(path) was not written by `claviger approval sign`")
         }
         return .with { ($0.publicKey, $0.signature) = (Data(parts[0]), Data(parts[1])) }
     }

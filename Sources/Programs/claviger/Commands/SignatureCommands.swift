@@ -8,7 +8,7 @@ extension CryptoCommands {
     struct Sign: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Writes the signature of standard input.",
-            discussion: "RSA and ECDSA sign input of any size, Ed25519 and ML-DSA up to 1000000 bytes.")
+            discussion: "RSA and ECDSA sign input of any size. Ed25519 and ML-DSA sign up to 1000000 bytes.")
 
         @OptionGroup var key: KeyOptions
         @OptionGroup var use: UseOptions
@@ -16,7 +16,7 @@ extension CryptoCommands {
 
         func validate() throws {
             if scheme.saltLength?.lowercased() == "auto" {
-                throw ValidationError("--salt-length auto is for verify; to sign, give a number of bytes")
+                throw ValidationError("--salt-length auto applies only to verify; to sign, specify a number of bytes")
             }
         }
 
@@ -27,28 +27,30 @@ extension CryptoCommands {
 
     struct Verify: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Checks a signature or MAC of standard input; the exit code is 0 only if it is valid.")
+            abstract: "Checks a signature or MAC of standard input. Exits with 0 only if it is valid.")
 
         @OptionGroup var key: KeyOptions
         @OptionGroup var use: UseOptions
         @OptionGroup var scheme: SignatureOptions
 
         @Option(
-            help: ArgumentHelp("The signature: raw bytes, hexadecimal, base64, or the JSON of sign.", valueName: "file")
+            help: ArgumentHelp(
+                "The signature: raw bytes, hexadecimal, base64, or the JSON output of sign.", valueName: "file")
         )
         var signature: String?
 
-        @Option(help: ArgumentHelp("The MAC, in the same forms.", valueName: "file"))
+        @Option(help: ArgumentHelp("The MAC, in any format that --signature accepts.", valueName: "file"))
         var mac: String?
 
         private var noun: String { mac == nil ? "signature" : "MAC" }
 
         func validate() throws {
             guard (signature == nil) != (mac == nil) else {
-                throw ValidationError("either --signature or --mac is needed")
+                throw ValidationError("either --signature or --mac is required")
             }
             if mac != nil, scheme.message != .init() {
-                throw ValidationError("--mac takes no --digest, --hash, --padding, --salt-length or --format")
+                throw ValidationError(
+                    "--mac cannot be combined with --digest, --hash, --padding, --salt-length or --format")
             }
         }
 
@@ -72,13 +74,13 @@ extension CryptoCommands {
         private func refusal(of maker: Claviger_V1_UnusableVersion) -> ClientError {
             let advice =
                 maker.isCompromised
-                ? "Whoever has its material could have made it; to accept it anyway, add --allow-compromised"
+                ? "Anyone who has that version's material could have made it; to accept it anyway, add "
+                    + "--allow-compromised"
                 : "`claviger key show \(key.name)` lists the versions"
             return ClientError(
                 .invalidKeyState,
                 "the \(noun) matches version \(maker.version) of the key, which may not be used: "
-                    + "\(maker.reason). \(advice)"
-            )
+                    + "\(maker.reason). \(advice)")
         }
 
         /// What else than a forgery could explain the answer.
@@ -97,15 +99,17 @@ extension CryptoCommands {
             guard answer.algorithm.hasPrefix("ecdsa") else { return hints }
             let looksRaw = [64, 96, 132].contains(claimed.count)
             let isRawAsked = scheme.format?.lowercased() == "raw"
-            if looksRaw, !isRawAsked { hints.append("it has the length of raw r and s: try --format raw") }
-            if !looksRaw, isRawAsked { hints.append("it has not the length of raw r and s: try --format der") }
+            if looksRaw, !isRawAsked { hints.append("the signature has the length of raw r and s: try --format raw") }
+            if !looksRaw, isRawAsked {
+                hints.append("the signature does not have the length of raw r and s: try --format der")
+            }
             return hints
         }
     }
 
     struct Mac: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Writes the HMAC of standard input, which has up to 1000000 bytes.")
+            abstract: "Writes the HMAC of standard input, which may have up to 1000000 bytes.")
 
         @OptionGroup var key: KeyOptions
         @OptionGroup var use: UseOptions
@@ -113,8 +117,8 @@ extension CryptoCommands {
         static func message() throws -> [UInt8] {
             try Input.read(
                 limit: SignedMessage.limit,
-                advice: ", and an HMAC needs the whole message at the node: use it on a file with the checksum, as "
-                    + "sha256sum prints it")
+                advice: ", and the node requires the whole message for an HMAC: compute the HMAC of a checksum file "
+                    + "from sha256sum instead")
         }
 
         func run() async throws {
@@ -126,19 +130,20 @@ extension CryptoCommands {
 
 /// How a signature is made.
 struct SignatureOptions: ParsableArguments {
-    @Flag(help: "The input is the message's digest in raw bytes. For RSA and ECDSA.")
+    @Flag(help: "Treats the input as the message's digest, in raw bytes. Applies to RSA and ECDSA.")
     var digest = false
 
-    @Option(help: "sha256, sha384 or sha512; if absent the one that fits the curve, and sha256 for RSA.")
+    @Option(help: "The hash: sha256, sha384 or sha512. The default is the hash that fits the curve, or sha256 for RSA.")
     var hash: String?
 
-    @Option(help: "For RSA: pss or pkcs1; pss if absent.")
+    @Option(help: "For RSA: pss or pkcs1. The default is pss.")
     var padding: String?
 
-    @Option(help: "For PSS: a number of bytes, or auto to verify any. The default is the length of the hash.")
+    @Option(
+        help: "For PSS: the salt length in bytes, or auto to verify any length. The default is the length of the hash.")
     var saltLength: String?
 
-    @Option(help: "For ECDSA: der, which is the default, or raw for r and s as JWTs have them.")
+    @Option(help: "For ECDSA: der (the default), or raw for r and s as in JWTs.")
     var format: String?
 
     var message: Claviger_V1_SignatureOptions {

@@ -17,18 +17,22 @@ extension AuthorityCommand {
     struct Serve: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "serve", abstract: "Runs a signer, which lets nodes join and renews certificates.",
-            discussion: "Before a renewal it asks the nodes at --endpoint what is revoked. Run it where no node runs.")
+            discussion: "Before a renewal, the signer asks the nodes at --endpoint for the revocation list. Run the "
+                + "signer on a machine without a node.")
 
         @OptionGroup var options: GlobalOptions
 
         @Option(name: .customLong("ca"), help: "The authority's directory.")
         var authority: String
 
-        @Option(help: ArgumentHelp("Where to listen.", valueName: "host:port"), transform: HostPort.init(option:))
+        @Option(
+            help: ArgumentHelp("The address to listen on.", valueName: "host:port"), transform: HostPort.init(option:))
         var listen: HostPort
 
         @Option(
-            help: "How many days a first certificate is valid, and a renewed one at most. (default: 365)",
+            help: ArgumentHelp(
+                "How many days a first certificate is valid, which is also the maximum for a renewed one. (default: "
+                    + "365)"),
             transform: DurationParser.days)
         var days = 365
 
@@ -42,7 +46,7 @@ extension AuthorityCommand {
                 try ClientEndpoint(typed: $0, in: "--endpoint")
             }
             let server = try SignerServer(directory: authority, nodes: nodes, days: days, logger: logger)
-            if nodes.isEmpty { logger.warning("without --endpoint nodes can join, and nothing is renewed") }
+            if nodes.isEmpty { logger.warning("without --endpoint, nodes can join, but no certificate is renewed") }
             do {
                 try await Interruption.guarding { [listen] in
                     _ = try await server.listen(on: listen)
@@ -62,29 +66,32 @@ extension NodeCommand {
     struct Add: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "add",
-            abstract: "Makes the token with which a new node gets its certificate, once in an hour.",
-            discussion: "Run it beside the signer. 'claviger topology apply' makes the node a member.")
+            abstract: "Creates a join token, with which a new node gets its certificate. The token works once, within "
+                + "one hour.",
+            discussion:
+                "Run this command on the signer's machine. 'claviger topology apply' then makes the node a member.")
 
         @OptionGroup var options: GlobalOptions
 
-        @Argument(help: "The new node.") var name: String
-        @Option(help: "Its region.") var region: String
+        @Argument(help: "The name of the new node.") var name: String
+        @Option(help: "The region of the new node.") var region: String
 
         @Option(name: .customLong("ca"), help: "The directory of the signer's authority.")
         var authority: String
 
         @Option(
-            help: ArgumentHelp("Where the node reaches the signer.", valueName: "host:port"),
+            help: ArgumentHelp("The address at which the node reaches the signer.", valueName: "host:port"),
             transform: HostPort.init(option:))
         var signer: HostPort
 
-        @Option(help: "A topology file to check name, region and authority against.") var topology: String?
-        @Option(help: "The file for the token; standard output if absent.") var out: String?
+        @Option(help: "A topology file against which the name, the region and the authority are checked.") var topology:
+            String?
+        @Option(help: "The file for the token. The default is standard output.") var out: String?
         @OptionGroup var hosts: HostNameOptions
 
         func validate() throws {
             for text in [name, region] where !NameRules.isName(text) {
-                throw ValidationError("'\(text)' is not a name: 1 to 63 of a-z, 0-9 and -")
+                throw ValidationError("'\(text)' is not a valid name: use 1 to 63 characters of a-z, 0-9 and -")
             }
         }
 
@@ -119,19 +126,21 @@ extension NodeCommand {
     struct Join: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "join",
-            abstract: "Makes a new node's key in --identity, and gets its certificate for a token.",
+            abstract: "Generates a new node's key in --identity, and exchanges a join token for its certificate.",
             discussion: "A node that has joined keeps its identity, and no longer needs the token file.")
 
         @OptionGroup var options: GlobalOptions
 
-        @Option(help: "The file with the token of 'claviger node add'; - for standard input.") var tokenFile: String
+        @Option(help: "The file with the token from 'claviger node add', or - for standard input.") var tokenFile:
+            String
 
         @Option(
-            help: ArgumentHelp("Where the signer is, if not where the token says.", valueName: "host:port"),
+            help: ArgumentHelp(
+                "The address of the signer. The default is the address in the token.", valueName: "host:port"),
             transform: HostPort.init(option:))
         var signer: HostPort?
 
-        @Flag(help: "Gives a node that has an identity a new key.") var replace = false
+        @Flag(help: "Generates a new key even if the node already has an identity.") var replace = false
 
         func run() async throws {
             let directory = try options.identityDirectory()
@@ -142,11 +151,13 @@ extension NodeCommand {
                 return try keep(directory, despite: problem)
             }
             if let present = try? directory.summary().identity, present != token.identity {
-                throw LocatedError(directory.path, "holds \(present), and the token is for \(token.identity)")
+                throw LocatedError(
+                    directory.path, "contains the identity \(present), but the token is for \(token.identity)")
             }
             let isJoined = (try? IdentityMaterial(reading: directory).check(expecting: token.identity)) != nil
             guard replace || !isJoined else {
-                return try options.report(directory, note: "it has joined before; --replace makes a new key")
+                return try options.report(
+                    directory, note: "the node has already joined; use --replace to generate a new key")
             }
             guard replace || !TextFile.exists(directory.keyPath) || TextFile.exists(directory.pendingKeyPath) else {
                 throw LocatedError(directory.keyPath, "the file exists and is not overwritten without --replace")
@@ -173,7 +184,7 @@ extension NodeCommand {
             }
             guard let identity = try directory.summary().identity, identity.nodeName != nil else {
                 throw CommandFailure(
-                    "\(problem); \(directory.path) holds no node's identity, so name another directory")
+                    "\(problem); \(directory.path) contains no node identity, so specify another directory")
             }
             do {
                 _ = try IdentityMaterial(reading: directory).check(expecting: identity)
@@ -181,7 +192,7 @@ extension NodeCommand {
                 throw CommandFailure("\(error); \(advice) and join with --replace (\(problem))")
             }
             if TextFile.exists(tokenFile) { Console.complain("warning: \(problem)") }
-            try options.report(directory, note: "it has joined before, and needs no token")
+            try options.report(directory, note: "the node has already joined, and requires no token")
         }
     }
 }

@@ -7,7 +7,7 @@ import Topology
 /// `claviger topology`
 struct TopologyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "topology", abstract: "Compares the federation with a topology file, or changes it to that.",
+        commandName: "topology", abstract: "Compares the federation with a topology file, or applies the file.",
         subcommands: [Plan.self, Apply.self])
 
     struct Plan: AsyncParsableCommand {
@@ -31,7 +31,8 @@ struct TopologyCommand: ParsableCommand {
 
     struct Apply: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "apply", abstract: "Shows what a topology file changes and changes it. Repeating it is safe.")
+            commandName: "apply",
+            abstract: "Shows what a topology file changes, and applies it. It is safe to retry the command.")
 
         @OptionGroup var topology: TopologyOptions
         @OptionGroup var change: ChangeOptions
@@ -74,7 +75,7 @@ struct TopologyCommand: ParsableCommand {
 struct TopologyOptions: ParsableArguments {
     @OptionGroup var federation: FederationOptions
 
-    @Argument(help: ArgumentHelp("The topology.", valueName: "file"))
+    @Argument(help: ArgumentHelp("The topology file.", valueName: "file"))
     var file: String
 
     /// Finds a mistake in the file before any node sees it, with its place in the file.

@@ -9,7 +9,7 @@ enum TurnoverCommands {
     struct Options: ParsableArguments {
         @OptionGroup var federation: FederationOptions
 
-        @Argument(help: "The placement.")
+        @Argument(help: "The name of the placement.")
         var name: String
 
         /// Prints the epochs that a call returns.
@@ -21,7 +21,7 @@ enum TurnoverCommands {
 
     struct Epochs: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "epochs", abstract: "Shows which epoch keys exist, and whom their turnover waits for.")
+            commandName: "epochs", abstract: "Shows which epoch keys exist, and whom their turnover is waiting for.")
 
         @OptionGroup var placement: Options
 
@@ -34,10 +34,10 @@ enum TurnoverCommands {
 
         @OptionGroup var placement: Options
 
-        @Flag(help: "Replaces every tenant key too.")
+        @Flag(help: "Also replaces every tenant key.")
         var tenantKeys = false
 
-        @Flag(help: "Ends when every holder has wiped the old key; fails after 10 minutes without progress.")
+        @Flag(help: "Waits until every holder has wiped the old key. Fails after 10 minutes without progress.")
         var wait = false
 
         func run() async throws {
@@ -53,34 +53,38 @@ enum TurnoverCommands {
                 }
                 return status
             }
-            if isStuck { throw CommandFailure("the turnover is not complete; it goes on by itself") }
+            if isStuck { throw CommandFailure("the turnover is not complete yet; it continues automatically") }
         }
     }
 
     struct Configure: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "configure", abstract: "Sets how long epoch keys, backups and audit records last.")
+            commandName: "configure", abstract: "Sets the epoch period, and the retention of backups and audit records."
+        )
 
         @OptionGroup var placement: Options
 
         @Option(
-            help: ArgumentHelp("How long an epoch key wraps: 1h to 7d.", valueName: "time"),
+            help: ArgumentHelp(
+                "How long an epoch key is used before it is replaced, from 1h to 7d.", valueName: "time"),
             transform: PeriodArgument.parse)
         var epochPeriod: PeriodArgument?
 
         @Option(
-            help: ArgumentHelp("How long copies of the holders' disks are kept, as 30d.", valueName: "time"),
+            help: ArgumentHelp(
+                "How long you keep backups and other copies of the holders' disks, such as 30d.", valueName: "time"),
             transform: PeriodArgument.parse)
         var backupRetention: PeriodArgument?
 
         @Option(
-            help: ArgumentHelp("The minimum age at which audit records may be pruned, as 400d.", valueName: "time"),
+            help: ArgumentHelp(
+                "The minimum age at which audit records may be pruned, such as 400d.", valueName: "time"),
             transform: PeriodArgument.parse)
         var auditRetention: PeriodArgument?
 
         func validate() throws {
             guard epochPeriod != nil || backupRetention != nil || auditRetention != nil else {
-                throw ValidationError("--audit-retention, --epoch-period or --backup-retention is needed")
+                throw ValidationError("--audit-retention, --epoch-period or --backup-retention is required")
             }
         }
 
@@ -91,8 +95,8 @@ enum TurnoverCommands {
                     backupRetention: backupRetention?.milliseconds, auditRetention: auditRetention?.milliseconds)
                 guard auditRetention == nil || status.hasAuditRetentionMs else {
                     throw CommandFailure(
-                        "the node runs an older program and has ignored --audit-retention: upgrade all nodes, run "
-                            + "`claviger cluster upgrade`, and repeat the command")
+                        "the node runs an older release and has ignored --audit-retention: upgrade all nodes, run "
+                            + "`claviger federation upgrade`, and retry the command")
                 }
                 return status
             }
@@ -101,14 +105,16 @@ enum TurnoverCommands {
 
     struct AttestWipe: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "attest-wipe", abstract: "Vouches that the disk of a former holder is destroyed.")
+            commandName: "attest-wipe", abstract: "Attests that the disk of a former holder is destroyed.")
 
         @OptionGroup var placement: Options
 
         @Argument(help: "The node that had the disk.")
         var node: String
 
-        @Option(help: ArgumentHelp("Which of its disks, as `placement epochs` shows it.", valueName: "n"))
+        @Option(
+            help: ArgumentHelp(
+                "The incarnation that identifies the node's disk, as `placement epochs` shows it.", valueName: "n"))
         var incarnation: UInt32 = 1
 
         func run() async throws {

@@ -26,7 +26,8 @@ struct CustodianKey {
             let passphrase = try Passphrase.existing(for: path, file: passphraseFile)
             secret = EncryptedKeyFile.decrypt(der, passphrase: passphrase)
             guard let half = secret.flatMap(Self.publicHalf) else {
-                throw CommandFailure("\(path): the passphrase is wrong, or this is no undamaged key of a custodian")
+                throw CommandFailure(
+                    "\(path): the passphrase is wrong, or the file is damaged or not a custodian's key")
             }
             publicKey = half
         } else {
@@ -40,7 +41,7 @@ struct CustodianKey {
     static func privateKey(path: String, passphraseFile: String?) throws -> (key: CustodianKey, secret: SharedSecret) {
         let key = try CustodianKey(path: path, passphraseFile: passphraseFile)
         guard let secret = key.secret else {
-            throw CommandFailure("\(path) is a public key, and this command needs the private one")
+            throw CommandFailure("\(path) is a public key, but this command requires the private key")
         }
         return (key, secret)
     }
@@ -64,16 +65,16 @@ struct CustodianKey {
         let publicKeys = blocks.filter { $0.label == Input.KeyLabel.publicKey.rawValue }
         let keys = privateKeys.isEmpty ? publicKeys : privateKeys
         guard keys.count == 1 else {
-            throw CommandFailure("\(path) must have one key in PEM or DER, and has \(keys.count)")
+            throw CommandFailure("\(path) must contain one key in PEM or DER, but contains \(keys.count)")
         }
         guard let der = keys[0].bytes else {
-            throw CommandFailure("\(path): this PEM is cut off, or has characters that are no base64")
+            throw CommandFailure("\(path): this PEM is truncated, or has characters that are not base64")
         }
         return der
     }
 
     private static func unfit(_ path: String) -> CommandFailure {
-        CommandFailure("\(path) is no key of X-Wing, as `claviger custodian keygen` makes it")
+        CommandFailure("\(path) is not an X-Wing key from `claviger custodian keygen`")
     }
 }
 
@@ -81,6 +82,7 @@ struct CustodianKey {
 struct PassphraseOption: ParsableArguments {
     @Option(
         name: .customLong("passphrase-file"),
-        help: ArgumentHelp("The key's passphrase, if it has one. The default is to ask.", valueName: "file"))
+        help: ArgumentHelp(
+            "A file with the key's passphrase, if it has one. The default is to prompt for it.", valueName: "file"))
     var file: String?
 }

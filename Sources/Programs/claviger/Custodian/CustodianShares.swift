@@ -25,7 +25,7 @@ struct CustodianShares {
         for member in settings.custodians { owners[BackupCipher.name(of: Array(member.publicKey))] = member.principal }
         let current = owners.first { $0.value == custodian }?.key
         guard settings.escrows.contains(where: { $0.heldBy.contains(custodian) }) else {
-            let advice = current == nil ? "use the custodian's --identity" : "make a backup first"
+            let advice = current == nil ? "use the custodian's --identity" : "create a backup first"
             throw CommandFailure("\(custodian) has no share of placement \(location.placement): \(advice)")
         }
         var own = Set(keys.map(\.fingerprint))
@@ -34,7 +34,7 @@ struct CustodianShares {
             try await location.formerFingerprints(of: custodian, cluster: cluster, besides: own.union(owners.keys)))
         guard !own.isEmpty else {
             throw CommandFailure(
-                "\(custodian) is no custodian any more, and no share of theirs was found; check --shares, or name "
+                "\(custodian) is no longer a custodian, and none of their shares was found; check --shares, or specify "
                     + "their public key with --key")
         }
         var files: [ShareFile] = []
@@ -43,7 +43,7 @@ struct CustodianShares {
             let found = try await location.files(of: fingerprint, openedBy: secret)
             let hasOwnShare = found.contains { $0.share?.label.custodian == custodian }
             if let owner = owners[fingerprint], owner != custodian, !hasOwnShare {
-                throw CommandFailure("--key is the key of \(owner), and --identity is that of \(custodian)")
+                throw CommandFailure("--key is the key of \(owner), but --identity is the identity of \(custodian)")
             }
             files += found
         }
@@ -58,7 +58,7 @@ struct CustodianShares {
 extension Claviger_V1_DescribeFederationResponse {
     /// The federation's id, as shares have it.
     func knownClusterID() throws -> String {
-        guard !clusterID.isEmpty else { throw CommandFailure("the federation has no id yet; try again shortly") }
+        guard !clusterID.isEmpty else { throw CommandFailure("the federation has no ID yet; retry shortly") }
         return clusterID
     }
 }

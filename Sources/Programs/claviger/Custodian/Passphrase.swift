@@ -17,7 +17,7 @@ enum Passphrase {
         if let file { return try read(file) }
         let need = "\(key) needs a new passphrase"
         let first = try ask("New passphrase of \(key): ", otherwise: need, option: option)
-        let second = try ask("The same again: ", otherwise: need, option: option)
+        let second = try ask("Repeat the passphrase: ", otherwise: need, option: option)
         guard first.bytes.constantTimeEquals(second.bytes) else {
             throw CommandFailure("the two passphrases differ, and nothing was written; try again")
         }
@@ -33,7 +33,7 @@ enum Passphrase {
         // Without a terminal getpass would read standard input.
         let terminal = open("/dev/tty", O_RDWR | O_CLOEXEC)
         guard terminal >= 0 else {
-            throw CommandFailure("\(need), and there is no terminal to ask at; name a file with \(option)")
+            throw CommandFailure("\(need), and there is no terminal to prompt at; specify a file with \(option)")
         }
         close(terminal)
         guard let line = getpass(prompt) else { throw CommandFailure("the terminal cannot be read; use \(option)") }
@@ -49,7 +49,7 @@ enum Passphrase {
         while let last = bytes.last, " \t\r\n".utf8.contains(last) { bytes.removeLast() }
         guard !bytes.isEmpty else { throw CommandFailure("\(source): the passphrase is empty") }
         guard bytes.count <= sizeLimit, bytes.allSatisfy({ $0 >= 0x20 || $0 == 0x09 }) else {
-            throw CommandFailure("\(source): a passphrase is one line of text, of at most \(sizeLimit) bytes")
+            throw CommandFailure("\(source): a passphrase must be one line of text, of at most \(sizeLimit) bytes")
         }
         return try SharedSecret(copying: bytes)
     }

@@ -37,13 +37,15 @@ struct ShareFinding {
     func problems(schedule: ShareSchedule, files: [ShareFile]) -> [String] {
         schedule.entries.filter { missing.contains($0.checkValue) }.map { entry in
             let damaged = files.first { $0.checkValue == entry.checkValue && $0.share == nil }
-            let state = damaged.map { "is of no use (\($0.complaint))" } ?? "is missing"
+            let state = damaged.map { "is unusable (\($0.complaint))" } ?? "is missing"
             guard schedule.isOfNewestBackup(entry) else {
-                return "the share of epoch \(entry.epoch) is not due and \(state); if it is gone for good, run "
+                return
+                    "the share of epoch \(entry.epoch) is not yet due and \(state); if it is permanently lost, run "
                     + "`claviger custodian wipe` with --lost \(entry.epoch)"
             }
-            return "the share of epoch \(entry.epoch), which the newest backup may need, \(state); check --shares, or "
-                + "have a new backup made with `claviger backup create`"
+            return
+                "the share of epoch \(entry.epoch), which the newest backup may need, \(state); check --shares, or "
+                + "have a new backup created with `claviger backup create`"
         }
     }
 }

@@ -14,7 +14,7 @@ struct CustodianOptions: ParsableArguments {
     @OptionGroup var federation: FederationOptions
     @OptionGroup var placement: BackupPlacement
 
-    @Option(help: .location("Where the shares are"), transform: ObjectLocation.init(argument:))
+    @Option(help: .location("The location of the shares"), transform: ObjectLocation.init(argument:))
     var shares: ObjectLocation
 
     var noShareForKey: String {
@@ -45,7 +45,7 @@ struct ShareFile {
     /// Nil for a file that is of no use.
     var share: EpochShare?
     /// Why it is of no use.
-    var problem = "it is damaged, or no share"
+    var problem = "the file is damaged, or is not a share"
 
     /// The check value of the epoch key. For a damaged file it comes from the name, if that has one.
     var checkValue: String? { share?.label.epoch.checkValue ?? EpochShare.checkValue(inName: name) }
@@ -115,7 +115,7 @@ extension [ShareFile] {
     func without(federationsOtherThan cluster: String) -> [ShareFile] {
         let own = filter { $0.share.map { $0.label.cluster == cluster } ?? true }
         if own.count < count {
-            Console.complain("note: shares of another federation are left alone: \(count - own.count)")
+            Console.complain("note: shares of another federation are skipped: \(count - own.count)")
         }
         return own
     }

@@ -35,19 +35,20 @@ struct ShareWiper {
         let missing = schedule.entries.filter { finding.missing.contains($0.checkValue) }
         let givenUp = missing.filter { lost.contains($0.epoch) && !schedule.isOfNewestBackup($0) }
         if let epoch = lost.first(where: { epoch in !givenUp.contains { $0.epoch == epoch } }) {
-            throw CommandFailure("--lost \(epoch): that is no missing share, or the newest backup may need it")
+            throw CommandFailure(
+                "--lost \(epoch): the share of this epoch is not missing, or the newest backup may need it")
         }
         var unlisted = unlistedFiles
         if missing.contains(where: schedule.isOfNewestBackup) {
             // An earlier backup may be the last one that still opens.
-            outcome.problems.append("no share is wiped while the newest backup lacks one")
+            outcome.problems.append("no share is wiped while a share of the newest backup is missing")
         } else {
             try await wipe(schedule.entries.filter(schedule.isDue) + givenUp, outcome: &outcome)
             finding.missing.removeAll { checkValue in givenUp.contains { $0.checkValue == checkValue } }
             unlisted = try await wipe(unlisted: unlisted)
         }
         for file in shares.files where file.share == nil && !isListed(file) {
-            Console.complain("warning: \(file.complaint); it is passed over")
+            Console.complain("warning: \(file.complaint); the file is skipped")
         }
         try await finding.report(of: location.placement, to: client)
         outcome.present = epochs(of: finding.present)
@@ -82,7 +83,8 @@ struct ShareWiper {
             guard entry.heldBy.contains(shares.custodian) else { continue }
             let wasHere = (before.names[entry.checkValue] ?? []).contains { !isOfAnotherCustodian($0) }
             guard wasHere || alsoAbsent || !schedule.isDue(entry) else {
-                Console.complain("warning: the share of epoch \(entry.epoch) is due and not here; see --also-absent")
+                Console.complain(
+                    "warning: the share of epoch \(entry.epoch) is due, but is not at this location; see --also-absent")
                 continue
             }
             _ = try await client.backupSettings(of: location.placement, .confirmShareWipe) {

@@ -116,7 +116,7 @@ final class DrillProbe: Sendable {
             await self.call {
                 let opened = try await self.client.decrypt(ciphertext: sealed, timeout: Self.timeout)
                 guard Array(opened.plaintext) == plaintext else {
-                    throw ClientError(.internalError, "another plaintext came back")
+                    throw ClientError(.internalError, "Decrypt returned a different plaintext")
                 }
             }
         }

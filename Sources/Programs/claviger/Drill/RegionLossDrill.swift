@@ -169,7 +169,9 @@ final class RegionLossDrill: Sendable {
     private func restoreAtLast() async {
         await restore()
         for node in isolated.withLock({ $0.sorted() }) {
-            problems.withLock { $0.append("\(node) could not be told to come back, and does so when its time is over") }
+            problems.withLock {
+                $0.append("\(node) could not be told to return to service, and returns automatically after --hold")
+            }
         }
     }
 }

@@ -8,7 +8,7 @@ import StreamEncryption
 struct DestinationOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Writes to this file, with mode 0600. It appears, or replaces the former one, only when it is complete.",
+            "Writes to this file, with mode 0600. The file is created or replaced only when the output is complete.",
             valueName: "file"))
     var out: String?
 
@@ -43,7 +43,7 @@ struct Destination {
     func requireFitForStream() throws {
         guard !file.isTerminal else {
             throw CommandFailure(
-                "\(file.name) is a terminal, which a stream is not written to; use --out FILE or a pipe")
+                "\(file.name) is a terminal, and a stream cannot be written to a terminal; use --out FILE or a pipe")
         }
         try file.requireDistinct(from: .standard)
     }

@@ -96,7 +96,8 @@ struct BulkCreation: Sendable {
             return .success(try await client.createKeys(items, addsIdempotencyKeys: false, timeout: timeout))
         } catch {
             guard error.code == .unsupported else { return .failure(error) }
-            return .failure(ClientError(.unsupported, "the node is of a release that makes no keys in batches"))
+            return .failure(
+                ClientError(.unsupported, "the node runs an older release, which cannot create keys in batches"))
         }
     }
 

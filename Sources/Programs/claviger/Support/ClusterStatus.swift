@@ -86,7 +86,7 @@ struct ClusterStatus: Encodable {
         let status = survey.answer(of: node.name)?.status
         var complaints = status == nil ? [] : NodeHealth.complaints(among: findings)
         if let status, max(1, status.highestFeatureLevel) < survey.featureLevel {
-            complaints.append("its program does not know feature level \(survey.featureLevel)")
+            complaints.append("the node's release does not support feature level \(survey.featureLevel)")
         }
         return NodeRow(
             node: node.name, number: node.number, region: node.region, cloud: region?.cloud,

@@ -4,10 +4,10 @@ import ProgramSupport
 
 /// Whether something is to be done that cannot be taken back.
 struct Consent: ParsableArguments {
-    @Flag(help: "Says what would be lost, and changes nothing.")
+    @Flag(help: "Shows what would be lost, and changes nothing.")
     var dryRun = false
 
-    @Flag(help: "Goes on without asking.")
+    @Flag(help: "Proceeds without asking for confirmation.")
     var yes = false
 
     /// Tells the consequences on standard error. False for a dry run.

@@ -14,7 +14,7 @@ extension FailoverClient {
     ) async throws -> FailoverClient {
         guard identity.isComplete else {
             throw CommandFailure(
-                "\(identity.path): there is no identity of ca.pem, cert.pem and key.pem; see 'claviger ca issue'")
+                "\(identity.path): there is no identity with ca.pem, cert.pem and key.pem; see 'claviger ca issue'")
         }
         guard let own = try identity.summary().identity else {
             throw CommandFailure("\(identity.certificatePath): the certificate has no SPIFFE ID")

@@ -11,11 +11,14 @@ struct ChangeOptions: ParsableArguments {
     var wait = 600
 
     @Option(
-        help: ArgumentHelp("A node that is gone for good: it is removed without wiping its keys.", valueName: "node"))
+        help: ArgumentHelp("A node that is permanently lost. It is removed without wiping its keys.", valueName: "node")
+    )
     var abandon: [String] = []
 
     func validate() throws {
-        guard (0...86_400).contains(wait) else { throw ValidationError("--wait: \(wait) is not from 0 to 86400") }
+        guard (0...86_400).contains(wait) else {
+            throw ValidationError("--wait: \(wait) is not in the range 0 to 86400")
+        }
     }
 }
 
@@ -57,13 +60,13 @@ struct FederationChange: Encodable {
         guard !removals.isEmpty else { return }
         throw CommandFailure(
             "nothing was changed: \(file ?? "the topology") would \(removals.joined(separator: ", ")), which cannot be "
-                + "undone. Check that the file is the current one; if so, leave out --refuse-removals")
+                + "undone. Check that the file is the current one; if it is, omit --refuse-removals")
     }
 
     private var isEmpty: Bool { diff.isEmpty && steps.isEmpty }
 
     private var text: String {
-        guard !isEmpty else { return file.map { "the federation is as \($0) says" } ?? "nothing is left to do" }
+        guard !isEmpty else { return file.map { "the federation matches \($0)" } ?? "nothing is left to do" }
         let numbered = steps.enumerated().map { "  \($0.offset + 1). \($0.element)" }
         return (diff + (steps.isEmpty ? [] : ["steps:"] + numbered)).joined(separator: "\n")
     }
@@ -116,8 +119,8 @@ struct FederationChange: Encodable {
             }
             guard .now < began + time else {
                 throw CommandFailure(
-                    "not done after \(time.components.seconds) s, at the step: \(left.first ?? "")\(trouble). "
-                        + "Moves that have begun go on; repeat the command for the rest")
+                    "not finished after \(time.components.seconds) s, at the step: \(left.first ?? "")\(trouble). "
+                        + "Moves that have started continue; run the command again for the remaining steps")
             }
             // Every call leaves an audit record, so a long wait asks less often.
             try await Task.sleep(for: min(.seconds(2), .milliseconds(200) + (.now - began) / 20))
@@ -134,6 +137,6 @@ struct FederationChange: Encodable {
         guard !obstacles.isEmpty else { return }
         let many = obstacles.count == 1 ? "one difference" : "\(obstacles.count) differences"
         throw CommandFailure(
-            "\(file ?? "the change") cannot be applied: \(many) above cannot be made so, and nothing was changed")
+            "\(file ?? "the change") cannot be applied: \(many) above cannot be carried out, and nothing was changed")
     }
 }

@@ -15,14 +15,18 @@ struct FederationOptions: ParsableArguments {
 
     @Option(
         name: .customLong("dir"),
-        help: "The local federation that is asked where no endpoint or identity is given; .local if absent.")
+        help: ArgumentHelp(
+            "The directory of the local federation, which is used if no endpoint or identity is specified. The default "
+                + "is .local.")
+    )
     var directory: String?
 
-    @Flag(help: "Asks the node at --endpoint and no other one, whatever it says of them.")
+    @Flag(help: "Asks only the node at --endpoint, and never fails over to another node.")
     var only = false
 
     @Option(
-        name: .customLong("timeout"), help: "How many seconds a call may take; 10 if absent, 60 to make an RSA key.",
+        name: .customLong("timeout"),
+        help: "How many seconds a call may take. The default is 10, or 60 for creating an RSA key.",
         transform: DurationParser.seconds)
     var seconds: Int?
 
@@ -36,7 +40,9 @@ struct FederationOptions: ParsableArguments {
     var output: Output { Output(global.output) }
 
     func validate() throws {
-        guard (1...3600).contains(timeout) else { throw ValidationError("--timeout: \(timeout) is not from 1 to 3600") }
+        guard (1...3600).contains(timeout) else {
+            throw ValidationError("--timeout: \(timeout) is not in the range 1 to 3600")
+        }
     }
 
     /// Runs the body with a client.
@@ -67,7 +73,7 @@ struct FederationOptions: ParsableArguments {
     func client(preferredRegions: [String] = [], attemptTimeout: TimeAmount? = nil) async throws -> FailoverClient {
         let (endpoints, identity) = try given()
         let layout = try LocalLayout(named: directory)
-        guard !only || endpoints.count == 1 else { throw ValidationError("--only needs one --endpoint") }
+        guard !only || endpoints.count == 1 else { throw ValidationError("--only requires exactly one --endpoint") }
         guard !endpoints.isEmpty || layout.recordedTopologyPath() != nil || TextFile.exists(layout.root) else {
             throw CommandFailure(
                 "\(layout.root): there is no local federation; use 'claviger local up', or --endpoint and --identity")
@@ -108,9 +114,9 @@ enum EnvironmentVariable: String, CaseIterable {
 
     private var meaning: String {
         switch self {
-        case .endpoint: "--endpoint; several with commas between them"
+        case .endpoint: "--endpoint; separate several with commas"
         case .identity: "--identity"
-        case .directory: "--dir of commands about a federation"
+        case .directory: "--dir, in commands about a federation"
         }
     }
 

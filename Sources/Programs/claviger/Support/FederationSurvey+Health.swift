@@ -30,7 +30,7 @@ extension FederationSurvey {
         var node = FederationHealth.Node(
             entry.name, region: entry.region, cloud: region(named: entry.region)?.cloud ?? "")
         guard let status = answer(of: entry.name)?.status else {
-            node.silence = silence(of: entry.name) ?? "it does not answer"
+            node.silence = silence(of: entry.name) ?? "the node does not answer"
             return node
         }
         node.version = status.version
@@ -55,7 +55,7 @@ extension FederationSurvey {
         if !status.fence.isEmpty || status.health.standing == .fenced { return .fenced(status.fence) }
         let isReplaced = status.incarnation != 0 && status.incarnation < node.incarnation
         if isReplaced, !status.groups.isEmpty {
-            return .fenced("the directory has replaced incarnation \(status.incarnation) by \(node.incarnation)")
+            return .fenced("the directory has replaced incarnation \(status.incarnation) with \(node.incarnation)")
         }
         return switch status.health.standing {
         case .turnedAway: .turnedAway

@@ -4,12 +4,17 @@ import Identity
 
 /// The names by which clients other than Claviger's verify a node.
 struct HostNameOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("A DNS name for the certificate, repeated for more. Not for 0.1.", valueName: "name"))
+    @Option(
+        help: ArgumentHelp(
+            "A DNS name for the certificate. Can be repeated. Release 0.1 does not start with such a certificate.",
+            valueName: "name"))
     var dns: [String] = []
 
     @Option(
         name: .customLong("ip"),
-        help: ArgumentHelp("An IP address for the certificate, repeated for more. Not for 0.1.", valueName: "address"))
+        help: ArgumentHelp(
+            "An IP address for the certificate. Can be repeated. Release 0.1 does not start with such a certificate.",
+            valueName: "address"))
     var addresses: [String] = []
 
     func validate() throws { _ = try names() }

@@ -39,7 +39,7 @@ extension Input {
     static func oaepCiphertext() throws -> [UInt8] {
         try ciphertext(
             after: [], limit: oaepCiphertextLimit,
-            advice: "the longest ciphertext of OAEP; leave --oaep out for a ciphertext of aes-256 or of --stream")
+            advice: "the longest ciphertext of OAEP; omit --oaep for a ciphertext of aes-256 or of --stream")
     }
 
     /// A ciphertext of one call, or the header of a stream.
@@ -47,7 +47,9 @@ extension Input {
         let beginning = try InputFile.standard.read(upTo: StreamHeader.magic.count)
         guard beginning == StreamHeader.magic else {
             guard !beginning.isEmpty else {
-                throw ClientError(.ciphertextRejected, "standard input is empty: give the ciphertext there, as < FILE")
+                throw ClientError(
+                    .ciphertextRejected,
+                    "standard input is empty: provide the ciphertext there, for example with < FILE")
             }
             // A terminal would wait for a second end of input.
             if beginning.count < StreamHeader.magic.count { return .ciphertext(beginning) }
@@ -65,15 +67,15 @@ extension Input {
     static func ciphertextToReencrypt() throws -> [UInt8] {
         guard case .ciphertext(let bytes) = try ciphertextOrStream() else {
             throw CommandFailure(
-                "standard input is from 'encrypt --stream', which a node cannot move to another key; "
-                    + "use: set -o pipefail; claviger decrypt < OLD | claviger encrypt KEY --stream --out NEW")
+                "standard input is from 'encrypt --stream', which a node cannot re-encrypt; use: set -o pipefail; "
+                    + "claviger decrypt < OLD | claviger encrypt KEY --stream --out NEW")
         }
         return bytes
     }
 
     /// A signature or a MAC.
     static func signature(_ path: String?) throws -> [UInt8] {
-        let advice = ", and the longest signature has 4627; give the message on standard input, not as the signature"
+        let advice = ", and the longest signature has 4627; provide the message on standard input, not as the signature"
         return printed(try read(path, limit: resultLimit, advice: advice)).bytes
     }
 
@@ -85,11 +87,11 @@ extension Input {
 
     /// A key that was wrapped elsewhere for `key import`.
     static func wrappedMaterial() throws -> [UInt8] {
-        let input = try read(limit: KeyFile.limit, advice: ", so it is no wrapped key")
+        let input = try read(limit: KeyFile.limit, advice: ", so it is not a wrapped key")
         guard (try? KeyFile(input, path: nil).privateKey()) == nil else {
             throw CommandFailure(
-                "standard input is a private key that is not wrapped, and was not sent: name it with --material FILE, "
-                    + "or with --material - for standard input")
+                "standard input is an unwrapped private key, so it was not sent: specify it with --material FILE, or "
+                    + "with --material - for standard input")
         }
         return printed(input).bytes
     }
@@ -130,7 +132,6 @@ extension Input {
         guard let form = forms.first(where: { $0.isPresent }) else { return }
         throw ClientError(
             .ciphertextRejected,
-            "standard input is the output of 'encrypt --stream' in \(form.name); decode it with '\(form.command)'"
-        )
+            "standard input is the output of 'encrypt --stream' in \(form.name); decode it with '\(form.command)'")
     }
 }

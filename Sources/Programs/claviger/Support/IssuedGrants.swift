@@ -50,9 +50,9 @@ struct IssuedGrants {
             // A placement without a quorum must not hold up the answer to an urgent command.
             let list = try await client.listGrants(in: placement, issuer: issuer ?? "", timeout: .seconds(5))
             return Answer(
-                placement: placement, grants: list.grants, problem: list.partial ? "were listed only in part" : nil)
+                placement: placement, grants: list.grants, problem: list.partial ? "were only partly listed" : nil)
         } catch {
-            let cause = error.code == .permissionDenied ? "you lack the right" : "\(error)"
+            let cause = error.code == .permissionDenied ? "you lack the permission" : "\(error)"
             return Answer(placement: placement, problem: "were not listed (\(cause))")
         }
     }
@@ -61,15 +61,21 @@ struct IssuedGrants {
     func lines(isByKey: Bool) -> [String] {
         guard !rows.isEmpty else { return [] }
         var lines = [
-            issuer.map { "grants made by \($0):" } ?? "grants do not say which key made them; it may be any of these:",
+            issuer.map { "grants made by \($0):" }
+                ?? "grants do not record which certificate key created them; the revoked key may have created any of "
+                + "these:",
             Output.table(GrantRow.columns(withKey: true), of: Array(rows.prefix(Self.mostNamed))),
         ]
         if rows.count > Self.mostNamed {
             lines.append("and \(rows.count - Self.mostNamed) more, which `claviger grant list PLACEMENT` shows")
         }
-        if isByKey { lines.append("Revoking a key stops no grant; revoking its name with --uri stops delegated ones.") }
+        if isByKey {
+            lines.append(
+                "Revoking a certificate's key stops no grant. Revoking its SPIFFE ID with --uri stops delegated grants."
+            )
+        }
         if rows.contains(where: { $0.status != "inactive" }) {
-            lines.append("`claviger grant revoke KEY ID` ends a grant that still works.")
+            lines.append("Use `claviger grant revoke KEY ID` to revoke a grant that still works.")
         }
         return lines
     }

@@ -8,7 +8,7 @@ struct JobMetrics: ParsableArguments {
     /// The value of the label `task`.
     enum Kind: String { case backup, prune, wipe }
 
-    @Option(help: ArgumentHelp("Where to write the outcome as Prometheus text.", valueName: "file"))
+    @Option(help: ArgumentHelp("A file to which the outcome is written as Prometheus text.", valueName: "file"))
     var metrics: String?
 
     /// Runs the work and writes its outcome, whether it succeeds or throws. `placement` must be a checked name.

@@ -6,7 +6,7 @@ import KeyFormats
 /// Keys, and what other commands have printed, from a file or from standard input.
 extension Input {
     static func keyFile(_ path: String? = nil) throws -> KeyFile {
-        KeyFile(try read(path, limit: KeyFile.limit, advice: ", so it is no key"), path: path)
+        KeyFile(try read(path, limit: KeyFile.limit, advice: ", so it is not a key"), path: path)
     }
 }
 
@@ -15,7 +15,7 @@ extension ApproverKey {
         let read = try Input.keyFile(path).privateKey()
         try Self.check(read.type, path: path)
         guard let material = try? read.type.validated(read.material), let key = ApproverKey(der: material.revealed())
-        else { throw LocatedError(path, "the numbers of this private key do not fit each other") }
+        else { throw LocatedError(path, "the numbers in this private key are inconsistent") }
         self = key
     }
 
@@ -24,7 +24,7 @@ extension ApproverKey {
         let read = try Input.keyFile(path).publicKey()
         try check(read.type, path: path)
         guard let point = publicKey(point: read.key) else {
-            throw LocatedError(path, "this public key is no point of P-256")
+            throw LocatedError(path, "this public key is not a point on P-256")
         }
         return point
     }
@@ -33,7 +33,7 @@ extension ApproverKey {
         guard type != .ellipticCurve(.p256) else { return }
         throw LocatedError(
             path,
-            "this is a key of \(type.algorithmNames[0]), and an approver's key is on P-256: make one with "
+            "this is a key of \(type.algorithmNames[0]), but an approver's key must use P-256: generate one with "
                 + "`claviger approval keygen FILE`")
     }
 }

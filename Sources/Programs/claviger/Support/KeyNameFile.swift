@@ -30,7 +30,7 @@ struct KeyNameFile {
         var wrong = 0
         Self.forEachEntry(in: &text) { entry in
             let first = lines[entry.name]
-            guard let problem = first.map({ "the name is on line \($0) already" }) ?? add(entry) else {
+            guard let problem = first.map({ "the name is already on line \($0)" }) ?? add(entry) else {
                 lines[entry.name] = entry.line
                 return
             }
@@ -38,10 +38,10 @@ struct KeyNameFile {
             if wrong <= Self.mostProblems { problems.append("\(source): line \(entry.line): \(problem)") }
         }
         guard wrong == 0 else {
-            let summary = "\(wrong == 1 ? "1 line is" : "\(wrong) lines are") wrong; no key was made"
+            let summary = "\(wrong == 1 ? "1 line is" : "\(wrong) lines are") invalid; no key was created"
             throw CommandFailure(([summary] + problems).joined(separator: "\n"))
         }
-        guard !placements.isEmpty else { throw CommandFailure("\(source) has no name of a key") }
+        guard !placements.isEmpty else { throw CommandFailure("\(source) contains no key name") }
     }
 
     /// Returns what is wrong with the name, if anything.
@@ -57,7 +57,8 @@ struct KeyNameFile {
             return nil
         } catch {
             return entry.name.utf8.contains(0)
-                ? "has a zero byte, as UTF-16 without its byte-order mark has; save the file as UTF-8" : error.message
+                ? "contains a zero byte, so it may be UTF-16 without a byte-order mark; save the file as UTF-8"
+                : error.message
         }
     }
 

@@ -8,7 +8,8 @@ import SwiftASN1
 struct KeyPairFile: ParsableArguments {
     @OptionGroup var global: GlobalOptions
 
-    @Argument(help: ArgumentHelp("Where the key goes; its public half goes to <file>.pub.", valueName: "file"))
+    @Argument(
+        help: ArgumentHelp("The file for the private key. The public key is written to <file>.pub.", valueName: "file"))
     var file: RequiredName
 
     func generate(passphrase: SharedSecret? = nil) throws {
@@ -30,7 +31,7 @@ struct KeyPairFile: ParsableArguments {
         let der = try EncryptedKeyFile.encrypt(key, passphrase: passphrase)
         guard let opened = EncryptedKeyFile.decrypt(der, passphrase: passphrase),
             opened.bytes.constantTimeEquals(key.bytes)
-        else { throw CommandFailure("the encrypted key does not open again, so nothing was written") }
+        else { throw CommandFailure("the encrypted key could not be decrypted again, so nothing was written") }
         return pem(EncryptedKeyFile.pemLabel, der)
     }
 

@@ -26,9 +26,9 @@ struct LeadershipTransfer {
             }
             guard ContinuousClock.now < deadline else {
                 throw CommandFailure(
-                    "\(successor ?? "the successor") has not taken group \(group) over, and "
-                        + "\(now.leader.unlessEmpty ?? "nobody") leads it; 'claviger cluster status' shows its replicas"
-                )
+                    "\(successor ?? "the successor") has not taken over group \(group), and "
+                        + "\(now.leader.unlessEmpty ?? "nobody") leads it; 'claviger federation status' shows its "
+                        + "replicas")
             }
             try await Task.sleep(for: .milliseconds(50))
         }
@@ -38,7 +38,8 @@ struct LeadershipTransfer {
     private func replica(by client: FailoverClient) async throws -> Claviger_V1_Group {
         let status = try await client.nodeStatus(node: leader)
         guard let replica = status.groups.first(where: { $0.id == group }) else {
-            throw CommandFailure("\(leader) no longer holds group \(group); 'claviger cluster status' shows who does")
+            throw CommandFailure(
+                "\(leader) no longer holds group \(group); 'claviger federation status' shows which nodes do")
         }
         return replica
     }

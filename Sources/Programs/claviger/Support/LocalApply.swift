@@ -89,7 +89,7 @@ struct LocalApply {
     private func plan(_ text: String, _ client: FailoverClient) async throws -> FederationChange {
         var plan = FederationChange.Answer()
         let began = ContinuousClock.now
-        try await until("the directory takes the topology") {
+        try await until("the directory accepts the topology") {
             plan = try await client.applyTopology(text, dryRun: true, repeats: true)
             guard !plan.obstacles.isEmpty else { return nil }
             // Nodes that have just started may still have to say where they listen; what stays will not go.
@@ -105,7 +105,7 @@ struct LocalApply {
     private func apply(_ change: FederationChange, _ text: String, within limit: [String]?, _ client: FailoverClient)
         async throws
     {
-        try await until("the directory takes the topology") {
+        try await until("the directory accepts the topology") {
             try await change.follow(
                 within: patience, call: { try await client.advance(to: text, within: limit) },
                 progress: Console.progress)
@@ -144,7 +144,7 @@ struct LocalApply {
                 let shown = try await client.certificateStatus(node: node.name).certificate
                 let missing = HostNames.loopback.subtracting(
                     try CertificateSummary(pem: shown, path: node.name).hostNames)
-                return missing.isEmpty ? nil : "it lacks \(missing); its log says why"
+                return missing.isEmpty ? nil : "the certificate lacks \(missing); see the node's log for the reason"
             }
         }
     }
@@ -170,6 +170,7 @@ struct LocalApply {
             guard missing != nil else { return }
             try await Task.sleep(for: .milliseconds(200))
         } while ContinuousClock.now < deadline
-        throw CommandFailure("not reached in \(patience.components.seconds) s: \(goal); \(missing ?? "")")
+        throw CommandFailure(
+            "timed out after \(patience.components.seconds) s while waiting until \(goal); \(missing ?? "")")
     }
 }

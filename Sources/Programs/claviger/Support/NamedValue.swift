@@ -15,7 +15,7 @@ struct NamedValue: ExpressibleByArgument {
     static func dictionary(_ pairs: [NamedValue]) throws -> [String: String] {
         var result: [String: String] = [:]
         for pair in pairs where result.updateValue(pair.value, forKey: pair.name) != nil {
-            throw ValidationError("'\(pair.name)' is given twice")
+            throw ValidationError("'\(pair.name)' is specified twice")
         }
         return result
     }

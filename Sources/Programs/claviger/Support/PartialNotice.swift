@@ -8,6 +8,6 @@ enum PartialNotice {
     /// Once for each subject, however many pages and nodes there are.
     static func give(about subject: String) {
         guard given.withLock({ $0.insert(subject).inserted }) else { return }
-        Console.complain("claviger: the result is partial: it has only those \(subject) that policies let you see")
+        Console.complain("claviger: the result is partial: it contains only the \(subject) that policies let you see")
     }
 }

@@ -8,7 +8,7 @@ struct RemovalConsent: ParsableArguments {
     @Flag(help: "Changes nothing if the topology would remove a node or a placement.")
     var refuseRemovals = false
 
-    @Flag(help: "Removes nodes and placements without asking.")
+    @Flag(help: "Removes nodes and placements without asking for confirmation.")
     var yes = false
 
     /// Throws unless the plan's removals may go ahead. Returns the only removals that later calls may make, or nil for
@@ -40,8 +40,8 @@ extension FailoverClient {
         let further = plan.removals.filter { !limit.contains($0) }
         guard further.isEmpty else {
             throw CommandFailure(
-                "stopped: the federation has changed meanwhile, so the topology would now "
-                    + "\(further.joined(separator: ", ")); compare it by `claviger topology plan`")
+                "stopped: the federation has changed in the meantime, so the topology would now "
+                    + "\(further.joined(separator: ", ")); review it with `claviger topology plan`")
         }
         return try await applyTopology(topology, abandoning: abandoning, allowingRemovals: limit)
     }

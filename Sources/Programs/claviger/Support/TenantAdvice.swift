@@ -18,13 +18,14 @@ struct TenantAdvice {
             if try await list() == 0 { advise { "there is no tenant \($0) with keys that you may list" } }
         } catch let error as ClientError {
             let mayBeBeginning = error.code == .permissionDenied || error.code == .invalidRequest
-            if mayBeBeginning { advise { "\($0) is taken as the whole name of a tenant" } }
+            if mayBeBeginning { advise { "\($0) is interpreted as the whole name of a tenant" } }
             throw error
         }
     }
 
     private func advise(_ finding: (String) -> String) {
         guard let tenant else { return }
-        Console.complain("claviger: \(finding(tenant)); '\(tenant)*' lists the tenants whose names begin so")
+        Console.complain(
+            "claviger: \(finding(tenant)); '\(tenant)*' lists the tenants whose names begin with that prefix")
     }
 }

@@ -39,7 +39,7 @@ struct MomentArgument: Sendable {
     static func parsePast(_ text: String) throws -> MomentArgument {
         let moment = try parse(text)
         guard moment.sinceEpoch <= now else {
-            throw ValidationError("this time is in the future; write a past date, or an age as 400d")
+            throw ValidationError("this time is in the future; specify a past date, or an age such as 400d")
         }
         return moment
     }
@@ -62,7 +62,9 @@ struct PeriodArgument: ExpressibleByArgument, CustomStringConvertible {
 
     static func parse(_ text: String) throws -> PeriodArgument {
         let milliseconds = try DurationParser.milliseconds(text)
-        guard milliseconds <= longest else { throw ValidationError("this duration is too long; write it as 90d") }
+        guard milliseconds <= longest else {
+            throw ValidationError("this duration is too long; specify one such as 90d")
+        }
         return PeriodArgument(milliseconds)
     }
 

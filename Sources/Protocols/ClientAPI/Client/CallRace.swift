@@ -195,7 +195,7 @@ final class CallRace {
         let refusal = refusal(beside: unreached)
         if request.isWrite, mayHaveHappened || running.contains(where: wasSent) {
             let cause = refusal.map { $0.code == .outcomeUnknown ? "" : "; the last answer was \($0)" } ?? ""
-            return ClientError(.outcomeUnknown, "no node said in time whether the change was made\(cause)")
+            return ClientError(.outcomeUnknown, "no node confirmed in time whether the change was made\(cause)")
         }
         if let refusal { return refusal }
         if let lastStatus, lastStatus.metadata[ErrorMetadata.code] != nil { return ClientError(lastStatus) }

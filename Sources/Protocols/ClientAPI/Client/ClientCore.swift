@@ -46,9 +46,9 @@ final class ClientCore {
 
     private var describeError: ClientError {
         guard let refreshError, refreshError.failures.isEmpty else {
-            return refreshError ?? ClientError(.unreachable, "no node describes the federation")
+            return refreshError ?? ClientError(.unreachable, "no node returned a description of the federation")
         }
-        return ClientError(.unreachable, "no node describes the federation: \(refreshError)")
+        return ClientError(.unreachable, "no node returned a description of the federation: \(refreshError)")
     }
 
     private func found(_ route: CallRoute) -> Result<[NodeLink], ClientError> {
@@ -64,7 +64,7 @@ final class ClientCore {
         }
         guard !endpoints.isEmpty else {
             refreshSoon()
-            return .failure(ClientError(.unreachable, "no node that may serve this is known"))
+            return .failure(ClientError(.unreachable, "no known node may serve this request"))
         }
         do {
             let links = try endpoints.map { try link(to: $0) }

@@ -106,7 +106,7 @@ extension FailoverClient {
                 throw Self.explained(error, ofScope: scope)
             }
             let advances = page.nextPageToken.isEmpty || request.pageToken.lexicographicallyPrecedes(page.nextPageToken)
-            guard advances else { throw ClientError(.internalError, "the pages of the list do not advance") }
+            guard advances else { throw ClientError(.internalError, "the node's pages of the list do not advance") }
             // A node of 0.2 ignores the issuer.
             all.grants += page.grants.filter { issuer.isEmpty || $0.issuer == issuer }
             all.partial = all.partial || page.partial

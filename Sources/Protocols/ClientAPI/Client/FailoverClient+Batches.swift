@@ -31,7 +31,7 @@ extension FailoverClient {
         let prefix = Self.newIdempotencyKey()
         for index in items.indices {
             guard try self.route(toKey: items[index].name, isWrite: true) == route else {
-                throw ClientError(.invalidRequest, "the keys of a batch are of one placement")
+                throw ClientError(.invalidRequest, "all keys of a batch must belong to one placement")
             }
             guard addsIdempotencyKeys, items[index].idempotencyKey.isEmpty else { continue }
             let number = [UInt8(truncatingIfNeeded: index >> 8), UInt8(truncatingIfNeeded: index)]
@@ -88,7 +88,7 @@ extension Claviger_V1_ItemStatus {
         var status = Self()
         status.code = UInt32(GRPCCode.deadlineExceeded.rawValue)
         status.reason = ClientError.Code.outcomeUnknown.rawValue
-        status.message = "no node said in time whether the change was made"
+        status.message = "no node confirmed in time whether the change was made"
         return status
     }
 

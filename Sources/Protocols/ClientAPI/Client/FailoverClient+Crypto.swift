@@ -50,7 +50,7 @@ extension FailoverClient {
         guard let first = items.first else { return [] }
         let route = try route(toKey: first.key, isWrite: false)
         for item in items where try self.route(toKey: item.key, isWrite: false) != route {
-            throw ClientError(.invalidRequest, "the keys of a batch are of one placement")
+            throw ClientError(.invalidRequest, "all keys of a batch must belong to one placement")
         }
         var request = Claviger_V1_EncryptBatchRequest()
         request.items = items
@@ -67,7 +67,7 @@ extension FailoverClient {
         guard let first = items.first else { return [] }
         let route = try route(toCiphertext: Array(first.ciphertext))
         for item in items where try self.route(toCiphertext: Array(item.ciphertext)) != route {
-            throw ClientError(.invalidRequest, "the ciphertexts of a batch are of one placement")
+            throw ClientError(.invalidRequest, "all ciphertexts of a batch must belong to one placement")
         }
         var request = Claviger_V1_DecryptBatchRequest()
         request.items = items

@@ -27,7 +27,7 @@ extension Claviger_V1_SignatureOptions {
         let hasNewOptions = !saltLength.isEmpty || !format.isEmpty
         guard hasNewOptions, algorithm.isEmpty else { return }
         throw ClientError(
-            .unsupported, "the node is of a release without salt lengths and signature formats: upgrade it")
+            .unsupported, "the node runs an older release without salt lengths and signature formats: upgrade it")
     }
 }
 
@@ -49,7 +49,7 @@ extension FailoverClient {
             return answer.keys
         } catch {
             guard error.code == .unsupported else { throw error }
-            throw ClientError(.unsupported, "the node is of a release that lists no public keys: upgrade it")
+            throw ClientError(.unsupported, "the node runs an older release, which cannot list public keys: upgrade it")
         }
     }
 
@@ -194,7 +194,8 @@ extension FailoverClient {
                 extraTime: Self.extraTime(for: algorithm))
         } catch {
             guard error.code == .unsupported else { throw error }
-            throw ClientError(.unsupported, "the node is of a release that imports no new versions: upgrade it")
+            throw ClientError(
+                .unsupported, "the node runs an older release, which cannot import new versions: upgrade it")
         }
     }
 
@@ -202,7 +203,7 @@ extension FailoverClient {
     private static func milliseconds(ofEnd date: Date?) throws(ClientError) -> Int64 {
         guard let date else { return 0 }
         guard let end = Int64(exactly: (date.timeIntervalSince1970 * 1000).rounded()), end > 0 else {
-            throw ClientError(.invalidRequest, "the end date is out of range")
+            throw ClientError(.invalidRequest, "the expiry date is out of range")
         }
         return end
     }

@@ -97,7 +97,7 @@ extension FailoverClient {
             throw Self.explained(error, ofScope: key)
         }
         guard tags.isEmpty || answer.hasPartial else {
-            throw ClientError(.unsupported, "the node runs an older program, which ignores tags here: upgrade it")
+            throw ClientError(.unsupported, "the node runs an older release, which ignores tags here: upgrade it")
         }
         return answer
     }
@@ -105,7 +105,8 @@ extension FailoverClient {
     /// The holders of the placement with which the name of a key, a tenant or a placement begins.
     func route(toScope scope: String) throws(ClientError) -> CallRoute {
         guard let placement = CiphertextRoute.placement(ofKey: scope + "/") else {
-            throw ClientError(.invalidRequest, "a name is placement, placement/tenant or placement/tenant/key")
+            throw ClientError(
+                .invalidRequest, "a name must have the form placement, placement/tenant or placement/tenant/key")
         }
         return .holders(placement: placement, isWrite: false)
     }
@@ -114,6 +115,6 @@ extension FailoverClient {
     static func explained(_ error: ClientError, ofScope scope: String) -> ClientError {
         let isKeyDemanded = error.code == .invalidRequest && error.message.hasPrefix("a key name has three parts")
         guard isKeyDemanded, scope.split(separator: "/").count < 3 else { return error }
-        return ClientError(.unsupported, "the node runs an older program, which accepts only a key here: upgrade it")
+        return ClientError(.unsupported, "the node runs an older release, which accepts only a key here: upgrade it")
     }
 }

@@ -26,7 +26,7 @@ extension FailoverClient {
             let page: Claviger_V1_ReadReportResponse = try await ask(.readReport, next, .node(made.node))
             bytes += page.data
             guard page.size <= limit, bytes.count <= page.size else {
-                throw ClientError(.internalError, "node \(made.node) sends more than a report can have")
+                throw ClientError(.internalError, "node \(made.node) sent more data than a report may contain")
             }
             if page.size > 0, bytes.count == page.size { return (bytes, page.findingCount) }
         }

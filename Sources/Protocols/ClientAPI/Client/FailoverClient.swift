@@ -109,7 +109,7 @@ package final class FailoverClient: Sendable {
 
     func route(toKey name: String, isWrite: Bool) throws(ClientError) -> CallRoute {
         guard let placement = CiphertextRoute.placement(ofKey: name) else {
-            throw ClientError(.invalidRequest, "a key's name is placement/tenant/key")
+            throw ClientError(.invalidRequest, "a key's name must have the form placement/tenant/key")
         }
         return .holders(placement: placement, isWrite: isWrite)
     }

@@ -40,7 +40,7 @@ extension PluginConfiguration {
         if let name = try file.optional("logLevel")?.text() {
             guard let level = LogBootstrap.level(named: name) else {
                 throw file.owner.error(
-                    at: "logLevel", "'\(name)' is none of trace, debug, info, notice, warning, error, critical")
+                    at: "logLevel", "'\(name)' is not one of trace, debug, info, notice, warning, error, critical")
             }
             result.logLevel = level
         }
@@ -50,7 +50,7 @@ extension PluginConfiguration {
     private static func socket(_ file: YAMLFields) throws(ConfigurationError) -> UnixSocketOptions {
         var options = UnixSocketOptions(path: try path("socket", file))
         guard options.path.utf8.count <= 107 else {
-            throw file.owner.error(at: "socket", "is longer than the 107 bytes of a socket's path")
+            throw file.owner.error(at: "socket", "is longer than the limit of 107 bytes for a socket's path")
         }
         if let text = try file.optional("socketMode")?.text() {
             guard text.utf8.count <= 4, let mode = UInt32(text, radix: 8), mode & ~0o770 == 0, mode != 0 else {
@@ -90,7 +90,8 @@ extension PluginConfiguration {
     private static func users(_ file: YAMLFields) throws(ConfigurationError) -> Set<UInt32>? {
         guard let texts = try file.optional("allowedUIDs")?.texts() else { return nil }
         guard !texts.isEmpty else {
-            throw file.owner.error(at: "allowedUIDs", "names nobody; leave it out to let the socket's mode decide")
+            throw file.owner.error(
+                at: "allowedUIDs", "is empty; omit the field to let the socket's mode control access")
         }
         var users: Set<UInt32> = []
         for text in texts { users.insert(try identifier(text, "allowedUIDs", file)) }
@@ -101,14 +102,14 @@ extension PluginConfiguration {
         let name = try file.required("key").text()
         let parts = name.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
         guard parts.count == 3, parts.dropLast().allSatisfy(NameRules.isName), NameRules.isKeyPart(parts[2]) else {
-            throw file.owner.error(at: "key", "'\(name)' is not a key's name; it is placement/tenant/key")
+            throw file.owner.error(at: "key", "'\(name)' is not a key's name, which has the form placement/tenant/key")
         }
         return name
     }
 
     private static func endpoints(_ file: YAMLFields) throws(ConfigurationError) -> [ClientEndpoint] {
         guard let texts = try file.optional("endpoints")?.texts(), !texts.isEmpty else {
-            throw file.owner.error(at: "endpoints", "at least one host:port is needed")
+            throw file.owner.error(at: "endpoints", "at least one host:port is required")
         }
         var endpoints: [ClientEndpoint] = []
         for text in texts {

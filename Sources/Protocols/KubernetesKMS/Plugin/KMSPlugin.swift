@@ -70,7 +70,7 @@ package final class KMSPlugin: Sendable {
         case .good:
             if let problem = upstream.certificateProblem { return Status(healthz: problem, keyID: now.identifier) }
             if let verified = now.verifiedAt, ContinuousClock.now - verified > timing.proofLifetime {
-                return Status(healthz: "the key was last proved to work too long ago", keyID: now.identifier)
+                return Status(healthz: "the last successful check of the key is too old", keyID: now.identifier)
             }
             return Status(healthz: "ok", keyID: now.identifier)
         }
@@ -135,7 +135,7 @@ package final class KMSPlugin: Sendable {
             throw UpstreamError(.invalid, "the plaintext is too long for a KMS v2 answer")
         }
         guard try await upstream.decrypt(sealed, context: context, deadline: deadline) == plaintext else {
-            throw UpstreamError(.unavailable, "a fresh ciphertext did not open to what was sealed")
+            throw UpstreamError(.unavailable, "a new ciphertext did not decrypt to its plaintext")
         }
         return Wrapped(ciphertext: carried.head, keyID: now.identifier, annotations: carried.annotations)
     }
@@ -159,7 +159,7 @@ package final class KMSPlugin: Sendable {
         }
     }
 
-    private static let gone = "the caller went away"
+    private static let gone = "the caller disconnected"
 
     private func unwrap(
         _ sealed: [UInt8], _ keyID: String, _ deadline: ContinuousClock.Instant

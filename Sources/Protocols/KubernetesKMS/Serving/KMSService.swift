@@ -132,7 +132,7 @@ struct KMSCalls: AsyncUnaryService {
         do {
             return try Request(serializedBytes: Array(message.readableBytesView))
         } catch {
-            throw PluginRefusal(.invalidArgument, "the request is not a message of KMS v2")
+            throw PluginRefusal(.invalidArgument, "the request is not a KMS v2 message")
         }
     }
 

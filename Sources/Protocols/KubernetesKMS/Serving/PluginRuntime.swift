@@ -24,7 +24,7 @@ package struct PluginRuntime: Sendable {
         let plugin = KMSPlugin(upstream: access.upstream, timing: timing, logger: logger)
         let server = PluginServer(
             plugin: plugin, allowedUsers: configuration.allowedUsers, configuration: Self.serverConfiguration())
-        logger.notice("waiting for the key to be proved before the socket is made")
+        logger.notice("waiting for the first successful check of the key before creating the socket")
         let failure = await withTaskGroup(of: TransportError?.self) { group -> TransportError? in
             defer { group.cancelAll() }
             group.addTask {

@@ -54,11 +54,12 @@ package struct PluginServer: Sendable {
             lostSince = since
             do {
                 try await server.listen(unixSocket: socket)
-                logger.warning("the socket was taken away and is made anew", metadata: [LogKey.path: "\(socket.path)"])
+                logger.warning(
+                    "the socket was removed, and is created again", metadata: [LogKey.path: "\(socket.path)"])
             } catch {
                 guard !Task.isCancelled else { return }
                 guard ContinuousClock.now - since < patience else {
-                    throw TransportError("the socket was taken away and cannot be made anew: \(error)")
+                    throw TransportError("the socket was removed, and cannot be created again: \(error)")
                 }
             }
         }

@@ -49,11 +49,12 @@ package final class ClientUpstream: KeyUpstream {
             let found = try await client.describeKey(key, confirmed: confirmed, timeout: try Self.left(until: deadline))
             guard found.algorithm.isEmpty || found.algorithm == "aes-256" else {
                 throw ClientError(
-                    .invalidKeyState, "the key is unfit: it is \(found.algorithm), and Kubernetes needs aes-256")
+                    .invalidKeyState, "the key is unsuitable: it is \(found.algorithm), but Kubernetes requires aes-256"
+                )
             }
             let primary = found.versions.first { $0.number == found.primaryVersion }
             guard let primary, !found.id.isEmpty else {
-                throw ClientError(.internalError, "a node describes a key without its primary version")
+                throw ClientError(.internalError, "a node described the key without its primary version")
             }
             return UpstreamKey(
                 cluster: cluster, key: Array(found.id), version: primary.number, activatedAt: primary.activated,
@@ -72,7 +73,7 @@ package final class ClientUpstream: KeyUpstream {
                 key: key, plaintext: plaintext, version: version, context: Self.dictionary(context),
                 timeout: try Self.left(until: deadline))
             guard answer.keyVersion == version else {
-                throw ClientError(.internalError, "a node encrypted with another version than the one asked for")
+                throw ClientError(.internalError, "a node encrypted with a version other than the requested one")
             }
             return Array(answer.ciphertext)
         } catch {
@@ -98,7 +99,7 @@ package final class ClientUpstream: KeyUpstream {
         let known = state.withLock { $0.cluster }
         guard known.isEmpty else { return known }
         let answer = try await client.describeFederation(timeout: try Self.left(until: deadline))
-        guard !answer.clusterID.isEmpty else { throw ClientError(.unreachable, "the federation has no id yet") }
+        guard !answer.clusterID.isEmpty else { throw ClientError(.unreachable, "the federation has no ID yet") }
         let cluster = Array(answer.clusterID.utf8)
         state.withLock { $0.cluster = cluster }
         return cluster
@@ -110,7 +111,7 @@ package final class ClientUpstream: KeyUpstream {
 
     private static func left(until deadline: ContinuousClock.Instant) throws(ClientError) -> TimeAmount {
         let left = ContinuousClock.now.duration(to: deadline)
-        guard left > .zero else { throw ClientError(.deadlineExceeded, "there is no time left") }
+        guard left > .zero else { throw ClientError(.deadlineExceeded, "the deadline has passed") }
         return TimeAmount(left)
     }
 }

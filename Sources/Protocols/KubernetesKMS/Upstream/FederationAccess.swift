@@ -118,9 +118,9 @@ package final class FederationAccess: Sendable {
             LogKey.path: "\(term.file)", "ends": "\(CertificateTerm.text(term.ends))", "days.left": "\(left / 86_400)",
         ]
         if left > 0 {
-            logger.warning("the plugin's certificate ends soon", metadata: metadata)
+            logger.warning("the plugin's certificate expires soon", metadata: metadata)
         } else {
-            logger.error("the plugin's certificate has ended: no node accepts it any more", metadata: metadata)
+            logger.error("the plugin's certificate has expired: no node accepts it any more", metadata: metadata)
         }
     }
 

@@ -60,7 +60,7 @@ extension KeyUpstream {
         let context = [(key: KMSPlugin.contextKey, value: KeyIdentifier.make(key))]
         let ciphertext = try await encrypt(sample, version: key.version, context: context, deadline: deadline)
         guard try await decrypt(ciphertext, context: context, deadline: deadline) == sample else {
-            throw UpstreamError(.unavailable, "the key did not open what it sealed")
+            throw UpstreamError(.unavailable, "the key did not decrypt its own ciphertext")
         }
     }
 }

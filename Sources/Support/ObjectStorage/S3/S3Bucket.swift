@@ -15,7 +15,8 @@ struct S3Bucket: Hashable {
 
     init(name: String, query: Substring) throws(ObjectStoreError) {
         guard (3...63).contains(name.count), Self.isWord(name) else {
-            throw ObjectLocation.mistake("names no bucket: 3 to 63 letters, digits, dots and hyphens follow s3://")
+            throw ObjectLocation.mistake(
+                "has no valid bucket name: s3:// must be followed by 3 to 63 letters, digits, dots and hyphens")
         }
         var values: [Substring: String] = [:]
         for pair in query.split(separator: "&") {
@@ -23,15 +24,17 @@ struct S3Bucket: Hashable {
             guard ["endpoint", "region", "addressing"].contains(key), values[key] == nil,
                 let value = PercentEncoding.decode(pair.dropFirst(key.count + 1))
             else {
-                throw ObjectLocation.mistake("takes endpoint=, region= and addressing= after its ?, once each")
+                throw ObjectLocation.mistake(
+                    "accepts only the parameters endpoint=, region= and addressing=, each at most once")
             }
             values[key] = value
         }
         guard let endpoint = values["endpoint"] else {
-            throw ObjectLocation.mistake("needs ?endpoint=https://HOST, since a bucket's name does not say where it is")
+            throw ObjectLocation.mistake(
+                "requires ?endpoint=https://HOST, because a bucket's name does not identify its server")
         }
         guard let addressing = Addressing(rawValue: values["addressing"]?.lowercased() ?? "path") else {
-            throw ObjectLocation.mistake("has an unknown style; write addressing=path or addressing=virtual")
+            throw ObjectLocation.mistake("has an unknown addressing style; use addressing=path or addressing=virtual")
         }
         let server = try S3Endpoint(endpoint.lowercased())
         self.name = name
@@ -39,7 +42,7 @@ struct S3Bucket: Hashable {
         self.addressing = addressing
         self.endpoint = try addressing == .path ? server : Self.virtualEndpoint(of: name, at: server)
         region = values["region"] ?? "us-east-1"
-        guard Self.isWord(region) else { throw ObjectLocation.mistake("names no region such as eu-central-1") }
+        guard Self.isWord(region) else { throw ObjectLocation.mistake("has no valid region, such as eu-central-1") }
     }
 
     /// The value of the Host header.
@@ -55,10 +58,11 @@ struct S3Bucket: Hashable {
 
     private static func virtualEndpoint(of name: String, at server: S3Endpoint) throws(ObjectStoreError) -> S3Endpoint {
         guard !server.isAddress else {
-            throw ObjectLocation.mistake("has addressing=virtual, which needs a host's name as endpoint, no address")
+            throw ObjectLocation.mistake(
+                "has addressing=virtual, which requires a host name as the endpoint, not an IP address")
         }
         guard name == name.lowercased(), !name.contains("_") else {
-            throw ObjectLocation.mistake("names a bucket that cannot be part of a host's name; use addressing=path")
+            throw ObjectLocation.mistake("has a bucket name that cannot be part of a host name; use addressing=path")
         }
         // Without TLS the server is localhost. A resolver might lead a name below that away from this machine.
         guard server.usesTLS else { return server }
@@ -94,7 +98,7 @@ struct S3Endpoint: Hashable, CustomStringConvertible {
         guard let number, number > 0 else { throw mistake }
         port = Int(number)
         guard usesTLS || host == "localhost" || host == "::1" || isAddress && host.hasPrefix("127.") else {
-            throw ObjectLocation.mistake("has an endpoint without TLS, which only a loopback address may be")
+            throw ObjectLocation.mistake("has an endpoint without TLS, which is allowed only for a loopback address")
         }
     }
 

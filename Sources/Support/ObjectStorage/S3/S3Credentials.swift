@@ -23,13 +23,14 @@ struct S3Credentials: Sendable {
             values = try names.map { name throws(ObjectStoreError) in
                 try Self.checked(profile[name.lowercased()], at: "\(place): \(name.lowercased())")
             }
-            absence = ObjectStoreError(place, "needs aws_access_key_id and aws_secret_access_key in its profile")
+            absence = ObjectStoreError(place, "requires aws_access_key_id and aws_secret_access_key in its profile")
             source = role.credentialsVariable
         } else {
             values = try names.map { name throws(ObjectStoreError) in try Self.checked(environment[name], at: name) }
             absence = ObjectStoreError(
                 "s3://\(bucket.name)",
-                "needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to be set, or a file in \(role.credentialsVariable)")
+                "requires AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to be set, or a credentials file in "
+                    + "\(role.credentialsVariable)")
             source = names[0]
         }
         guard let accessKey = values[0], let secret = values[1] else { throw absence }
@@ -84,7 +85,7 @@ struct S3Credentials: Sendable {
         let profiles = try profiles(in: text, at: place)
         let only = profiles.count == 1 ? profiles.values.first : nil
         guard let profile = profiles[role.rawValue] ?? profiles["default"] ?? only else {
-            throw ObjectStoreError(place, "needs a profile [\(role.rawValue)] or [default]")
+            throw ObjectStoreError(place, "requires a profile [\(role.rawValue)] or [default]")
         }
         return profile
     }
@@ -107,11 +108,11 @@ struct S3Credentials: Sendable {
             }
             guard let current, let sign = line.firstIndex(of: "=") else {
                 throw ObjectStoreError(
-                    "\(place): line \(index + 1)", "is neither a [profile] nor a `name = value` below one")
+                    "\(place): line \(index + 1)", "is neither a [profile] header nor a `name = value` line below one")
             }
             let name = trimmed(line[..<sign]).lowercased()
             guard profiles[current]?.updateValue(trimmed(line[sign...].dropFirst()), forKey: name) == nil else {
-                throw ObjectStoreError("\(place): line \(index + 1)", "repeats a name of its profile; keep one")
+                throw ObjectStoreError("\(place): line \(index + 1)", "repeats a setting of its profile; keep only one")
             }
         }
         return profiles

@@ -13,8 +13,8 @@ struct S3Version {
 extension S3Store {
     private static let listingLimit = 16 << 20
     private static let softDeleteWarning =
-        "Google Cloud Storage keeps deleted objects for 7 days by default, where they can be restored and no listing "
-        + "here shows them; turn soft delete off for this bucket"
+        "Google Cloud Storage keeps deleted objects for 7 days by default. They can be restored, and Claviger cannot "
+        + "list them; turn soft delete off for this bucket"
 
     func objects(prefix folder: String) async throws(ObjectStoreError) -> [StoredObject] {
         try ObjectName.check(prefix: folder)
@@ -104,7 +104,7 @@ extension S3Store {
             guard error.code == "NoSuchKey", bucket.addressing == .path else { throw error }
             throw ObjectStoreError(
                 place(start),
-                "the server takes the bucket's name for an object's; leave the bucket out of endpoint=, and add "
+                "the server treats the bucket's name as an object name; remove the bucket from endpoint=, and add "
                     + "&addressing=virtual")
         }
     }
@@ -122,10 +122,10 @@ extension S3Store {
     }
 
     private func senseless(_ start: String) -> ObjectStoreError {
-        ObjectStoreError(place(start), "the server's listing has an entry that makes no sense")
+        ObjectStoreError(place(start), "the server's listing has an invalid entry")
     }
 
     private func cutShort(_ start: String) -> ObjectStoreError {
-        ObjectStoreError(place(start), "the server's listing is cut short and names no next page")
+        ObjectStoreError(place(start), "the server's listing is truncated and names no next page")
     }
 }

@@ -16,8 +16,7 @@ struct S3Store: ObjectStore {
     /// Where the TLS library looks for the system's root certificates.
     private static let rootFiles = ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt"]
     private static let noRoots =
-        "this machine has no root certificates; install the package ca-certificates, or name a PEM file in "
-        + "AWS_CA_BUNDLE"
+        "this machine has no root certificates; install the package ca-certificates, or set AWS_CA_BUNDLE to a PEM file"
 
     let bucket: S3Bucket
     /// Empty, or with a slash at its end.
@@ -43,8 +42,10 @@ struct S3Store: ObjectStore {
             connections = try HTTPConnections(endpoint: bucket.endpoint, authorities: authorities)
         } catch {
             if lacksRoots { throw ObjectStoreError("\(bucket.endpoint)", Self.noRoots) }
-            guard let authorities else { throw ObjectStoreError("\(bucket.endpoint)", "TLS is not set up: \(error)") }
-            throw ObjectStoreError("AWS_CA_BUNDLE", "\(authorities) is no readable file of PEM certificates")
+            guard let authorities else {
+                throw ObjectStoreError("\(bucket.endpoint)", "TLS cannot be set up: \(error)")
+            }
+            throw ObjectStoreError("AWS_CA_BUNDLE", "\(authorities) is not a readable file of PEM certificates")
         }
     }
 
@@ -148,8 +149,8 @@ struct S3Store: ObjectStore {
     func notS3(_ answer: HTTPAnswer, _ name: String) -> ObjectStoreError {
         ObjectStoreError(
             place(name),
-            "the server answers \(answer.head.status.code), but not as S3 does; check that endpoint= names the S3 "
-                + "service, and no web page or proxy")
+            "the server answers \(answer.head.status.code), but not like an S3 service; check that endpoint= names the "
+                + "S3 service, and not a web page or proxy")
     }
 
     private func judge(_ answer: HTTPAnswer, _ name: String) -> (ObjectStoreError, isPassing: Bool) {
@@ -175,16 +176,16 @@ struct S3Store: ObjectStore {
             switch error {
             case HTTPFailure.tooLarge: ("has more than \(limit) bytes", false)
             case HTTPFailure.tooSlow: ("the server does not answer in time", true)
-            case NIOSSLError.handshakeFailed where lacksRoots: ("no TLS with the server: \(Self.noRoots)", false)
+            case NIOSSLError.handshakeFailed where lacksRoots: ("TLS with the server failed: \(Self.noRoots)", false)
             case NIOSSLError.handshakeFailed, is NIOSSLExtraError:
-                ("no TLS with the server, whose authority AWS_CA_BUNDLE may name: \(error)", false)
+                ("TLS with the server failed (set AWS_CA_BUNDLE if it uses a private authority): \(error)", false)
             case let error as NIOConnectionError:
                 (
                     "no connection: "
                         + ((error.connectionErrors.first?.error as? IOError).map {
                             SystemError.phrase(for: $0.errnoCode)
                         }
-                            ?? "the host's address is not found"),
+                            ?? "the host name does not resolve"),
                     true
                 )
             case let error as IOError: ("no connection: \(SystemError.phrase(for: error.errnoCode))", true)

@@ -72,32 +72,37 @@ struct CollectorAnswer {
         guard [200, 201, 202, 204].contains(status) else { throw refusal }
         guard status == 204 || !isWebPage else {
             throw CollectorRefusal(
-                problem: "it answers \(status) with a web page, which is no receipt. Check the URL, and whether a "
-                    + "proxy asks for a login")
+                problem:
+                    "the server returned \(status) with a web page instead of an acknowledgement. Check the URL, and "
+                    + "whether a proxy requires a login")
         }
         if let fields = try? JSONDecoder().decode(Fields.self, from: Data(answer.body)) {
             guard fields.reportsFailure else { return fields }
-            throw CollectorRefusal(problem: "it answers \(status), but reports an error\(quotation)")
+            throw CollectorRefusal(problem: "the server returned \(status), but reported an error\(quotation)")
         }
         let word = text.lowercased().filter { !$0.isWhitespace && !".\"".contains($0) }
         guard Self.wordsOfReceipt.contains(word) else {
-            throw CollectorRefusal(problem: "it answers \(status) with a text that is no receipt\(quotation)")
+            throw CollectorRefusal(
+                problem: "the server returned \(status) with a body that is not an acknowledgement\(quotation)")
         }
         return nil
     }
 
     private var refusal: CollectorRefusal {
         let status = answer.head.status.code
-        let problem = "it answers \(status)\(quotation)"
-        let unexplained = quotation.isEmpty ? "\(problem). Its log may say why" : problem
+        let problem = "the server returned \(status)\(quotation)"
+        let unexplained = quotation.isEmpty ? "\(problem). Check the collector's log for the reason" : problem
         switch status {
         case 300..<400:
             return CollectorRefusal(
-                problem: "it answers \(status), and redirects are not followed. Give --https the collector's own URL")
+                problem:
+                    "the server returned \(status), and the exporter does not follow redirects. Set --https to the "
+                    + "collector's own URL")
         case 401, 403, 407:
             // The text of such an answer may quote the credentials in any encoding.
             return CollectorRefusal(
-                problem: "it answers \(status). Check --https-token-file, --https-header-file and --https-identity")
+                problem:
+                    "the server returned \(status). Check --https-token-file, --https-header-file and --https-identity")
         case 404, 405: return CollectorRefusal(problem: "\(problem). Check the path in --https")
         case 413: return CollectorRefusal(problem: problem, remedy: .smallerBatch)
         case 408, 429, 500, 502...599:

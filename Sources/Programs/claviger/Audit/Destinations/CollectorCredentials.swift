@@ -17,11 +17,13 @@ struct CollectorCredentials {
         if let headerFile { headers = try Self.headers(in: headerFile) }
         guard let tokenFile else { return headers }
         guard !headers.contains(name: "authorization") else {
-            throw LocatedError(headerFile ?? "", "has an Authorization header, which --https-token-file sets too")
+            throw LocatedError(
+                headerFile ?? "",
+                "contains an Authorization header, which --https-token-file also sets; use only one of them")
         }
         let lines = try Self.lines(of: tokenFile)
         guard lines.count == 1, !lines[0].text.contains(where: Self.isBlank) else {
-            throw LocatedError(tokenFile, "must have the token alone; for a whole header, use --https-header-file")
+            throw LocatedError(tokenFile, "must contain only the token; for a whole header, use --https-header-file")
         }
         headers.add(name: "authorization", value: "\(scheme) \(lines[0].text)")
         return headers
@@ -53,7 +55,7 @@ struct CollectorCredentials {
             var text = line.drop(while: isBlank)
             while let last = text.last, isBlank(last) { text.removeLast() }
             guard text.utf8.allSatisfy({ (0x20...0x7E).contains($0) || $0 == UInt8(ascii: "\t") }) else {
-                throw LocatedError("\(path): line \(index + 1)", "has a character that is not printable ASCII")
+                throw LocatedError("\(path): line \(index + 1)", "contains a character that is not printable ASCII")
             }
             if !text.isEmpty { found.append((index + 1, text)) }
         }

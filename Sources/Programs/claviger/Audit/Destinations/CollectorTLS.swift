@@ -29,7 +29,9 @@ struct CollectorTLS {
 
     private static func read<Content>(_ path: String, _ parse: ([UInt8]) throws -> Content) throws -> Content {
         let text = try TextFile.read(path, limit: 4 << 20, droppingMark: true)
-        guard let content = try? parse(Array(text.utf8)) else { throw LocatedError(path, "is not the PEM it must be") }
+        guard let content = try? parse(Array(text.utf8)) else {
+            throw LocatedError(path, "is not a valid PEM file of the expected type")
+        }
         return content
     }
 }
@@ -43,11 +45,11 @@ enum ConnectionTrouble {
 
     /// - Parameter option: the destination's option, such as `--syslog`, whose name its TLS options begin with.
     static func cause(of error: any Error, option: String) -> String {
-        if isOfTLS(error) { return "no TLS with this \(option)-ca and \(option)-identity: \(error)" }
+        if isOfTLS(error) { return "TLS failed with this \(option)-ca and \(option)-identity: \(error)" }
         switch error {
         case let error as NIOConnectionError:
             return error.connectionErrors.first.map { cause(of: $0.error, option: option) }
-                ?? "its name does not resolve"
+                ?? "the host name does not resolve"
         case let error as IOError: return SystemError.phrase(for: error.errnoCode)
         default: return "\(error)"
         }

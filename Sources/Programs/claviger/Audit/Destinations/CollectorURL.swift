@@ -13,7 +13,7 @@ struct CollectorURL: HTTPEndpoint, CustomStringConvertible {
     let query: String
 
     init(_ text: String) throws {
-        let mistake = ValidationError("--https is a URL such as https://HOST[:PORT]/PATH, in ASCII and without #")
+        let mistake = ValidationError("--https must be a URL such as https://HOST[:PORT]/PATH, in ASCII and without #")
         usesTLS = text.lowercased().hasPrefix("https://")
         let isPlainASCII = text.utf8.allSatisfy { (0x21...0x7E).contains($0) && $0 != UInt8(ascii: "#") }
         guard usesTLS || text.lowercased().hasPrefix("http://"), isPlainASCII else { throw mistake }

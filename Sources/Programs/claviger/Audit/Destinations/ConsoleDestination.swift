@@ -36,8 +36,8 @@ struct ConsoleDestination: AuditDestination {
             if unread == 0, !Self.hasSocketError { return }
             guard unread > 0, !isReaderGone else {
                 throw CommandFailure(
-                    "the reader of standard output ended before it had read all records; they do not count as delivered"
-                )
+                    "the program that reads standard output exited before it had read all records; they do not count "
+                        + "as delivered")
             }
             try await Task.sleep(for: pause)
             pause = min(pause * 2, .milliseconds(100))

@@ -5,39 +5,63 @@ import ProgramSupport
 
 /// The options of `audit export` that say where records go.
 struct ExportTarget: ParsableArguments {
-    @Option(help: "One record a line. Only json can be verified.") var format = AuditFormat.json
-    @Option(help: "The file to write, or with --cursor to continue.") var file: String?
+    @Option(help: "The output format, with one record per line. Only json can be verified.") var format = AuditFormat
+        .json
+    @Option(help: "The file to write. With --cursor, the export appends to it.") var file: String?
 
-    @Option(help: ArgumentHelp("The collector to post to. It gives receipts.", valueName: "url")) var https: String?
-    @Option(help: ArgumentHelp("Its authorities (default: the system's).", valueName: "file")) var httpsCa: String?
-    @Option(help: ArgumentHelp("Has cert.pem and key.pem for it.", valueName: "dir")) var httpsIdentity: String?
-    @Option(help: ArgumentHelp("Has its token; read for each request.", valueName: "file")) var httpsTokenFile: String?
-    @Option(help: ArgumentHelp("Has a `Name: value` a line; read for each request.", valueName: "file"))
+    @Option(
+        help: ArgumentHelp(
+            "The URL of an HTTPS collector, which acknowledges the records that it receives.", valueName: "url"))
+    var https: String?
+    @Option(
+        help: ArgumentHelp(
+            "The CA certificates that verify the HTTPS collector (default: the system's).", valueName: "file"))
+    var httpsCa: String?
+    @Option(
+        help: ArgumentHelp(
+            "A directory with cert.pem and key.pem, the client certificate for the HTTPS collector.", valueName: "dir"))
+    var httpsIdentity: String?
+    @Option(help: ArgumentHelp("A file with the collector's token. It is read for each request.", valueName: "file"))
+    var httpsTokenFile: String?
+    @Option(
+        help: ArgumentHelp(
+            "A file with one `Name: value` header per line. It is read for each request.", valueName: "file"))
     var httpsHeaderFile: String?
-    @Option(help: ArgumentHelp("The size of a request (default: 524288).", valueName: "bytes")) var httpsMaxBytes: Int?
+    @Option(help: ArgumentHelp("The maximum size of a request (default: 524288).", valueName: "bytes"))
+    var httpsMaxBytes: Int?
     @Flag(help: "Allows an http:// URL, which sends records and credentials without TLS.") var httpsPlain = false
 
-    @Option(help: ArgumentHelp("The collector to send to. Syslog has no receipts.", valueName: "host:port"))
+    @Option(
+        help: ArgumentHelp(
+            "The address of a syslog collector. Syslog does not acknowledge records.", valueName: "host:port"))
     var syslog: String?
-    @Option(help: ArgumentHelp("The authorities of the collector.", valueName: "file")) var syslogCa: String?
-    @Option(help: ArgumentHelp("Has cert.pem and key.pem for the collector.", valueName: "dir"))
+    @Option(help: ArgumentHelp("The CA certificates that verify the syslog collector.", valueName: "file"))
+    var syslogCa: String?
+    @Option(
+        help: ArgumentHelp(
+            "A directory with cert.pem and key.pem, the client certificate for the syslog collector.", valueName: "dir")
+    )
     var syslogIdentity: String?
-    @Flag(help: "Sends to the collector without TLS.") var syslogPlain = false
-    @Option(help: ArgumentHelp("Larger records are sent in parts (default: 8096).", valueName: "bytes"))
+    @Flag(help: "Sends records to the syslog collector without TLS.") var syslogPlain = false
+    @Option(
+        help: ArgumentHelp(
+            "The maximum size of a message. Larger records are sent in parts (default: 8096).", valueName: "bytes"))
     var syslogMaxBytes: Int?
     @Option(
-        help: ArgumentHelp("How long the collector has to refuse records (default: 3.5).", valueName: "seconds"),
+        help: ArgumentHelp(
+            "How long the exporter waits for the collector to refuse records (default: 3.5).", valueName: "seconds"),
         transform: DurationParser.fractionalSeconds)
     var syslogHold: Double?
 
     /// What an exit code of 0 does not prove with syslog.
     static let syslogCaveat =
-        "syslog has no receipts: records count as delivered when the collector keeps the connection open and then "
-        + "closes it in order. Whether it stored them is not known; --https gets receipts"
+        "syslog has no acknowledgements: records count as delivered when the collector keeps the connection open and "
+        + "then closes it cleanly. The exporter cannot tell whether the collector stored them; use --https to get "
+        + "acknowledgements"
 
     func validate() throws {
         let isOneTarget = [file, syslog, https].count { $0 != nil } <= 1
-        try Self.require(isOneTarget, "--file, --syslog and --https exclude each other")
+        try Self.require(isOneTarget, "--file, --syslog and --https cannot be combined")
         try validateSyslog()
         try validateHTTPS()
     }
@@ -61,17 +85,17 @@ struct ExportTarget: ParsableArguments {
     }
 
     private func validateSyslog() throws {
-        try Self.require(syslogIdentity == nil || syslogCa != nil, "--syslog-identity needs --syslog-ca")
+        try Self.require(syslogIdentity == nil || syslogCa != nil, "--syslog-identity requires --syslog-ca")
         guard syslog != nil else {
-            try Self.require(syslogCa == nil && !syslogPlain, "--syslog-ca and --syslog-plain need --syslog")
+            try Self.require(syslogCa == nil && !syslogPlain, "--syslog-ca and --syslog-plain require --syslog")
             let hasTuning = syslogMaxBytes != nil || syslogHold != nil
-            return try Self.require(!hasTuning, "--syslog-max-bytes and --syslog-hold need --syslog")
+            return try Self.require(!hasTuning, "--syslog-max-bytes and --syslog-hold require --syslog")
         }
-        try Self.require(syslogPlain == (syslogCa == nil), "--syslog needs --syslog-ca or --syslog-plain")
-        try Self.require(format != .text, "a collector gets json or ocsf")
-        try Self.require(syslogMaxBytes, in: 1024...1_048_576, "--syslog-max-bytes is from 1024 to 1048576")
+        try Self.require(syslogPlain == (syslogCa == nil), "--syslog requires --syslog-ca or --syslog-plain")
+        try Self.require(format != .text, "an export to a collector requires the format json or ocsf")
+        try Self.require(syslogMaxBytes, in: 1024...1_048_576, "--syslog-max-bytes must be from 1024 to 1048576")
         let isHoldValid = syslogHold.map { $0 >= 0.1 && $0 <= 120 } ?? true
-        try Self.require(isHoldValid, "--syslog-hold is from 0.1 to 120 seconds")
+        try Self.require(isHoldValid, "--syslog-hold must be from 0.1 to 120 seconds")
     }
 
     private func validateHTTPS() throws {
@@ -79,16 +103,17 @@ struct ExportTarget: ParsableArguments {
         guard let https else {
             let hasCredentials = httpsTokenFile != nil || httpsHeaderFile != nil
             let hasOption = hasTLSOption || hasCredentials || httpsMaxBytes != nil || httpsPlain
-            return try Self.require(!hasOption, "the options that begin with --https- need --https")
+            return try Self.require(!hasOption, "the options that begin with --https- require --https")
         }
         if try CollectorURL(https).usesTLS {
-            try Self.require(!httpsPlain, "--https-plain needs an http:// URL")
+            try Self.require(!httpsPlain, "--https-plain requires an http:// URL")
         } else {
             try Self.require(httpsPlain, "an http:// URL has no TLS; use https://, or allow it with --https-plain")
-            try Self.require(!hasTLSOption, "--https-ca and --https-identity need an https:// URL")
+            try Self.require(!hasTLSOption, "--https-ca and --https-identity require an https:// URL")
         }
-        try Self.require(format == .json || format == .ocsf, "a collector gets json or ocsf")
-        try Self.require(httpsMaxBytes, in: 1024...16_777_216, "--https-max-bytes is from 1024 to 16777216")
+        try Self.require(
+            format == .json || format == .ocsf, "an export to a collector requires the format json or ocsf")
+        try Self.require(httpsMaxBytes, in: 1024...16_777_216, "--https-max-bytes must be from 1024 to 16777216")
     }
 
     private static func require(_ condition: Bool, _ rule: String) throws {

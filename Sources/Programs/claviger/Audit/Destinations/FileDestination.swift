@@ -23,8 +23,8 @@ final class FileDestination: AuditDestination {
             guard let known, try isContinuation(of: known, file: file, found: found) else {
                 throw LocatedError(
                     path,
-                    "has content that no cursor accounts for, and is not written to; "
-                        + "name the cursor that was written with it, or a new file")
+                    "has content that no cursor accounts for, so the export does not write to it; specify the cursor "
+                        + "that was written with this file, or a new file")
             }
             guard ftruncate(file, off_t(known.length)) == 0 else { throw unwritten }
         }
@@ -58,7 +58,8 @@ final class FileDestination: AuditDestination {
         let count = bytes.withUnsafeMutableBytes { pread(file, $0.baseAddress, $0.count, off_t(start)) }
         guard count >= 0 else { throw LocatedError(path, "cannot be read: \(SystemError.phrase)") }
         guard count == bytes.count else {
-            throw LocatedError(path, "was truncated while records were written to it; rotate it by moving it")
+            throw LocatedError(
+                path, "was truncated while records were written to it; rotate the file by renaming it instead")
         }
         return Hexadecimal.encode(try SHA256Digest.hash(bytes))
     }
@@ -71,7 +72,7 @@ final class FileDestination: AuditDestination {
         guard file >= 0 else { throw unwritten }
         defer { close(file) }
         guard let facts = FileFacts(descriptor: file), facts.kind == .regular else {
-            throw LocatedError(path, "is no regular file; without --file, records go to standard output")
+            throw LocatedError(path, "is not a regular file; omit --file to write records to standard output")
         }
         let inode = facts.inode
         try change(file, AuditCursor.FileEnd(inode: inode, length: Int64(lseek(file, 0, SEEK_END))))

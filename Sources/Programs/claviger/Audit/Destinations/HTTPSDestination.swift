@@ -44,7 +44,7 @@ final class HTTPSDestination: AuditDestination {
         } catch {
             let problem = (error as? CollectorRefusal)?.problem ?? "\(error)"
             throw DeliveryFailure(
-                description: "the collector at \(url) gave no receipt: \(problem)",
+                description: "the collector at \(url) did not acknowledge the records: \(problem)",
                 receivedThrough: records.dropLast(rest.count).last?.sequence)
         }
     }
@@ -81,8 +81,10 @@ final class HTTPSDestination: AuditDestination {
 
     private static func tooLarge(_ record: ExportedRecord, bytes: Int) -> CollectorRefusal {
         CollectorRefusal(
-            problem: "it answers 413 to record \(PrintableText.escaped(record.log)):\(record.sequence) alone, which "
-                + "has \(bytes) bytes. Raise its limit for a request; the export continues with that record")
+            problem:
+                "the server returned 413 for the single record "
+                + "\(PrintableText.escaped(record.log)):\(record.sequence), which has \(bytes) bytes. Raise the "
+                + "collector's limit on the request size; the export then continues with that record")
     }
 
     /// At least one record, and as many more as the limit allows.
@@ -105,7 +107,8 @@ final class HTTPSDestination: AuditDestination {
         let receipt = try await call(url.path + url.query, body: body, over: connections)
         guard let splunk else { return }
         guard receipt?.code == 0 else {
-            throw CollectorRefusal(problem: "its answer lacks the code 0 by which Splunk accepts events. Check the URL")
+            throw CollectorRefusal(
+                problem: "the response lacks the code 0 with which Splunk accepts events. Check the URL")
         }
         guard let number = receipt?.acknowledgement else { return }
         try await waitUntilIndexed(number, at: splunk.acknowledgementPath, over: connections)
@@ -121,15 +124,15 @@ final class HTTPSDestination: AuditDestination {
             do {
                 let answer = try await call(path, body: Array(#"{"acks":[\#(number)]}"#.utf8), over: connections)
                 guard let acknowledged = answer?.acknowledged else {
-                    throw CollectorRefusal(problem: "its answer has no `acks`")
+                    throw CollectorRefusal(problem: "the response has no `acks` field")
                 }
                 if acknowledged["\(number)"] == true { return }
             } catch let refusal as CollectorRefusal {
                 guard case .none = refusal.remedy else { continue }
-                throw CollectorRefusal(problem: "asked whether a batch was indexed, \(refusal.problem)")
+                throw CollectorRefusal(problem: "the query whether a batch was indexed failed: \(refusal.problem)")
             }
         }
-        throw CollectorRefusal(problem: "it did not index a batch within 5 minutes. Look at Splunk's queues")
+        throw CollectorRefusal(problem: "Splunk did not index a batch within 5 minutes. Check Splunk's queues")
     }
 
     private func call(_ target: String, body: [UInt8], over connections: HTTPConnections) async throws
@@ -157,13 +160,14 @@ final class HTTPSDestination: AuditDestination {
     private static func refusal(for error: any Error) -> CollectorRefusal {
         switch error {
         case HTTPFailure.tooLarge:
-            return CollectorRefusal(problem: "its answer has more than \(CollectorAnswer.limit) bytes. Check the URL")
+            return CollectorRefusal(problem: "the response has more than \(CollectorAnswer.limit) bytes. Check the URL")
         case HTTPFailure.tooSlow:
-            return CollectorRefusal(problem: "it does not answer in time", remedy: .retry(after: nil))
+            return CollectorRefusal(problem: "the server did not respond in time", remedy: .retry(after: nil))
         case HTTPFailure.closed, HTTPParserError.invalidEOFState:
-            return CollectorRefusal(problem: "it closed the connection without a whole answer", remedy: .retrySmaller)
+            return CollectorRefusal(
+                problem: "the server closed the connection before its response was complete", remedy: .retrySmaller)
         case is HTTPParserError:
-            return CollectorRefusal(problem: "its answer is not HTTP. Check the port, and whether it expects TLS")
+            return CollectorRefusal(problem: "the response is not HTTP. Check the port, and whether it expects TLS")
         default:
             let cause = ConnectionTrouble.cause(of: error, option: "--https")
             return CollectorRefusal(problem: cause, remedy: ConnectionTrouble.isOfTLS(error) ? .none : .retrySmaller)

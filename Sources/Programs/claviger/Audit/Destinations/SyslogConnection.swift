@@ -47,7 +47,7 @@ final class SyslogConnection {
         let events = try await wait(until: .now + Self.patience) { $0.writes > earlier || $0.closed != nil }
         guard events.closed == nil else { throw Self.closedEarly }
         guard events.writes > earlier else {
-            throw DeliveryFailure(description: "it did not take the records within 30 seconds")
+            throw DeliveryFailure(description: "the server did not accept the records within 30 seconds")
         }
     }
 
@@ -61,16 +61,17 @@ final class SyslogConnection {
         let ended = ContinuousClock.now
         channel.close(mode: .output, promise: nil)
         guard let closed = try await wait(until: ended + Self.patience, for: { $0.closed != nil }).closed else {
-            throw DeliveryFailure(description: "it did not take the records and close within 30 seconds")
+            throw DeliveryFailure(
+                description: "the server did not accept the records and close the connection within 30 seconds")
         }
         guard closed > ended else { throw Self.closedEarly }
         return closed - ended
     }
 
     private static let closedEarly = DeliveryFailure(
-        description: "it closed the connection by itself. Its log may say why: look for a refused sender or client "
-            + "certificate, a port that expects TLS, a message above its size limit, or a proxy that reaches no "
-            + "collector")
+        description:
+            "the server closed the connection unexpectedly. Check its log for a refused sender or client certificate, "
+            + "a port that expects TLS, a message above its size limit, or a proxy that reaches no collector")
 
     /// Returns the events when they meet the condition, or at the deadline. Throws the connection's error.
     private func wait(
@@ -108,7 +109,8 @@ private final class ConnectionObserver: ChannelInboundHandler, Sendable {
     func noteWrite() { state.withLock { $0.writes += 1 } }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        let problem = "it sent an answer, which syslog collectors never do. Check the port, and whether it expects TLS"
+        let problem =
+            "the server sent a response, which syslog collectors never do. Check the port, and whether it expects TLS"
         errorCaught(context: context, error: DeliveryFailure(description: problem))
     }
 
