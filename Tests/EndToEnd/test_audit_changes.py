@@ -101,8 +101,8 @@ def test_the_text_of_a_deleted_policy_can_be_had(shared_federation, tmp_path, co
 def test_the_text_of_a_deleted_policy_of_the_federation_can_be_had(shared_federation, tmp_path):
     federation, file = shared_federation, tmp_path / "policy.yaml"
     digest = write_policy(file, action="readCluster", comments=100)
-    federation.claviger("cluster", "policy", "put", "gone", str(file))
-    federation.claviger("cluster", "policy", "delete", "gone")
+    federation.claviger("federation", "policy", "put", "gone", str(file))
+    federation.claviger("federation", "policy", "delete", "gone")
     records = [
         r for node in federation.endpoints() for r in search(federation, "--node", node, "--action", "putPolicy")
     ]

@@ -217,4 +217,4 @@ def test_certificates_and_requests_may_have_lines_of_any_length(shared_federatio
     for file in identity.glob("*.pem"):
         rewrap(file, width)
 
-    assert "eu-west" in shared_federation.claviger("cluster", "status", "--identity", str(identity)).text
+    assert "eu-west" in shared_federation.claviger("federation", "status", "--identity", str(identity)).text

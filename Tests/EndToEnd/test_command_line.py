@@ -39,3 +39,12 @@ def test_an_unknown_option_exits_with_2_and_is_named(shared_federation):
 
     assert (result.code, result.stdout) == (2, b"")
     assert "--colour" in result.stderr
+
+
+def test_cluster_is_an_alias_of_federation(shared_federation):
+    def node_names(command):
+        return [node["node"] for node in shared_federation.json(command, "status")["nodes"]]
+
+    assert node_names("cluster") == node_names("federation") != []
+    for subcommand in (["upgrade", "--dry-run"], ["policy", "get"]):
+        assert shared_federation.json("cluster", *subcommand) == shared_federation.json("federation", *subcommand)

@@ -1,4 +1,4 @@
-"""What the doctor, `cluster status`, the metric `claviger_health` and /healthz say of the same state."""
+"""What the doctor, `federation status`, the metric `claviger_health` and /healthz say of the same state."""
 
 import shutil
 
@@ -56,6 +56,6 @@ def test_the_doctor_follows_backups_and_exports_and_a_node_that_is_turned_away(f
         lambda: "node rejoin eu-north" in await_finding(federation, "failure", "membership", "eu-north")["advice"],
     )
     assert probe(federation, "eu-north", "/healthz/eu")[0] == 503
-    status = federation.json("cluster", "status")
+    status = federation.json("federation", "status")
     assert next(node["health"] for node in status["nodes"] if node["node"] == "eu-north") == "degraded"
     assert any(finding["check"] == "membership" for finding in status["findings"])

@@ -49,7 +49,7 @@ def apply_without_removals(federation: Federation, topology: str) -> str:
 
 
 def placements(federation: Federation) -> set[str]:
-    return {group["name"] for group in federation.json("cluster", "status")["groups"]} - {"directory"}
+    return {group["name"] for group in federation.json("federation", "status")["groups"]} - {"directory"}
 
 
 def test_a_removal_needs_a_yes_at_a_terminal_and_none_in_a_script(federation):

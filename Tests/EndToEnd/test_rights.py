@@ -193,8 +193,8 @@ def test_put_warns_of_a_named_action_that_a_statement_cannot_affect_and_strict_r
     group = site.write([statement(nobody, "forbid", ["admin"], tenant=site.bank)])
     name = f"doubtful-{site.suffix}"
     assert "no effect on createBackup:" in site.admin.refusal(f"policy put eu {name} {named} --strict")
-    assert "never applies" in site.admin.refusal(f"cluster policy put {name} {named} --strict")
-    assert name not in site.admin.run("policy get eu").text + site.admin.run("cluster policy get").text
+    assert "never applies" in site.admin.refusal(f"federation policy put {name} {named} --strict")
+    assert name not in site.admin.run("policy get eu").text + site.admin.run("federation policy get").text
     assert "warning" in site.admin.run(f"policy put eu {name} {named}").stderr
     assert not site.admin.run(f"policy put eu {name} {group} --strict").stderr
 
@@ -237,7 +237,8 @@ def test_a_grant_of_an_administrator_outlives_it_and_a_revoker_without_rights_is
     deputy = site.caller("deputy")
     guard = site.caller("guard")
     site.put("deputy", [statement(deputy, "allow", ["putPolicy", "createGrant"])])
-    site.admin.run(f"cluster policy put guard-{site.suffix} {site.write([statement(guard, 'allow', ['manageNodes'])])}")
+    document = site.write([statement(guard, "allow", ["manageNodes"])])
+    site.admin.run(f"federation policy put guard-{site.suffix} {document}")
     deputy.run(f"grant create {site.orders} --principal {guard.uri} --action encrypt --until 2999-01-01")
 
     result = guard.run(f"ca revoke --uri {deputy.uri}")
@@ -245,7 +246,7 @@ def test_a_grant_of_an_administrator_outlives_it_and_a_revoker_without_rights_is
     assert "active: outlives its revoked issuer" in site.admin.run(f"grant list eu --issuer {deputy.uri}").text
     guard.run(f"encrypt {site.orders}", stdin=b"x")
     site.admin.run(f"ca unrevoke --uri {deputy.uri}")
-    site.admin.run(f"cluster policy delete guard-{site.suffix}")
+    site.admin.run(f"federation policy delete guard-{site.suffix}")
 
 
 def test_the_record_on_a_wrapping_key_does_not_name_a_hidden_key(site, outsider):

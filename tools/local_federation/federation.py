@@ -93,6 +93,7 @@ class Federation:
 
     def leader(self, placement: str) -> str | None:
         """Returns the node that leads the placement, or None during an election."""
+        # The programs may be those of a release, which know only this name of `claviger federation`.
         groups = self.json("cluster", "status")["groups"]
         return next((group.get("leader") for group in groups if group["name"] == placement), None)
 

@@ -14,7 +14,8 @@ struct Claviger: AsyncParsableCommand {
             """,
         version: ProgramVersion.line(of: "claviger"),
         subcommands: [
-            AuthorityCommand.self, LocalCommand.self, TopologyCommand.self, ClusterCommand.self, PlacementCommand.self,
+            AuthorityCommand.self, LocalCommand.self, TopologyCommand.self, FederationCommand.self,
+            PlacementCommand.self,
             KeyCommand.self,
         ] + CryptoCommands.all + [PolicyCommand.self] + AccessCommands.all + [
             NodeCommand.self, SealCommand.self, LeadershipCommand.self, DoctorCommand.self, DrillCommand.self,

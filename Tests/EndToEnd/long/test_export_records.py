@@ -131,7 +131,7 @@ def test_exports_and_reports_of_0_2(programs: Programs, request: pytest.FixtureR
     federation.start(*NODES)
     site.insist("key create eu/acme/unfinished --exportable")
     exporter.export("unfinished")
-    site.insist("cluster upgrade")
+    site.insist("federation upgrade")
     assert answers(exporter) == {"old": "unknown", "living": "unknown", "unfinished": "unknown"}
     assert "before feature level 5" in site.claviger("key receipt eu/acme/old").text
     assert fields(receipt) <= fields(site.json("key receipt eu/acme/old"))

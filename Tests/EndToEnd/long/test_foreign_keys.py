@@ -228,5 +228,5 @@ def test_nodes_of_0_2_are_not_taken_to_heed_new_options(
     federation.kill(*nodes)
     federation.start(*nodes)
     assert "cluster upgrade" in site.refusal(new_version)
-    site.claviger("cluster upgrade")
+    site.claviger("federation upgrade")
     wait_for("the placement takes a new version", lambda: site.attempt(new_version).code == 0)

@@ -26,6 +26,6 @@ def test_nodes_get_their_names_after_the_upgrade(programs):
 
         federation.kill(node)
         federation.start(node)
-        federation.claviger("cluster", "upgrade")
+        federation.claviger("federation", "upgrade")
         federation.claviger("local", "up")
         assert named_nodes(federation) == 3

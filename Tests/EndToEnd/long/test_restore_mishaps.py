@@ -414,7 +414,7 @@ def test_the_programs_of_0_2_work_with_these(programs: Programs, request: pytest
 
     federation.programs = programs
     for option in ["--hold", "--replace", f"--redo {audit}", "--tenant acme"]:
-        assert "cluster upgrade" in site.refusal(f"{restore} {option} --yes")
+        assert "federation upgrade" in site.refusal(f"{restore} {option} --yes")
     assert "older program" in site.claviger(f"{restore} --dry-run").stderr
     federation.kill(*NODES)
     federation.start(*NODES)

@@ -105,7 +105,7 @@ def test_a_second_survivor_follows_the_recovery_while_the_lost_nodes_stay_away(s
         return "disabled" in federation.claviger("decrypt", *at(federation, node), stdin=sealed, check=False).stderr
 
     wait_for("both survivors know of the disabling", lambda: all(map(says_disabled, survivors)))
-    assert "no majority" not in federation.claviger("cluster", "status", check=False).text
+    assert "no majority" not in federation.claviger("federation", "status", check=False).text
 
 
 def test_a_fenced_node_goes_on_only_when_the_survivor_is_gone_too(federation, ciphertext):

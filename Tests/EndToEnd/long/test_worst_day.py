@@ -93,7 +93,7 @@ def test_a_total_loss_brings_back_keys_revocations_and_the_federations_policies(
     late = create_key(federation, LATE)
     statement = f"{{id: watch, effect: allow, principals: [{APP}], actions: [readCluster]}}"
     (federation.folder / "watch.yaml").write_text(f"statements: [{statement}]\n")
-    federation.claviger("cluster", "policy", "put", "watch", "watch.yaml")
+    federation.claviger("federation", "policy", "put", "watch", "watch.yaml")
     federation.claviger("ca", "revoke", "--cert", "thief/cert.pem")
     play(federation, commands("What to keep beforehand"))
     federation.claviger("key", "disable", LATE)
@@ -113,7 +113,7 @@ def test_a_total_loss_brings_back_keys_revocations_and_the_federations_policies(
     assert is_refused(federation, "thief", ciphertext)
     assert is_refused(federation, "app", ciphertext)
     assert "readCluster" in said
-    assert "readCluster" in federation.claviger("cluster", "policy", "get", "watch").text
+    assert "readCluster" in federation.claviger("federation", "policy", "get", "watch").text
     (topology,) = federation.folder.glob("topology-*.yaml")
     assert federation.json("topology", "plan", str(topology))["diff"] == []
 
@@ -134,7 +134,7 @@ def test_a_recovery_repeats_what_its_survivor_missed(federation, ciphertext):
     export_audit(federation, WEST, CENTRAL)
     lose(federation, WEST, CENTRAL)
     launch(federation, NORTH)
-    wait_for("the survivor answers", lambda: federation.claviger("cluster", "status", check=False).stdout)
+    wait_for("the survivor answers", lambda: federation.claviger("federation", "status", check=False).stdout)
 
     said = play(federation, commands("A lost majority")).stderr
 

@@ -66,7 +66,7 @@ struct AccessTests {
     private func nameApprovers(_ terminal: Terminal) async throws {
         try await terminal.run(
             #"""
-            claviger cluster upgrade; claviger approval keygen ann; claviger approval keygen bob
+            claviger federation upgrade; claviger approval keygen ann; claviger approval keygen bob
             openssl ecparam -name prime256v1 -genkey -out cleo
             openssl pkey -in cleo -pubout | sed 's/$/ \r/' | iconv -t UTF-16 > cleo.pub
             """#)

@@ -31,7 +31,7 @@ struct AddressTests {
             let endpoint = "[::1]:\(first.apiPort)"
             for text in [endpoint, "::1:\(first.apiPort)"] {
                 let status = try await OperatorCommand.run(
-                    ["cluster", "status", "--endpoint", text, "--identity", admin], in: federation)
+                    ["federation", "status", "--endpoint", text, "--identity", admin], in: federation)
                 #expect(status.code == 0, "\(status)")
             }
             #expect(try await refusal(by: "us-east", in: federation).contains(endpoint))

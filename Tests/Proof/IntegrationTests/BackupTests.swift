@@ -200,7 +200,7 @@ struct BackupTests {
                 try shell.destroy(TestFederation.holders)
                 try await shell.run("claviger backup verify eu --from '\(backups)'")
                 try await federation.begin()
-                try await shell.insist("claviger topology apply topology.yaml; claviger cluster upgrade")
+                try await shell.insist("claviger topology apply topology.yaml; claviger federation upgrade")
                 for name in ["bob", "cleo"] {
                     try await shell.insist(
                         "claviger custodian release eu --shares '\(shares)' --key \(name).key --node eu-north "

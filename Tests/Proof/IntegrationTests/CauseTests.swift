@@ -35,7 +35,7 @@ struct CauseTests {
         }
     }
 
-    /// `claviger cluster status` with something wrong about it.
+    /// `claviger federation status` with something wrong about it.
     private func commands(_ federation: TestFederation) async throws {
         let node = try federation.node("eu-west")
         let closed = "127.0.0.1:1"
@@ -69,7 +69,7 @@ struct CauseTests {
     }
 
     private func run(_ federation: TestFederation, _ options: [String]) async throws -> OperatorCommand.Ending {
-        try await OperatorCommand.run(["cluster", "status", "--timeout", "2"] + options, in: federation)
+        try await OperatorCommand.run(["federation", "status", "--timeout", "2"] + options, in: federation)
     }
 
     private func renew(_ federation: TestFederation, _ name: String, seconds: TimeInterval) throws {

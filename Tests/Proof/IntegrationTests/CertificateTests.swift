@@ -54,7 +54,7 @@ struct CertificateTests {
             let site = try SignerSite(root: federation.federation.layout.root)
             defer { site.stop() }
             try await site.serve("ca", for: federation)
-            try await site.run("cluster upgrade --dir @")
+            try await site.run("federation upgrade --dir @")
             try await site.run("ca issue --ca @/ca --uri \(admin) --out @/lost")
             let key = try site.identity("lost").summary().key
             let renew = "ca renew --identity @/lost --signer \(site.address())"
@@ -101,7 +101,7 @@ struct CertificateTests {
                 let subject = "\(admin)\(number)"
                 try await site.run(
                     "ca revoke --uri \(subject) --dir @ --only --endpoint \(endpoint)",
-                    refused: canRevoke ? nil : "cluster upgrade")
+                    refused: canRevoke ? nil : "federation upgrade")
                 guard canRevoke else { continue }
                 try await eventually("\(subject) is on the list") {
                     try await site.run("ca revoked --dir @").contains(subject)

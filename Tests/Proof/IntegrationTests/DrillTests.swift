@@ -246,7 +246,7 @@ struct DrillTests {
     }
 
     private func status(_ federation: TestFederation) async throws -> StatusReport {
-        let ending = try await OperatorCommand.run(["cluster", "status", "--output", "json"], in: federation)
+        let ending = try await OperatorCommand.run(["federation", "status", "--output", "json"], in: federation)
         try #require(ending.code == 0, "\(ending)")
         return try ending.decoded(StatusReport.self)
     }

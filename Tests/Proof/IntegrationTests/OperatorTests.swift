@@ -101,7 +101,7 @@ struct OperatorTests {
         try await eventually("the node answers") { try await status(here).node("eu-west") != nil }
         let node = try #require(try await status(here).node("eu-west"))
         #expect(node.health == "degraded" && node.problem?.contains("eu has no leader here") == true, "\(node)")
-        let table = try await Shell.run("claviger cluster status", here)
+        let table = try await Shell.run("claviger federation status", here)
         #expect(table.code == 0 && !table.text.contains("18446744073709551615"), "\(table)")
     }
 
@@ -140,7 +140,7 @@ struct OperatorTests {
         let key = try #require(try show.json() as? [String: Any])
         let version = try #require((key["versions"] as? [[String: Any]])?.first)
         #expect(version["destroyAfter"] is NSNull && version["created"] is String, "\(show)")
-        for line in ["key show \(TestFederation.key)", "placement list", "policy get eu", "cluster status"] {
+        for line in ["key show \(TestFederation.key)", "placement list", "policy get eu", "federation status"] {
             let ending = try await Shell.run("claviger \(line) --output json", here)
             #expect(ending.code == 0 && !ending.text.contains("\"-\""), "\(ending)")
         }
@@ -177,7 +177,7 @@ struct OperatorTests {
             "claviger placement list --dir \(layout.root)", ["CLAVIGER_ENDPOINT": "nowhere"])
         #expect(named.code == 0, "\(named)")
 
-        let only = try await Shell.run("claviger cluster status --only --output json", elsewhere)
+        let only = try await Shell.run("claviger federation status --only --output json", elsewhere)
         let status = try JSONDecoder().decode(StatusReport.self, from: Data(only.text.utf8))
         #expect(status.answeredBy == "eu-central" && status.node("eu-central")?.health == "good", "\(only)")
         #expect(status.nodes.count { $0.health == "unknown" } == status.nodes.count - 1, "\(only)")
@@ -201,7 +201,7 @@ struct OperatorTests {
     }
 
     private func status(_ here: [String: String]) async throws -> StatusReport {
-        let ending = try await Shell.run("claviger cluster status --output json", here)
+        let ending = try await Shell.run("claviger federation status --output json", here)
         guard ending.code == 0 else { throw TestFailure("\(ending)") }
         return try JSONDecoder().decode(StatusReport.self, from: Data(ending.text.utf8))
     }

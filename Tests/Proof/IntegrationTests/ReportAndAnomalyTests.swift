@@ -25,7 +25,7 @@ struct ReportAndAnomalyTests {
     @Test("Reports come in pages and verify without a node; a flood is flagged and throttled")
     func wholeFlow() async throws {
         try await TestFederation.run(of: TestFederation.holders) { federation, client in
-            try await shell("claviger cluster upgrade; claviger report public-keys eu > keys", in: federation)
+            try await shell("claviger federation upgrade; claviger report public-keys eu > keys", in: federation)
             try await makeReports(federation, client)
             try await expectThrottle(federation, client)
             try await federation.stop()

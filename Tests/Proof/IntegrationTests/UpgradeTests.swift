@@ -33,7 +33,7 @@ struct UpgradeTests {
                 waiting.removeFirst()
                 if !waiting.isEmpty {
                     // Too early. Whatever it answers, nothing may come of it.
-                    _ = try await OperatorCommand.run(["cluster", "upgrade"], in: federation)
+                    _ = try await OperatorCommand.run(["federation", "upgrade"], in: federation)
                 }
                 for (version, node) in [("today", next), ("released", waiting.first)] {
                     guard let node else { continue }
@@ -67,7 +67,7 @@ struct UpgradeTests {
             try await federation.expectLevel(FeatureLevel.highest, client)
             try await federation.replace("eu-north", by: released)
             try await eventually("the status names the old program") {
-                let status = try await OperatorCommand.run(["cluster", "status"], in: federation)
+                let status = try await OperatorCommand.run(["federation", "status"], in: federation)
                 let row = status.text.split(separator: "\n").first { $0.hasPrefix("eu-north") } ?? ""
                 return row.contains("degraded") && row.contains("does not know feature level \(FeatureLevel.highest)")
             }

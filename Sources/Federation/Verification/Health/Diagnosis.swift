@@ -1,6 +1,6 @@
 package import Files
 
-/// The one judgement of health, which `claviger doctor`, `cluster status` and the metric `claviger_health` show: a
+/// The one judgement of health, which `claviger doctor`, `federation status` and the metric `claviger_health` show: a
 /// finding for each thing that was looked at. Times are milliseconds since 1970.
 package struct Diagnosis: Equatable, Sendable {
     /// How urgent a finding is.

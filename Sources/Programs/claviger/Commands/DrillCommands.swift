@@ -93,7 +93,7 @@ struct DrillCommand: ParsableCommand {
 
         private func plan(_ client: FailoverClient) async throws -> DrillPlan {
             let survey = try await FederationSurvey.take(client)
-            let status = ClusterStatus(survey)
+            let status = FederationStatus(survey)
             return try DrillPlan(
                 region: region,
                 nodes: status.nodes.map { node in

@@ -1,12 +1,14 @@
 import ArgumentParser
 import ClientAPI
 
-/// `claviger cluster`; what `cluster policy` does is with the other policy commands.
-struct ClusterCommand: ParsableCommand {
+/// `claviger federation`, which releases 0.1 and 0.2 call `claviger cluster`.
+/// The commands of `federation policy` are in the file of the other policy commands.
+struct FederationCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "cluster",
+        commandName: "federation",
         abstract: "Shows the state of the federation, completes upgrades, and manages the federation's own policies.",
-        subcommands: [Status.self, Upgrade.self, ClusterPolicyCommand.self])
+        subcommands: [Status.self, Upgrade.self, FederationPolicyCommand.self],
+        aliases: ["cluster"])
 
     struct Status: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
@@ -16,12 +18,12 @@ struct ClusterCommand: ParsableCommand {
         @OptionGroup var federation: FederationOptions
 
         func run() async throws {
-            let status = ClusterStatus(try await federation.survey())
-            let nodes = Output.table(ClusterStatus.nodeColumns, of: status.nodes)
-            let groups = Output.table(ClusterStatus.groupColumns, of: status.groups)
+            let status = FederationStatus(try await federation.survey())
+            let nodes = Output.table(FederationStatus.nodeColumns, of: status.nodes)
+            let groups = Output.table(FederationStatus.groupColumns, of: status.groups)
             var parts = [nodes, groups]
             if !status.findings.isEmpty {
-                parts.append(Output.table(ClusterStatus.findingColumns, of: status.findings))
+                parts.append(Output.table(FederationStatus.findingColumns, of: status.findings))
                 parts.append("Run 'claviger doctor' to see what to do.")
             }
             try federation.output.item(status, text: parts.joined(separator: "\n\n"))

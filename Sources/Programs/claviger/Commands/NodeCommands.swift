@@ -60,7 +60,7 @@ struct NodeCommand: ParsableCommand {
             try await node.change { client in
                 // An older node would ignore the flag, and give an incarnation that only an empty disk can take.
                 if keepStores, try await client.describeFederation().lineage == 0 {
-                    throw CommandFailure("--keep-stores requires feature level 5: run `claviger cluster upgrade`")
+                    throw CommandFailure("--keep-stores requires feature level 5: run `claviger federation upgrade`")
                 }
                 let fence = keepStores ? try? await client.nodeStatus(node: node.name, timeout: .seconds(3)).fence : nil
                 if let fence, !fence.isEmpty, !NodeFacts.Standing.fenced(fence).mayReturnWithStores {

@@ -79,8 +79,8 @@ struct PolicyCommand: ParsableCommand {
     }
 }
 
-/// `claviger cluster policy`
-struct ClusterPolicyCommand: ParsableCommand {
+/// `claviger federation policy`
+struct FederationPolicyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "policy",
         abstract: "Manages and explains the policies for the federation itself: its topology, nodes and leaders.",

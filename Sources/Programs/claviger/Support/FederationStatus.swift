@@ -1,8 +1,8 @@
 import ClientAPI
 import Verification
 
-/// What `cluster status` shows.
-struct ClusterStatus: Encodable {
+/// What `federation status` shows.
+struct FederationStatus: Encodable {
     struct NodeRow: Encodable {
         let node: String
         let number: UInt32
@@ -129,7 +129,7 @@ struct ClusterStatus: Encodable {
     }
 }
 
-extension ClusterStatus {
+extension FederationStatus {
     static let nodeColumns: [Column<NodeRow>] = [
         Column("node") { $0.node }, Column("region") { $0.region }, Column("cloud") { $0.cloud ?? "" },
         Column("jurisdictions") { $0.jurisdictions.joined(separator: ",") }, Column("health") { $0.health.rawValue },

@@ -3,7 +3,7 @@ import Files
 import FoundationEssentials
 import Verification
 
-/// The answers of a survey as the facts that `doctor` and `cluster status` judge.
+/// The answers of a survey as the facts that `doctor` and `federation status` judge.
 extension FederationSurvey {
     var health: FederationHealth {
         // A node that holds nothing knows no voters, so the answering node's list comes first.

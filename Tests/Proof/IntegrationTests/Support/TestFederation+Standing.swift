@@ -46,7 +46,7 @@ extension TestFederation {
 
     /// Switches on what the nodes know, once all of them are of today.
     func completeUpgrade(_ client: FailoverClient) async throws {
-        let ending = try await OperatorCommand.run(["cluster", "upgrade"], in: self)
+        let ending = try await OperatorCommand.run(["federation", "upgrade"], in: self)
         try #require(ending.code == 0, "\(ending)")
         try await eventually("every group has the highest level on every node") {
             for node in federation.topology.nodes {
