@@ -65,6 +65,7 @@ let package = Package(
         .target(name: "Sovereignty"),
         .target(name: "Addressing"),
         .target(name: "Files"),
+        .target(name: "TimeFormats"),
         .target(name: "HTTPClient", dependencies: ["Addressing", nio, nioHTTP1, nioPosix, nioSSL]),
         .target(name: "SQLite", dependencies: ["CSQLite"]),
         .target(
@@ -78,11 +79,13 @@ let package = Package(
             name: "ClientAPI", dependencies: ["Sovereignty", "Addressing", "UnaryGRPC", nio, nioPosix, protobuf],
             exclude: ["Protos"]),
         .target(name: "EtcdClient", dependencies: ["UnaryGRPC", nio, protobuf], exclude: ["Protos"]),
-        .target(name: "Telemetry", dependencies: [logging]),
+        .target(name: "Telemetry", dependencies: ["TimeFormats", logging]),
         // The archive, since machines that run programs need not have the library.
         .target(name: "YAMLGuard", dependencies: ["CYAML"], linkerSettings: [.linkedLibrary(":libyaml.a")]),
-        .target(name: "ObjectStorage", dependencies: ["Files", "HTTPClient", crypto, nio, nioHTTP1, nioPosix, nioSSL]),
-        .target(name: "ProgramSupport", dependencies: [arguments]),
+        .target(
+            name: "ObjectStorage",
+            dependencies: ["Files", "HTTPClient", "TimeFormats", crypto, nio, nioHTTP1, nioPosix, nioSSL]),
+        .target(name: "ProgramSupport", dependencies: ["TimeFormats", arguments]),
 
         // 2: formats, cryptography, audit, the federation as files
         .target(name: "Wire", dependencies: ["Raft", protobuf], exclude: ["Protos"]),
@@ -98,11 +101,17 @@ let package = Package(
         .target(
             name: "Backup", dependencies: ["Bytes", "CGFShare", "COpenSSL", "KeyCrypto", "Sovereignty", crypto],
             linkerSettings: [.linkedLibrary(":libgfshare.a")]),
-        .target(name: "Compliance", dependencies: ["Bytes", "KeyCrypto", "KeyModel", "Sovereignty", "YAMLGuard"]),
+        .target(
+            name: "Compliance",
+            dependencies: ["Bytes", "KeyCrypto", "KeyModel", "Sovereignty", "TimeFormats", "YAMLGuard"]),
         .target(
             name: "Audit", dependencies: ["CPlatform", "Bytes", "Telemetry", "AuditFormats", "SQLite", crypto]),
-        .target(name: "Topology", dependencies: ["Bytes", "Sovereignty", "Addressing", "Files", "YAMLGuard", crypto]),
-        .target(name: "Identity", dependencies: ["Bytes", "Sovereignty", "Files", "Topology", crypto, x509, asn1]),
+        .target(
+            name: "Topology",
+            dependencies: ["Bytes", "Sovereignty", "Addressing", "Files", "YAMLGuard", "TimeFormats", crypto]),
+        .target(
+            name: "Identity",
+            dependencies: ["Bytes", "Sovereignty", "Files", "Topology", "TimeFormats", crypto, x509, asn1]),
         .target(name: "Authority", dependencies: ["Bytes", "Files", "Topology", "Identity", crypto, x509, asn1]),
         .target(
             name: "LocalDeployment",
@@ -155,7 +164,8 @@ let package = Package(
         .target(
             name: "KubernetesKMS",
             dependencies: [
-                "Bytes", "Sovereignty", "Addressing", "Files", "UnaryGRPC", "ClientAPI", "Telemetry", "YAMLGuard", nio,
+                "Bytes", "Sovereignty", "Addressing", "Files", "UnaryGRPC", "ClientAPI", "Telemetry", "YAMLGuard",
+                "TimeFormats", nio,
                 nioPosix, protobuf, crypto, logging,
             ],
             exclude: ["Protos"]),
@@ -226,7 +236,8 @@ let package = Package(
             dependencies: [
                 "Bytes", "Addressing", "Files", "UnaryGRPC", "ClientAPI", "ProgramSupport", "Topology", "Identity",
                 "Authority", "LocalDeployment", "Verification", "Sovereignty", "Telemetry", "Enrollment", "Signer",
-                "KeyCrypto", "SealControl", "AuditFormats", "Backup", "Compliance", "KeyModel", "ObjectStorage", nio,
+                "KeyCrypto", "SealControl", "AuditFormats", "Backup", "Compliance", "KeyModel", "ObjectStorage",
+                "TimeFormats", nio,
                 protobuf, logging, arguments, asn1, nioPosix, nioSSL, "HTTPClient", "YAMLGuard", nioHTTP1,
                 "KeyFormats", "ClientSigning",
                 "StreamEncryption",
@@ -268,6 +279,7 @@ let package = Package(
                 "FederationHarness", "Chaos", "TestSupport", nio, nioPosix, protobuf,
             ]),
         .testTarget(name: "BytesTests", dependencies: ["Bytes"]),
+        .testTarget(name: "TimeFormatsTests", dependencies: ["TimeFormats"]),
         .testTarget(name: "FilesTests", dependencies: ["Files", "TestSupport"]),
         .testTarget(name: "SQLiteTests", dependencies: ["SQLite", "TestSupport"]),
         .testTarget(
@@ -379,7 +391,7 @@ let rooms: KeyValuePairs = [
     "Sources/Support": [
         "Addressing", "Bytes", "CPlatform", "CSQLite", "CYAML", "Files", "HTTPClient", "ObjectStorage",
         "ProgramSupport",
-        "SQLite", "Telemetry", "UnaryGRPC", "YAMLGuard",
+        "SQLite", "Telemetry", "TimeFormats", "UnaryGRPC", "YAMLGuard",
     ],
     "Sources/Federation": ["Authority", "Identity", "LocalDeployment", "Sovereignty", "Topology", "Verification"],
     "Sources/Consensus": ["CRocksDB", "Cluster", "Peering", "Raft", "Storage", "Wire"],

@@ -21,7 +21,7 @@ struct CertificatePath {
         let outdated = (intermediates + authorities).filter { $0.isAuthority && !Self.term($0).contains(now) }
         let ends = outdated.map(\.notValidAfter).min() ?? leaf.notValidAfter
         return ends <= now
-            ? "was issued by an authority that expired on \(ends.formatted(.iso8601))"
+            ? "was issued by an authority that expired on \(ends.timestampText)"
             : "was issued by an authority that is not valid yet"
     }
 

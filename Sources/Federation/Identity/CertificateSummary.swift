@@ -38,10 +38,10 @@ package struct CertificateSummary: Sendable, Equatable {
 
     /// Why the certificate cannot be used at a time; nil within its term.
     package func problem(at now: Date = Date()) -> String? {
-        let clock = "this machine's clock shows \(now.formatted(.iso8601))"
-        if now >= notAfter { return "the certificate expired on \(notAfter.formatted(.iso8601)); \(clock)" }
+        let clock = "this machine's clock shows \(now.timestampText)"
+        if now >= notAfter { return "the certificate expired on \(notAfter.timestampText); \(clock)" }
         guard now < notBefore else { return nil }
-        return "the certificate is not valid before \(notBefore.formatted(.iso8601)); \(clock)"
+        return "the certificate is not valid before \(notBefore.timestampText); \(clock)"
     }
 
     /// Whether it is time to renew: two thirds of the term are over.

@@ -65,7 +65,7 @@ final class SignerHandler: AsyncUnaryService {
             method == .join ? "certificate issued for a token" : "certificate renewed",
             metadata: [
                 "identity": "\(identity)", "fingerprint": "\(summary.key)", LogKey.address: "\(call.peer.source)",
-                "ends": "\(summary.notAfter.formatted(.iso8601))",
+                "ends": "\(summary.notAfter.timestampText)",
             ])
         return answer
     }

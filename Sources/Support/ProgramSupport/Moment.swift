@@ -1,5 +1,6 @@
 package import ArgumentParser
 import Glibc
+import TimeFormats
 
 /// A point in time as an option gives it: RFC 3339, a date, the name of a backup, or a Unix time.
 package struct Moment: Hashable, Sendable {

@@ -193,7 +193,7 @@ extension AuthorityCommand {
             if !add.isEmpty { try refuseForeignAuthorities() }
             let bundle = try changeTrust { $0.adding(added).filter { !removed.contains(key: $0.key) } }
             try Output(options.output).list(
-                bundle.anchors.map { Row(authority: "\($0)", ends: $0.ends.formatted(.iso8601), key: $0.key) },
+                bundle.anchors.map { Row(authority: "\($0)", ends: $0.ends.timestampText, key: $0.key) },
                 [Column("authority") { $0.authority }, Column("ends") { $0.ends }, Column("key") { $0.key }])
         }
 

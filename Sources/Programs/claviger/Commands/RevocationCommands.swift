@@ -88,7 +88,7 @@ extension AuthorityCommand {
                 let bundle = try TrustBundle(pem: status.authorities, path: node)
                 let summary = CertificateSummary(leaf)
                 return Row(
-                    node: node, key: summary.key, ends: summary.notAfter.formatted(.iso8601),
+                    node: node, key: summary.key, ends: summary.notAfter.timestampText,
                     issuer: bundle.issuer(of: leaf)?.description, trusts: bundle.anchors.map(\.description).sorted())
             } catch let error as ClientError where error.code == .unsupported {
                 return Row(node: node, problem: "the node's release is too old to report this")

@@ -105,7 +105,7 @@ extension NodeCommand {
             let secret = try store.create(for: identity, hostNames: hosts.names(), now: now)
             let token = try JoinToken(secret: secret, identity: identity, signer: signer, authority: issuer.certificate)
                 .text()
-            let ends = (now + JoinTokenStore.lifetime).formatted(.iso8601)
+            let ends = (now + JoinTokenStore.lifetime).timestampText
             if let out { try PrivateFile.write(token + "\n", to: out, replacing: true) }
             try Output(options.output).item(
                 ["identity": identity.uri, "ends": ends, out == nil ? "token" : "file": out ?? token],

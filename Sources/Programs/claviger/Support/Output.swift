@@ -1,6 +1,7 @@
 import ArgumentParser
 import FoundationEssentials
 import ProgramSupport
+import TimeFormats
 
 /// How results are printed.
 enum OutputFormat: String, CaseIterable, ExpressibleByArgument { case table, json }
@@ -93,6 +94,6 @@ enum Timestamp {
     /// As `2026-11-23T22:00:00Z`; nil for none.
     static func text(_ milliseconds: Int64) -> String? {
         guard milliseconds > 0 else { return nil }
-        return Date(timeIntervalSince1970: Double(milliseconds) / 1000).formatted(.iso8601)
+        return TimestampFormat.text(seconds: milliseconds / 1000)
     }
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import FoundationEssentials
 import ProgramSupport
+import TimeFormats
 
 // Options take these types by `transform:`, because only then the argument parser shows why a value is refused.
 
@@ -47,7 +48,6 @@ struct MomentArgument: Sendable {
 
 /// A duration that is given with its unit.
 struct PeriodArgument: ExpressibleByArgument, CustomStringConvertible {
-    private static let units: [(name: String, size: Int64)] = [("d", 86_400_000), ("h", 3_600_000), ("m", 60_000)]
     /// About 12 million years. Nodes add periods to times, so they stay far from the end of 64 bits.
     private static let longest = Int64(UInt32.max) * 86_400_000
 
@@ -68,8 +68,5 @@ struct PeriodArgument: ExpressibleByArgument, CustomStringConvertible {
         return PeriodArgument(milliseconds)
     }
 
-    var description: String {
-        let unit = Self.units.first { milliseconds.isMultiple(of: $0.size) } ?? ("ms", 1)
-        return "\(milliseconds / unit.size)\(unit.name)"
-    }
+    var description: String { DurationFormat.text(milliseconds: milliseconds, inFirstOf: [.days, .hours, .minutes]) }
 }

@@ -4,6 +4,7 @@ import Files
 import Logging
 import Sovereignty
 import Telemetry
+import TimeFormats
 import UnaryGRPC
 import YAMLGuard
 
@@ -127,14 +128,12 @@ extension PluginConfiguration {
         _ name: String, _ range: ClosedRange<Duration>, _ file: YAMLFields
     ) throws(ConfigurationError) -> Duration? {
         guard let text = try file.optional(name)?.text() else { return nil }
-        let units: [(suffix: String, milliseconds: Int64)] = [("ms", 1), ("s", 1000), ("m", 60_000)]
-        guard let unit = units.first(where: { text.hasSuffix($0.suffix) }),
-            let count = Int64(text.dropLast(unit.suffix.count)), (0...1_000_000).contains(count),
-            range.contains(.milliseconds(count * unit.milliseconds))
-        else {
+        let milliseconds = DurationFormat.milliseconds(
+            text, inOneOf: [.milliseconds, .seconds, .minutes], allowsPlusSign: true)
+        guard let milliseconds, range.contains(.milliseconds(milliseconds)) else {
             throw file.owner.error(
                 at: name, "'\(text)' is not a duration from \(range.lowerBound) to \(range.upperBound), such as 2s")
         }
-        return .milliseconds(count * unit.milliseconds)
+        return .milliseconds(milliseconds)
     }
 }

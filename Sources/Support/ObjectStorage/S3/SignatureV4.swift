@@ -1,6 +1,6 @@
 import Crypto
 import FoundationEssentials
-import Glibc
+import TimeFormats
 
 /// AWS Signature Version 4 for S3, in the Authorization header.
 package struct SignatureV4: Sendable {
@@ -25,7 +25,9 @@ package struct SignatureV4: Sendable {
         _ method: String, path: String, query: [String: String] = [:], headers: [String: String], body: [UInt8] = [],
         at time: Int
     ) -> (target: String, headers: [String: String]) {
-        let (stamp, bodyHash) = (Self.stamp(time), Self.hexadecimal(SHA256.hash(data: body)))
+        let (stamp, bodyHash) = (
+            TimestampFormat.basicText(seconds: Int64(time)), Self.hexadecimal(SHA256.hash(data: body))
+        )
         var headers = headers
         headers["x-amz-date"] = stamp
         headers["x-amz-content-sha256"] = bodyHash
@@ -51,13 +53,5 @@ package struct SignatureV4: Sendable {
 
     private static func hexadecimal(_ bytes: some Sequence<UInt8>) -> String {
         bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
-    }
-
-    private static func stamp(_ time: Int) -> String {
-        var (seconds, fields) = (time, tm())
-        gmtime_r(&seconds, &fields)
-        var text = [CChar](repeating: 0, count: 32)
-        let count = strftime(&text, text.count, "%Y%m%dT%H%M%SZ", &fields)
-        return String(decoding: text[..<count].map(UInt8.init(bitPattern:)), as: UTF8.self)
     }
 }

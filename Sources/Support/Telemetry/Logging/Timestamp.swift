@@ -1,4 +1,5 @@
 import Glibc
+import TimeFormats
 
 /// A moment of the wall clock, in nanoseconds since 1970 (UTC).
 package struct Timestamp: Hashable, Comparable, Sendable {
@@ -28,17 +29,7 @@ package struct Timestamp: Hashable, Comparable, Sendable {
 
     /// As `text`, also for a moment after the year 2262, which nanoseconds do not reach.
     package static func text(seconds: Int64, milliseconds: Int64) -> String {
-        var seconds = time_t(seconds)
-        var parts = tm()
-        gmtime_r(&seconds, &parts)
-        let date = "\(padded(parts.tm_year + 1900, 4))-\(padded(parts.tm_mon + 1, 2))-\(padded(parts.tm_mday, 2))"
-        let time = "\(padded(parts.tm_hour, 2)):\(padded(parts.tm_min, 2)):\(padded(parts.tm_sec, 2))"
-        return "\(date)T\(time).\(padded(Int32(milliseconds), 3))Z"
-    }
-
-    private static func padded(_ number: Int32, _ width: Int) -> String {
-        let digits = String(number)
-        return String(repeating: "0", count: max(0, width - digits.utf8.count)) + digits
+        TimestampFormat.text(seconds: seconds, milliseconds: milliseconds)
     }
 }
 

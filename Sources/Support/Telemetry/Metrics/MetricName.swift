@@ -2,7 +2,7 @@
 ///
 /// Labels never carry tenants, key names or key ids: those belong to their placement and there are too many of them.
 package enum MetricName {
-    /// Calls answered, by protocol, action and code (`ok` or a `KMSError` code).
+    /// Calls answered. The only label is `operation`.
     package static let operations = "claviger_operations_total"
     /// Time from decoded call to encoded reply, by action.
     package static let operationDuration = "claviger_operation_duration_seconds"
@@ -39,7 +39,7 @@ package enum MetricName {
     /// Requests that wait for approvers.
     package static let approvalsPending = "claviger_approvals_pending"
 
-    /// 1 on the replica that leads the group.
+    /// The node number of the group's leader, or 0 if there is none.
     package static let groupLeader = "claviger_group_leader"
     /// The group's term as this replica knows it.
     package static let groupTerm = "claviger_group_term"
@@ -89,7 +89,7 @@ package enum MetricName {
     package static let revokedCertificates = "claviger_certificates_revoked"
     /// Always 1; the labels say what runs.
     package static let buildInfo = "claviger_build_info"
-    /// 1 per peer with an open connection.
+    /// The number of peers with an open connection.
     package static let peerConnected = "claviger_peer_connected"
 
     /// Resident memory, under the name that Prometheus clients share.

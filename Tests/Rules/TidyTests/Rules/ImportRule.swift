@@ -5,7 +5,7 @@ enum ImportRule {
     /// Parts of the toolchain for modules that may not use all of them.
     private static let narrow: [String: Set<String>] = [
         "Raft": [], "KeyModel": [], "Addressing": ["Glibc"], "ProgramSupport": ["Glibc"],
-        "YAMLGuard": ["Glibc"], "Wire": ["FoundationEssentials"],
+        "TimeFormats": ["Glibc"], "YAMLGuard": ["Glibc"], "Wire": ["FoundationEssentials"],
         "KeyReplication": ["FoundationEssentials", "Synchronization"],
     ]
     private static let toolchain: Set<String> = [
