@@ -35,6 +35,24 @@ struct LostChange: Encodable {
         uncertain = isUncertain || line.outcome != "ok"
         _note = Nullable(wrappedValue: nil)
     }
+
+    /// A table that says when each change was made and what it did.
+    static func briefTable(_ changes: [LostChange]) -> String {
+        Output.table([timeColumn, actionColumn, keyColumn, effectColumn], of: changes)
+    }
+
+    /// A table that also shows the log entry and the principal of each change, and what `note` says about it.
+    static func fullTable(_ changes: [LostChange], note: @escaping @Sendable (LostChange) -> String) -> String {
+        let entry = Column<LostChange>("entry") { $0.index == 0 ? "-" : "\($0.index)" }
+        let principal = Column<LostChange>("principal") { $0.principal }
+        let columns = [entry, timeColumn, actionColumn, keyColumn, principal, effectColumn, Column("note", note)]
+        return Output.table(columns, of: changes)
+    }
+
+    private static let timeColumn = Column<LostChange>("time") { $0.time }
+    private static let actionColumn = Column<LostChange>("action") { $0.action }
+    private static let keyColumn = Column<LostChange>("key") { $0.key }
+    private static let effectColumn = Column<LostChange>("effect") { $0.effect }
 }
 
 extension AuditEvidence {
@@ -125,12 +143,17 @@ extension AuditEvidence {
         return last.values.sorted { $0.line.nanoseconds < $1.line.nanoseconds }
     }
 
+    /// The lines of `reach` under their heading.
+    static func coverageText(_ reach: [String]) -> String {
+        (["coverage of the audit files:"] + reach.map { "  \($0)" }).joined(separator: "\n")
+    }
+
     /// The lost writes and the reach of the files, for a person.
     func text(of changes: [LostChange], reach: [String], redoes: Bool) -> String {
         guard !files.isEmpty else {
             return "only the audit log shows which writes are lost: specify exports of it with --audit"
         }
-        let limits = (["coverage of the audit files:"] + reach.map { "  \($0)" }).joined(separator: "\n")
+        let limits = Self.coverageText(reach)
         guard !changes.isEmpty else {
             let finding =
                 hasRecords
@@ -139,19 +162,15 @@ extension AuditEvidence {
             return "\(finding)\n\(limits)"
         }
         let keysWithLostVersions = Set(changes.filter(\.makesVersion).map(\.key))
-        let rows = changes.map { change in
+        let table = LostChange.fullTable(changes) { change in
             let redo = keysWithLostVersions.contains(change.key) ? "is repeated IF the version exists" : "is repeated"
             let notes = [change.uncertain ? "uncertain" : nil, redoes && change.repeatable ? redo : nil, change.note]
-            return [
-                change.index == 0 ? "-" : "\(change.index)", change.time, change.action, change.key, change.principal,
-                change.effect, notes.compactMap(\.self).joined(separator: "; "),
-            ]
+            return notes.compactMap(\.self).joined(separator: "; ")
         }
         let advice =
             redoes
             ? "afterwards, repeat by hand the changes that are not marked as repeated"
             : "afterwards, repeat these changes by hand, starting with those that disable, revoke or destroy"
-        let table = Output.table(["entry", "time", "action", "key", "principal", "effect", "note"], rows)
         let makesVersions = changes.contains(where: \.makesVersion)
         let versions =
             "a lost key version cannot be created again, and its ciphertexts cannot be decrypted. If another backup "

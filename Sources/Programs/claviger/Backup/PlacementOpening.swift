@@ -78,9 +78,8 @@ struct PlacementOpening {
     }
 
     private func warning(about skipped: [LostChange]) -> String {
-        let rows = skipped.map { [$0.time, $0.action, $0.key, $0.effect] }
-        return "NOT REPEATED, because placement \(placement) lacks the key or the version:\n"
-            + Output.table(["time", "action", "key", "effect"], rows)
+        "NOT REPEATED, because placement \(placement) lacks the key or the version:\n"
+            + LostChange.briefTable(skipped)
             + "\nif you add them later with `claviger restore --key` or `--tenant`, use --redo and the same audit files"
     }
 

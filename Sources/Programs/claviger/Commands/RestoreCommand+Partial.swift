@@ -100,15 +100,11 @@ extension RestoreCommand {
                 + "unless you specify --redo and exports of the audit log in --audit"
         }
         let reach = records.reach(after: manifest.time, backup: manifest.id, in: try await client.describeFederation())
-        let rows = later.map { [$0.time, $0.action, $0.key, $0.effect] }
         let changes =
             later.isEmpty
-            ? ["the audit files show no later change to repeat in the period that they cover"]
-            : [
-                "these changes are repeated on the added versions:",
-                Output.table(["time", "action", "key", "effect"], rows),
-            ]
-        return (changes + ["how far the audit files reach:"] + reach.map { "  \($0)" }).joined(separator: "\n")
+            ? "the audit files show no later change to repeat in the period that they cover"
+            : "these changes are repeated on the added versions:\n\(LostChange.briefTable(later))"
+        return "\(changes)\n\(AuditEvidence.coverageText(reach))"
     }
 
     /// Fails where the backup brings nothing back although the placement lacks some of its versions.
