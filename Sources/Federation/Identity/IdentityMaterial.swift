@@ -46,7 +46,8 @@ package struct IdentityMaterial: Sendable, CustomStringConvertible, CustomReflec
 
     /// Throws if peers would not believe the certificate's authority about a node under these jurisdictions.
     package func checkScope(under jurisdictions: [String]) throws(LocatedError) {
-        let (leaf, bundle) = (try leaf(), try bundle())
+        let leaf = try leaf()
+        let bundle = try bundle()
         let uri = CertificateSummary(leaf).identity?.uri ?? ""
         let problem = bundle.scope(behind: bundle.issuer(of: leaf)).problem(vouchingFor: uri) { _ in jurisdictions }
         if let problem { throw LocatedError(directory.certificatePath, problem) }

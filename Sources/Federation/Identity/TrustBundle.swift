@@ -27,7 +27,8 @@ package struct TrustBundle: Sendable, Equatable {
         var seen: Set<Certificate> = []
         let all = certificates.filter { seen.insert($0).inserted }
         anchors = all.map { certificate in
-            var (reached, rest) = ([certificate], all.filter { $0 != certificate })
+            var reached = [certificate]
+            var rest = all.filter { $0 != certificate }
             var scope = AuthorityScope.federation
             while let current = reached.popLast() {
                 scope = scope.narrowed(by: AuthorityScope(current))

@@ -31,7 +31,8 @@ actor AssignedEndpoints {
         self.network = network
         self.server = server
         self.logger = logger
-        (peerPorts, apiPorts) = ([Int(place.peerPort)], [Int(place.apiPort)])
+        peerPorts = [Int(place.peerPort)]
+        apiPorts = [Int(place.apiPort)]
     }
 
     /// Works until cancelled.
@@ -45,7 +46,8 @@ actor AssignedEndpoints {
     func open() async {
         guard let endpoints = directory.endpointsToOpen else { return }
         do {
-            let (peer, api) = (try HostPort(parsing: endpoints.peer), try HostPort(parsing: endpoints.api))
+            let peer = try HostPort(parsing: endpoints.peer)
+            let api = try HostPort(parsing: endpoints.api)
             try await open(peer, isOwnPort: peerPorts.contains(peer.port)) { [network] in
                 try await network.listen(at: $0)
             }

@@ -80,7 +80,8 @@ extension Node {
     }
 
     private func registerPlacementMetrics() {
-        let (placements, keys) = (placements, keys)
+        let placements = placements
+        let keys = keys
         func observe(_ name: String, _ help: String, _ value: @escaping @Sendable (PlacementRuntime) -> Int) {
             metrics.observe(name, help: help) {
                 placements.all.map { MetricSample(Double(value($0)), ["group": "\($0.group.rawValue)"]) }
@@ -114,7 +115,8 @@ extension Node {
     }
 
     private func registerCertificateMetrics() {
-        let (identity, directory) = (identityReloader, directory)
+        let identity = identityReloader
+        let directory = directory
         metrics.observe(MetricName.certificateDays, help: "Days until this node's certificate expires.") {
             [MetricSample(Double(identity.daysLeft))]
         }

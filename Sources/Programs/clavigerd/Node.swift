@@ -113,7 +113,8 @@ final class Node: Sendable {
         _ settings: NodeSettings, _ watch: IdentityWatch, on resources: NodeResources, logger: Logger,
         serve: @escaping @Sendable (TLSCredentials) throws -> Void
     ) -> IdentityReloader {
-        let (admission, network) = (resources.admission, resources.network)
+        let admission = resources.admission
+        let network = resources.network
         let renewer = CertificateRenewer(settings, logger: logger)
         return IdentityReloader(watch, admission: admission, renewer: renewer, logger: logger) { material in
             try material.checkScope(under: settings.region.jurisdictions)

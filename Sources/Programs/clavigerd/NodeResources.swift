@@ -56,7 +56,8 @@ struct NodeResources {
             sealingKey: nodeKeys.publicKey, logger: logger)
 
         // The groups on disk get their state machines here; the views are what the use cases read.
-        let (directory, changes) = (directory, changes)
+        let directory = directory
+        let changes = changes
         var views: [(GroupID, PlacementName, KeyView, ChangedRows)] = []
         cluster = try ClusterNode(
             configuration: try Node.shard(settings, replica: identity.replica), store: store, volume: store.volume,
@@ -66,7 +67,8 @@ struct NodeResources {
                 guard let name = try? PlacementName(String(decoding: stored.label, as: UTF8.self)) else {
                     throw ClusterError.refused("group \(stored.group.rawValue) belongs to no placement")
                 }
-                let (view, changed) = (KeyView(), ChangedRows())
+                let view = KeyView()
+                let changed = ChangedRows()
                 views.append((stored.group, name, view, changed))
                 let observer = changes.observer(of: stored.group, placement: name.rawValue)
                 return (TrackedReplica(KeyReplica(view: view, observer: observer), noting: changed), [])

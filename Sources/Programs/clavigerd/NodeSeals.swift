@@ -68,7 +68,9 @@ final class NodeSeals: Sendable {
 
     /// Takes the sealed files once they are open, and with the audit log that has to show each change of them.
     func attach(_ resources: NodeResources) {
-        let (keys, epochs, keyring) = (resources.nodeKeys, resources.epochs, keyring)
+        let keys = resources.nodeKeys
+        let epochs = resources.epochs
+        let keyring = keyring
         var records = state.withLock { state in
             state.audit = resources.audit
             return exchange(&state.waiting, with: [])

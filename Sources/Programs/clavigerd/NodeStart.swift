@@ -103,7 +103,8 @@ struct NodeStart: Service {
 
     /// The node's other ports stay closed, so that callers and peers go elsewhere at once.
     private func openProbes(_ seals: NodeSeals) async throws -> MetricsServer {
-        let (place, metrics) = (settings.node, MetricsRegistry())
+        let place = settings.node
+        let metrics = MetricsRegistry()
         ProcessMetrics.register(in: metrics, version: Node.version, node: place.name)
         seals.register(in: metrics)
         let reason =

@@ -26,7 +26,8 @@ struct SealHandler: AsyncUnaryService {
     private func perform(_ method: SealMethod, _ request: Claviger_V1_SealRequest, for peer: UnaryPeer) async throws {
         var record = seals.record(method.action, effect: request.names.joined(separator: ", "))
         record.principal = peer.credentials.map { "uid:\($0.uid)" } ?? ""
-        (record.authentication, record.door) = ("unix", "control")
+        record.authentication = "unix"
+        record.door = "control"
         var failure: GRPCStatus?
         do {
             try await seals.perform { [keyring = seals.keyring] in

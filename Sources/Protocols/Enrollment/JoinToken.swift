@@ -18,7 +18,10 @@ package struct JoinToken: Sendable, Equatable, CustomStringConvertible, CustomRe
     private static let prefix = "claviger-join-1."
 
     package init(secret: [UInt8], identity: SPIFFEID, signer: HostPort, authority: Certificate) {
-        (self.secret, self.identity, self.signer, self.authority) = (secret, identity, signer, authority)
+        self.secret = secret
+        self.identity = identity
+        self.signer = signer
+        self.authority = authority
     }
 
     /// Reads a token, also one that a mail has broken into lines. `source` names it in errors.

@@ -46,7 +46,8 @@ package struct SignerClient: Sendable {
     ///     says whom to trust, so a foreign one must not be taken for it.
     package func renew(onlyIfDue: Bool, jurisdictions: [String] = []) async throws -> Bool {
         let material = try await onThread { try IdentityMaterial(reading: directory) }
-        let (leaf, trusted) = (try material.leaf(), try material.bundle())
+        let leaf = try material.leaf()
+        let trusted = try material.bundle()
         let summary = CertificateSummary(leaf)
         guard let identity = summary.identity else {
             throw LocatedError(directory.certificatePath, "the certificate has no SPIFFE ID")

@@ -25,7 +25,10 @@ final class SignerHandler: AsyncUnaryService {
     private let told = Mutex(EventThrottle<String>())
 
     init(served: ServedAuthority, nodes: [ClientEndpoint], days: Int, logger: Logger) {
-        (self.served, self.nodes, self.days, self.logger) = (served, nodes, days, logger)
+        self.served = served
+        self.nodes = nodes
+        self.days = days
+        self.logger = logger
     }
 
     func handle(_ call: UnaryCall) async throws -> ByteBuffer {

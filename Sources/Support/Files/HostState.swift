@@ -26,7 +26,8 @@ package struct HostState: Hashable, Sendable {
 
     /// Looks now. A directory that is not made yet counts for the nearest one above it.
     package init(storePath: String, auditPath: String) {
-        let (first, second) = (Self.fileSystem(under: storePath), Self.fileSystem(under: auditPath))
+        let first = Self.fileSystem(under: storePath)
+        let second = Self.fileSystem(under: auditPath)
         store = first?.disk
         audit = second?.disk
         isAuditBesideStore = first != nil && first?.device == second?.device

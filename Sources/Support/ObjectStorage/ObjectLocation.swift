@@ -19,7 +19,8 @@ package struct ObjectLocation: Hashable, Sendable, CustomStringConvertible {
         guard !text.isEmpty else { throw Self.mistake("is empty") }
         let scheme = text.prefix { $0.isASCII && ($0.isLetter || $0.isNumber) }
         guard text.dropFirst(scheme.count).hasPrefix("://") else {
-            (root, parts) = (.machine(Self.machine), try Self.resolve(text))
+            root = .machine(Self.machine)
+            parts = try Self.resolve(text)
             return
         }
         let rest = text.dropFirst(scheme.count + 3)
@@ -38,7 +39,8 @@ package struct ObjectLocation: Hashable, Sendable, CustomStringConvertible {
             root = .machine(isHere ? Self.machine : host)
             parts = try isHere ? Self.resolve(path) : Self.split(path)
         case "s3":
-            (root, parts) = (.bucket(try S3Bucket(name: String(authority), query: query)), try Self.split(path))
+            root = .bucket(try S3Bucket(name: String(authority), query: query))
+            parts = try Self.split(path)
         default:
             throw Self.mistake("begins with \(scheme)://, but must be a path, or begin with file:// or s3://")
         }

@@ -34,7 +34,8 @@ package enum KnownWords {
                 }
                 next.append(least)
             }
-            (before, last) = (last, next)
+            before = last
+            last = next
         }
         return last[other.count]
     }

@@ -13,7 +13,8 @@ extension ExportedRecord {
             let printable = text.utf8.prefix(limit).map { (33...126).contains($0) ? $0 : UInt8(ascii: "_") }
             return printable.isEmpty ? "-" : String(decoding: printable, as: UTF8.self)
         }
-        let (facility, severity) = (13, record.outcome == .done ? 6 : 4)
+        let facility = 13
+        let severity = record.outcome == .done ? 6 : 4
         return "<\(facility * 8 + severity)>1 \(time) \(field(log, limit: 255)) claviger - "
             + "\(field(record.action, limit: 32)) - \(message)"
     }

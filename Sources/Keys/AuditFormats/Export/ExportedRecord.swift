@@ -12,7 +12,9 @@ package struct ExportedRecord: Hashable, Sendable {
     package var isPartial = false
 
     package init(log: String, sequence: Int64, record: AuditRecord) {
-        (self.log, self.sequence, self.record) = (log, sequence, record)
+        self.log = log
+        self.sequence = sequence
+        self.record = record
     }
 
     /// RFC 3339 with milliseconds.
@@ -82,11 +84,23 @@ private struct Line: Decodable {
         var record = AuditRecord(
             time: time, action: action, decision: decided, outcome: AuditOutcome(rawValue: outcome), node: node,
             region: region)
-        (record.placement, record.tenant, record.keyName, record.keyID) = (placement, tenant, keyName, id)
-        (record.principal, record.authentication, record.source) = (principal, authentication, source)
-        (record.door, record.requestID, record.keyVersion, record.rules) = (door, requestID, keyVersion, rules)
-        (record.effect, record.contextDigest, record.bytesIn, record.bytesOut) = (effect, digest, bytesIn, bytesOut)
-        (record.latencyNanoseconds, record.freshnessMilliseconds) = (latencyNanoseconds, freshnessMilliseconds)
+        record.placement = placement
+        record.tenant = tenant
+        record.keyName = keyName
+        record.keyID = id
+        record.principal = principal
+        record.authentication = authentication
+        record.source = source
+        record.door = door
+        record.requestID = requestID
+        record.keyVersion = keyVersion
+        record.rules = rules
+        record.effect = effect
+        record.contextDigest = digest
+        record.bytesIn = bytesIn
+        record.bytesOut = bytesOut
+        record.latencyNanoseconds = latencyNanoseconds
+        record.freshnessMilliseconds = freshnessMilliseconds
         record.change = change.map { AuditedChange(group: $0.group, term: $0.term, index: $0.index) }
         return record
     }

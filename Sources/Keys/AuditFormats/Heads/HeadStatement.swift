@@ -34,7 +34,8 @@ package struct AuditPosition: Hashable, Sendable {
             (0..<Int64.max).contains(sequence), (0...sequence).contains(count), hash.count == 32, digest.count == 32
         else { return nil }
         self.init(AuditHead(sequence: sequence, hash: hash))
-        (self.count, self.digest) = (count, digest)
+        self.count = count
+        self.digest = digest
     }
 }
 
@@ -64,8 +65,12 @@ package struct HeadStatement: Hashable, Sendable {
 
     /// A first statement, about no record yet.
     package init(placement: String, node: String, replica: UInt64, log: [UInt8], start: AuditPosition) {
-        (self.placement, self.node, self.replica, self.log) = (placement, node, replica, log)
-        (self.start, end) = (start, start)
+        self.placement = placement
+        self.node = node
+        self.replica = replica
+        self.log = log
+        self.start = start
+        end = start
     }
 
     /// The one encoding: the text that is signed.
@@ -81,7 +86,9 @@ package struct HeadStatement: Hashable, Sendable {
     /// The statement that follows this one, as long as nothing has changed.
     package var successor: HeadStatement {
         var next = self
-        (next.number, next.previous, next.after) = (number &+ 1, link, end.sequence)
+        next.number = number &+ 1
+        next.previous = link
+        next.after = end.sequence
         return next
     }
 
@@ -95,7 +102,11 @@ package struct HeadStatement: Hashable, Sendable {
             let end = AuditPosition(text: values[10]), start.sequence <= end.sequence
         else { return nil }
         self.init(placement: values[1], node: values[2], replica: replica, log: log, start: start)
-        (self.number, self.time, self.previous, self.after, self.end) = (number, time, previous, after, end)
+        self.number = number
+        self.time = time
+        self.previous = previous
+        self.after = after
+        self.end = end
         guard self.text == text else { return nil }
     }
 

@@ -9,7 +9,9 @@ package struct HeadKey: Hashable, Sendable, Codable {
     package var publicKeys: String
 
     package init(node: String, replica: UInt64, publicKeys: [UInt8]) {
-        (self.node, self.replica, self.publicKeys) = (node, replica, Hexadecimal.encode(publicKeys))
+        self.node = node
+        self.replica = replica
+        self.publicKeys = Hexadecimal.encode(publicKeys)
     }
 }
 
@@ -22,7 +24,9 @@ package struct SignedHead: Hashable, Sendable, Codable {
     package var isHolder: Bool
 
     package init(statement: String, signature: [UInt8], isHolder: Bool) {
-        (self.statement, self.signature, self.isHolder) = (statement, Hexadecimal.encode(signature), isHolder)
+        self.statement = statement
+        self.signature = Hexadecimal.encode(signature)
+        self.isHolder = isHolder
     }
 
     /// The statement, if the replica that it names has signed it.

@@ -33,7 +33,9 @@ package enum ExportFile {
         guard lseek(file, 0, SEEK_SET) == 0 else {
             throw LocatedError(path, "is not a regular file, which is required because it is read twice")
         }
-        var (rest, chunk, isFirst) = ([UInt8](), [UInt8](repeating: 0, count: 256 * 1024), true)
+        var rest = [UInt8]()
+        var chunk = [UInt8](repeating: 0, count: 256 * 1024)
+        var isFirst = true
         while true {
             let count = Glibc.read(file, &chunk, chunk.count)
             if count < 0, errno == EINTR { continue }

@@ -6,7 +6,10 @@ package struct HeadAgreement: Sendable {
         package let key: HeadKey
         package let head: SignedHead
 
-        package init(key: HeadKey, head: SignedHead) { (self.key, self.head) = (key, head) }
+        package init(key: HeadKey, head: SignedHead) {
+            self.key = key
+            self.head = head
+        }
     }
 
     /// Those that most answers have.

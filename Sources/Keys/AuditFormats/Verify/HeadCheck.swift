@@ -17,8 +17,11 @@ package struct HeadVerdict: Hashable, Sendable, Encodable {
     package var notes: [String] = []
 
     package init(node: String, placement: String, unproven: Int64 = 0, fault: String? = nil, notes: [String] = []) {
-        (self.node, self.placement) = (node, placement)
-        (self.unproven, self.fault, self.notes) = (unproven, fault, notes)
+        self.node = node
+        self.placement = placement
+        self.unproven = unproven
+        self.fault = fault
+        self.notes = notes
     }
 }
 
@@ -42,7 +45,8 @@ struct HeadCheck {
         verdict = HeadVerdict(node: newest.node, placement: newest.placement)
         self.heads = heads.filter { $0.log == newest.log }
         self.isWholeLog = isWholeLog
-        (position, fitted) = (newest.start, newest.start)
+        position = newest.start
+        fitted = newest.start
         for head in heads { kept[head.link] = head }
         for head in heads where head.log != newest.log {
             if head.replica == newest.replica {
@@ -59,7 +63,9 @@ struct HeadCheck {
 
     /// Follows the links back from each signed head, and picks the last beginning before the first record.
     mutating func endSurvey() {
-        var (chain, seen, loose) = ([HeadStatement](), Set<[UInt8]>(), [HeadStatement]())
+        var chain = [HeadStatement]()
+        var seen = Set<[UInt8]>()
+        var loose = [HeadStatement]()
         for signed in heads {
             var next: HeadStatement? = signed
             while let head = next, seen.insert(head.link).inserted {
@@ -73,8 +79,10 @@ struct HeadCheck {
         guard let start = starts.filter({ $0.sequence < first ?? .max }).max(by: { $0.sequence < $1.sequence }) else {
             return fail("record \(first ?? 0) precedes every start of the log that the heads name")
         }
-        (position, fitted) = (start, start)
-        (verdict.prunedThrough, verdict.provenThrough) = (start.sequence, start.sequence)
+        position = start
+        fitted = start
+        verdict.prunedThrough = start.sequence
+        verdict.provenThrough = start.sequence
         checkpoints = (chain.map(\.end) + starts).filter { $0.sequence >= start.sequence }
             .sorted { $0.sequence > $1.sequence }
         missingHead = loose.first { $0.after > start.sequence || start.sequence == 0 }.map {
@@ -128,7 +136,8 @@ struct HeadCheck {
                 return fail("records \(range) are not those that were signed: they were changed, or belong to a fork")
             }
             verdict.proven += signed.count - fitted.count
-            (fitted, verdict.provenThrough) = (signed, signed.sequence)
+            fitted = signed
+            verdict.provenThrough = signed.sequence
         }
     }
 

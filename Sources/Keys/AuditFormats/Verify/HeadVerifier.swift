@@ -24,7 +24,9 @@ package struct HeadVerifier {
     package init(
         heads: [SignedHead], keys: [HeadKey], node: String?, placement: String? = nil, isWholeLog: Bool = false
     ) throws(EvidenceError) {
-        (self.node, self.placement, self.isWholeLog) = (node, placement, isWholeLog)
+        self.node = node
+        self.placement = placement
+        self.isWholeLog = isWholeLog
         var streams: [Stream: [(head: HeadStatement, isHolder: Bool)]] = [:]
         for signed in heads {
             if let node, let named = HeadStatement(text: signed.statement), named.node != node { continue }

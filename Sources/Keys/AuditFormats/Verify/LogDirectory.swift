@@ -47,7 +47,9 @@ private struct SQLiteLibrary {
     private let blob: @convention(c) (Handle, Int32) -> UnsafeRawPointer?
     private let length: @convention(c) (Handle, Int32) -> Int32
     private let phrase: @convention(c) (Int32) -> Text
-    private static let (readOnly, row, done): (Int32, Int32, Int32) = (1, 100, 101)
+    private static let readOnly: Int32 = 1
+    private static let row: Int32 = 100
+    private static let done: Int32 = 101
 
     init() throws(EvidenceError) {
         guard let library = dlopen("libsqlite3.so.0", RTLD_NOW) else {

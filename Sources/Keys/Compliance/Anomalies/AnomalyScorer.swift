@@ -29,7 +29,9 @@ package struct AnomalyScorer: Sendable {
         package var count = 1
 
         package init(principal: String, kind: Kind, key: KeyID?) {
-            (self.principal, self.kind, self.key) = (principal, kind, key)
+            self.principal = principal
+            self.kind = kind
+            self.key = key
         }
     }
 
@@ -56,7 +58,8 @@ package struct AnomalyScorer: Sendable {
 
     /// `capacity` is the number of principals that are remembered.
     package init(_ timing: Timing = Timing(), capacity: Int = 4096) {
-        (self.timing, self.capacity) = (timing, max(4, capacity))
+        self.timing = timing
+        self.capacity = max(4, capacity)
     }
 
     package var principalCount: Int { profiles.count }

@@ -39,7 +39,10 @@ struct Profile: Sendable {
     private var isServedElsewhere = false
     private var signals: [Signal: (points: Int, until: Int64)] = [:]
 
-    init(at now: Int64) { (firstSeen, window) = (now, Window(start: now)) }
+    init(at now: Int64) {
+        firstSeen = now
+        window = Window(start: now)
+    }
 
     mutating func noteServed(here: Bool) { if here { isServedHere = true } else { isServedElsewhere = true } }
 
@@ -54,7 +57,8 @@ struct Profile: Sendable {
         count(use, isAtHome: isAtHome && !isFailover, hasUsed: hasUsed)
         // A window that began while learning is not judged: its counts are not in the peaks yet.
         guard window.start - firstSeen >= timing.learning else { return nil }
-        let (counts, weight) = (window.counts, isAtHome && !isFailover ? 2 : 1)
+        let counts = window.counts
+        let weight = isAtHome && !isFailover ? 2 : 1
         var seen: [(Signal, Int)] = []
         if isNewHere, !isFailover { seen.append((.region, 1)) }
         if weight == 2, counts.calls > max(Self.leastCalls(timing), Self.factor * peak.calls) {
@@ -123,7 +127,8 @@ struct Profile: Sendable {
     private mutating func score(
         _ seen: [(Signal, Int)], at now: Int64, _ timing: AnomalyScorer.Timing
     ) -> AnomalyScorer.Verdict? {
-        var (raised, isChanged) = ([Signal](), false)
+        var raised = [Signal]()
+        var isChanged = false
         for (signal, points) in seen {
             let before = signals[signal].flatMap { $0.until > now ? $0 : nil }
             if let before, before.points > points { continue }
@@ -135,7 +140,8 @@ struct Profile: Sendable {
         guard isChanged else { return nil }
         signals = signals.filter { $0.value.until > now }
         let score = signals.values.reduce(0) { $0 + $1.points }
-        let (isFlagged, wasFlagged) = (score >= AnomalyScorer.threshold, flaggedUntil > now)
+        let isFlagged = score >= AnomalyScorer.threshold
+        let wasFlagged = flaggedUntil > now
         if isFlagged { flaggedUntil = now + timing.hold }
         return AnomalyScorer.Verdict(
             raised: raised, signals: Signal.allCases.filter { signals[$0] != nil }, score: score,

@@ -9,7 +9,10 @@ package struct HolderKeys: Hashable, Sendable {
         package let node: String
         package let publicKeys: [UInt8]
 
-        package init(node: String, publicKeys: [UInt8]) { (self.node, self.publicKeys) = (node, publicKeys) }
+        package init(node: String, publicKeys: [UInt8]) {
+            self.node = node
+            self.publicKeys = publicKeys
+        }
     }
 
     /// Of a file, in bytes.
@@ -18,7 +21,10 @@ package struct HolderKeys: Hashable, Sendable {
     package let placement: String
     package let holders: [Entry]
 
-    package init(placement: String, holders: [Entry]) { (self.placement, self.holders) = (placement, holders) }
+    package init(placement: String, holders: [Entry]) {
+        self.placement = placement
+        self.holders = holders
+    }
 
     package init(parsing text: String, source: String) throws(DocumentError) {
         func name(_ value: YAMLValue) throws(DocumentError) -> String {

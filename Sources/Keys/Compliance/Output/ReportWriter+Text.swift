@@ -10,7 +10,8 @@ extension ReportWriter {
             put("\n== \(Report.heading(table.name))\n")
             if !table.note.isEmpty { put("\(escaped(table.note))\n") }
             let titles = table.columns.map { Report.words($0).uppercased() }
-            var (widths, isEmpty) = (titles.map(\.count), true)
+            var widths = titles.map(\.count)
+            var isEmpty = true
             table.rows { row in
                 isEmpty = false
                 for (column, cell) in row.enumerated() {

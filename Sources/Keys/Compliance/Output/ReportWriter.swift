@@ -26,7 +26,10 @@ struct ReportWriter {
     let limit: Int
     private(set) var bytes: [UInt8] = []
 
-    init(format: ReportFormat, limit: Int) { (self.format, self.limit) = (format, limit) }
+    init(format: ReportFormat, limit: Int) {
+        self.format = format
+        self.limit = limit
+    }
 
     mutating func put(_ markup: String) { if bytes.count <= limit { bytes += markup.utf8 } }
     mutating func put(escaping text: String) { put(escaped(text)) }

@@ -66,7 +66,8 @@ extension Assessment {
 
     /// Figures of the state, each after its name.
     private func evidence(for topic: Topic) -> String {
-        let (backup, holders) = (state.backup, state.holders)
+        let backup = state.backup
+        let holders = state.holders
         switch topic {
         case .location:
             let places = Set(holders.flatMap(\.jurisdictions) + backup.destinations.flatMap(\.jurisdictions)).sorted()

@@ -13,7 +13,8 @@ struct Assessment {
     var now: Int64 { source.now }
 
     init(_ source: ReportSource, policy: CompliancePolicy, tenant: TenantName?) {
-        (self.source, self.policy) = (source, policy)
+        self.source = source
+        self.policy = policy
         keys = tenant == nil ? source.keys : source.keys.filter { $0.tenant == tenant }
         let reported = source.tenants.filter { tenant == nil || $0.name == tenant }
         tenants = Dictionary(reported.map { ($0.name, $0) }) { first, _ in first }

@@ -63,7 +63,10 @@ package struct Report {
         let rows: (_ row: ([Value]) -> Void) -> Void
 
         init(_ name: String, _ columns: [String], note: String = "", rows: @escaping (([Value]) -> Void) -> Void) {
-            (self.name, self.columns, self.note, self.rows) = (name, columns, note, rows)
+            self.name = name
+            self.columns = columns
+            self.note = note
+            self.rows = rows
         }
 
         init<Item>(

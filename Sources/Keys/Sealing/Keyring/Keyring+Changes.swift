@@ -154,7 +154,10 @@ extension Keyring {
             return file
         }
         state.withLock { state in
-            (state.file, state.root, state.predecessor, state.isMirrored) = (file, root, predecessor, true)
+            state.file = file
+            state.root = root
+            state.predecessor = predecessor
+            state.isMirrored = true
             if predecessor == nil { state.direct = nil }
             state.proofs = state.proofs.filter { proof in slots.contains { $0.name == proof.key } }
         }

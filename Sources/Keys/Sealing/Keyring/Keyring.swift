@@ -242,7 +242,10 @@ package final class Keyring: Seal, Redacted {
         }
         state.withLock { [direct] state in
             guard state.root == nil else { return }
-            (state.root, state.predecessor, state.direct, state.opener) = (root, predecessor, direct, name)
+            state.root = root
+            state.predecessor = predecessor
+            state.direct = direct
+            state.opener = name
         }
     }
 

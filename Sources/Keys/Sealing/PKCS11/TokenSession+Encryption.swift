@@ -132,7 +132,8 @@ extension TokenSession {
             let begun = begin?(handle, mechanism, key)
             guard begun == CKR_OK else { return (begun, []) }
             return input.withUnsafeBufferPointer { input in
-                let (bytes, length) = (UnsafeMutablePointer(mutating: input.baseAddress), CK_ULONG(input.count))
+                let bytes = UnsafeMutablePointer(mutating: input.baseAddress)
+                let length = CK_ULONG(input.count)
                 // The length is asked first: given more room, tpm2-pkcs11 does not say how much of it it has used.
                 var count: CK_ULONG = 0
                 let sized = finish?(handle, bytes, length, nil, &count)

@@ -102,7 +102,8 @@ struct AuditSource: Hashable, Sendable, CustomStringConvertible {
             if request.newestFirst {
                 request.through = page.next
             } else {
-                (request.after, request.through) = (page.next, place.sequence)
+                request.after = page.next
+                request.through = place.sequence
             }
         }
     }

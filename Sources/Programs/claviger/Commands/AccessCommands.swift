@@ -48,9 +48,11 @@ struct GrantCommand: ParsableCommand {
 
         func run() async throws {
             var grant = Claviger_V1_Grant()
-            (grant.principal, grant.expires) = (grantee.principal, until.milliseconds)
+            grant.principal = grantee.principal
+            grant.expires = until.milliseconds
             grant.actions = action.flatMap { $0.split { $0 == "," || $0 == " " }.map(String.init) }
-            (grant.context, grant.contextExact) = (try NamedValue.dictionary(context), exactContext)
+            grant.context = try NamedValue.dictionary(context)
+            grant.contextExact = exactContext
             let answer = try await target.federation.use { try await $0.createGrant(grant, key: target.key) }
             for row in answer.grants.map(GrantRow.init) {
                 try target.federation.output.item(row, text: "\(target.key): grant \(row.id) until \(row.until ?? "-")")

@@ -104,7 +104,8 @@ struct ApprovalCommand: ParsableCommand {
         }
 
         func run() async throws {
-            let (name, required) = (placement.name.text, required ?? 0)
+            let name = placement.name.text
+            let required = required ?? 0
             let members = try approver.map { ($0.name, try ApproverKey.publicKey(path: $0.value)) }
             _ = try await federation.use { try await $0.setApprovers(placement: name, members, required: required) }
             if !off, required == members.count {

@@ -114,7 +114,8 @@ struct AuditCommand: ParsableCommand {
 
         func run() async throws {
             let cutoff = olderThan.sinceEpoch
-            var (rows, failures) = ([Row](), SourceFailures())
+            var rows = [Row]()
+            var failures = SourceFailures()
             try await scope.federation.use { client in
                 for source in try await scope.sources(by: client) where source.node != rows.last?.node {
                     var row = Row(node: source.node, through: nil)

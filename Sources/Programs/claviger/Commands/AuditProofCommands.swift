@@ -52,7 +52,8 @@ private struct Evidence {
     private static func agreement(
         of sources: [AuditSource], holders: [AuditSource], by client: FailoverClient
     ) async throws -> HeadAgreement {
-        var (sources, agreed) = (sources, HeadAgreement(answers: [], holders: []))
+        var sources = sources
+        var agreed = HeadAgreement(answers: [], holders: [])
         for round in 0..<4 where round == 0 || !agreed.unconfirmed.isEmpty {
             if round > 0 { try await Task.sleep(for: .milliseconds(500)) }
             var answers: [[HeadAgreement.Shown]] = []
@@ -222,8 +223,10 @@ extension AuditCommand {
                     "heads prove only complete logs, so nothing was examined: verifying placement "
                         + "\(source.placement) requires readAudit for every tenant and key")
             }
-            var (first, kept) = (AuditSource.Request(), AuditSource.Request())
-            (first.limit, kept.conditions.action) = (1, HeadStatement.action)
+            var first = AuditSource.Request()
+            var kept = AuditSource.Request()
+            first.limit = 1
+            kept.conditions.action = HeadStatement.action
             for request in [first, kept] {
                 try await source.read(request, by: client) { records in
                     for record in records { verifier.survey(record.stored, of: source.node) }

@@ -26,11 +26,13 @@ extension BackupCommand {
         func run() async throws {
             let members = try custodian.map { member in
                 try Claviger_V1_BackupCustodian.with {
-                    ($0.principal, $0.publicKey) = (member.name, Data(try CustodianKey.publicKey(path: member.value)))
+                    $0.principal = member.name
+                    $0.publicKey = Data(try CustodianKey.publicKey(path: member.value))
                 }
             }
             try await federation.showBackups(of: placement.name, .setCustodians) {
-                ($0.custodians, $0.threshold) = (members, required)
+                $0.custodians = members
+                $0.threshold = required
             }
         }
     }
@@ -62,7 +64,8 @@ extension BackupCommand {
 
         func run() async throws {
             try await federation.showBackups(of: placement.name, .setDestination) {
-                ($0.location, $0.jurisdictions) = (location.description, remove ? [] : jurisdiction)
+                $0.location = location.description
+                $0.jurisdictions = remove ? [] : jurisdiction
             }
         }
     }

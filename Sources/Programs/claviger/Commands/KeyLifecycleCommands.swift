@@ -178,7 +178,9 @@ enum KeyLifecycleCommands {
 
         func run() async throws {
             var wanted = Claviger_V1_AutoRotation()
-            (wanted.ageMs, wanted.uses, wanted.bytes) = (UInt64(age?.milliseconds ?? 0), uses ?? 0, bytes ?? 0)
+            wanted.ageMs = UInt64(age?.milliseconds ?? 0)
+            wanted.uses = uses ?? 0
+            wanted.bytes = bytes ?? 0
             wanted.inherited = inherit
             let found = try await federation.use {
                 try await choices == 0 ? $0.autoRotation(of: name) : $0.setAutoRotation(wanted, of: name)

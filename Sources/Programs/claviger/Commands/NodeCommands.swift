@@ -105,7 +105,8 @@ struct RemovalOptions: ParsableArguments {
             func call(dryRun: Bool) async throws -> FederationChange.Answer {
                 try await client.removeNode(node.name, successor: successor, dryRun: dryRun, abandoning: change.abandon)
             }
-            let (plan, output) = (FederationChange(try await call(dryRun: true)), node.federation.output)
+            let plan = FederationChange(try await call(dryRun: true))
+            let output = node.federation.output
             guard !dryRun else { return try plan.show(on: output) }
             try await plan.carryOut(within: change.wait, on: output) { try await call(dryRun: false) }
             if output.format == .table { try Console.say("remove node \(node.name) from the topology file") }

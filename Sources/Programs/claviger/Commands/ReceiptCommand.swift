@@ -80,7 +80,9 @@ private struct ReceiptRow: Encodable {
     let recordedExports: [Export]
 
     init(_ receipt: Claviger_V1_Receipt) {
-        (name, id, version) = (receipt.name, Hexadecimal.encode(Array(receipt.keyID)), receipt.version)
+        name = receipt.name
+        id = Hexadecimal.encode(Array(receipt.keyID))
+        version = receipt.version
         let copies = receipt.outsideCopies
         exported = receipt.hasOutsideCopies ? copies.exported : "unknown"
         exportCount = copies.exportCount

@@ -39,8 +39,10 @@ struct ReportCommand: ParsableCommand {
         func make(_ kind: Report.Kind) async throws {
             let format = format ?? (federation.output.format == .json ? .json : .text)
             var request = Claviger_V1_CreateReportRequest()
-            (request.placement, request.tenant) = (placement.name.text, tenant?.text ?? "")
-            (request.kind, request.format) = (kind.rawValue, format.rawValue)
+            request.placement = placement.name.text
+            request.tenant = tenant?.text ?? ""
+            request.kind = kind.rawValue
+            request.format = format.rawValue
             if let path = policy?.text {
                 request.policy = try TextFile.read(path, limit: CompliancePolicy.largest)
                 // The node reads it too, and could not name the file.

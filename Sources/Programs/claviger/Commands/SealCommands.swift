@@ -127,7 +127,8 @@ struct SealOptions: ParsableArguments {
             throw CommandFailure("\(client.socketPath): \(SystemError.phrase(for: code)); \(advice)")
         }
         var request = Claviger_V1_SealRequest()
-        (request.names, request.rootKey) = (names, Data(rootKey))
+        request.names = names
+        request.rootKey = Data(rootKey)
         do {
             return try await client.call(method, request)
         } catch let status as GRPCStatus {
@@ -165,7 +166,8 @@ private struct SealReport: Encodable {
         @Nullable var problem: String?
 
         init(_ seal: Claviger_V1_NodeSeal) {
-            (name, kind) = (seal.name, seal.kind)
+            name = seal.name
+            kind = seal.kind
             state =
                 !seal.added ? "not added" : !seal.problem.isEmpty ? "failing" : seal.provedAt > 0 ? "ok" : "not proved"
             proved = Timestamp.text(seal.provedAt)

@@ -54,6 +54,9 @@ enum SignedApproval {
         guard words.count == 3, words[0].lowercased() == mark, parts.count == 2 else {
             throw CommandFailure("\(path) was not written by `claviger approval sign`")
         }
-        return .with { ($0.publicKey, $0.signature) = (Data(parts[0]), Data(parts[1])) }
+        return .with {
+            $0.publicKey = Data(parts[0])
+            $0.signature = Data(parts[1])
+        }
     }
 }

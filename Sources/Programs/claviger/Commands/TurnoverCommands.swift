@@ -48,7 +48,10 @@ enum TurnoverCommands {
                 while wait, !status.complete, !isStuck {
                     try await Task.sleep(for: .milliseconds(500))
                     let next = try await client.epochs(of: placement.name)
-                    if next != status { (status, changed) = (next, .now) }
+                    if next != status {
+                        status = next
+                        changed = .now
+                    }
                     isStuck = .now - changed > .seconds(600)
                 }
                 return status
@@ -134,7 +137,9 @@ struct WipeRow: Encodable {
     @Nullable var attestedBy: String?
 
     init(_ wipe: Claviger_V1_WipeConfirmation) {
-        (node, incarnation, region) = (wipe.node, wipe.incarnation, wipe.region)
+        node = wipe.node
+        incarnation = wipe.incarnation
+        region = wipe.region
         confirmed = Timestamp.text(wipe.confirmed)
         attestedBy = wipe.attestedBy.unlessEmpty
     }

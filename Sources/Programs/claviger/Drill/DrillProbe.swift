@@ -149,7 +149,8 @@ final class DrillProbe: Sendable {
         } catch {
             failure = "\(error)"
         }
-        let (from, until) = ((start - began) / .seconds(1), (ContinuousClock.now - began) / .seconds(1))
+        let from = (start - began) / .seconds(1)
+        let until = (ContinuousClock.now - began) / .seconds(1)
         state.withLock { [failure] in $0.calls.add(began: from, ended: until, error: failure) }
         return value
     }

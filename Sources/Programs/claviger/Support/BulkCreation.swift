@@ -50,7 +50,8 @@ struct BulkCreation: Sendable {
     let timeout: TimeAmount
 
     func run(_ file: KeyNameFile) async -> Summary {
-        let (size, total) = (template.batchSize, file.count)
+        let size = template.batchSize
+        let total = file.count
         let batches = file.placements.enumerated().flatMap { placement, entries in
             stride(from: 0, to: entries.count, by: size).map {
                 Batch(placement: placement, entries: entries[$0...].prefix(size))
@@ -58,7 +59,8 @@ struct BulkCreation: Sendable {
         }
         return await withTaskGroup(of: (Batch, Answer).self) { group in
             var summary = Summary()
-            var (waiting, running) = (batches[...], 0)
+            var waiting = batches[...]
+            var running = 0
             var abandoned: Set<Int> = []
             var shown = ContinuousClock.now
             while true {

@@ -64,10 +64,12 @@ struct KeyNameFile {
 
     /// Lines end with LF, CRLF or CR.
     private static func forEachEntry(in text: inout String, _ body: (Entry) -> Void) {
-        let (lf, cr) = (UInt8(ascii: "\n"), UInt8(ascii: "\r"))
+        let lf = UInt8(ascii: "\n")
+        let cr = UInt8(ascii: "\r")
         let isBlank = { (byte: UInt8) in byte == UInt8(ascii: " ") || byte == UInt8(ascii: "\t") }
         text.withUTF8 { bytes in
-            var (start, number) = (0, 1)
+            var start = 0
+            var number = 1
             while start < bytes.count {
                 let end = bytes[start...].firstIndex { $0 == lf || $0 == cr } ?? bytes.count
                 var line = bytes[start..<end].drop(while: isBlank)

@@ -166,7 +166,8 @@ final class CallRace {
         guard !request.asksOnce, let hint = status.metadata[ErrorMetadata.retryAfter].flatMap({ UInt32($0) }) else {
             return false
         }
-        (lastStatus, next) = (status, candidates.count)
+        lastStatus = status
+        next = candidates.count
         guard running.isEmpty else { return true }
         let pause = .milliseconds(Int64(hint)) + backoff()
         // A write that an earlier attempt may have made must end as unknown, not as refused.

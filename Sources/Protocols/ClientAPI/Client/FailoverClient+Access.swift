@@ -36,9 +36,13 @@ extension FailoverClient {
         placement: String, _ approvers: [(principal: String, publicKey: [UInt8])], required: UInt32
     ) async throws(ClientError) -> Claviger_V1_AccessChangeResponse {
         var request = Claviger_V1_SetApproversRequest()
-        (request.placement, request.threshold) = (placement, required)
+        request.placement = placement
+        request.threshold = required
         request.approvers = approvers.map { approver in
-            .with { ($0.principal, $0.publicKey) = (approver.principal, Data(approver.publicKey)) }
+            .with {
+                $0.principal = approver.principal
+                $0.publicKey = Data(approver.publicKey)
+            }
         }
         request.idempotencyKey = Data(Self.newIdempotencyKey())
         return try await send(.setApprovers, request, to: placement)
@@ -48,7 +52,10 @@ extension FailoverClient {
     package func listApprovals(
         placement: String, id: [UInt8] = [], timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_ApprovalsResponse {
-        let request = Claviger_V1_ListApprovalsRequest.with { ($0.placement, $0.id) = (placement, Data(id)) }
+        let request = Claviger_V1_ListApprovalsRequest.with {
+            $0.placement = placement
+            $0.id = Data(id)
+        }
         return try await send(.listApprovals, request, to: placement, isWrite: false, timeout: timeout)
     }
 
@@ -57,8 +64,11 @@ extension FailoverClient {
         placement: String, id: [UInt8], approves: Bool, publicKey: [UInt8], signature: [UInt8]
     ) async throws(ClientError) -> Claviger_V1_ApprovalsResponse {
         var request = Claviger_V1_VoteRequest()
-        (request.placement, request.id, request.approves) = (placement, Data(id), approves)
-        (request.publicKey, request.signature) = (Data(publicKey), Data(signature))
+        request.placement = placement
+        request.id = Data(id)
+        request.approves = approves
+        request.publicKey = Data(publicKey)
+        request.signature = Data(signature)
         request.idempotencyKey = Data(Self.newIdempotencyKey())
         return try await send(.vote, request, to: placement)
     }
@@ -66,7 +76,8 @@ extension FailoverClient {
     /// Puts into force what the placement has held back of the topology's rule.
     package func adoptRule(placement: String) async throws(ClientError) -> Claviger_V1_AccessChangeResponse {
         var request = Claviger_V1_AdoptRuleRequest()
-        (request.placement, request.idempotencyKey) = (placement, Data(Self.newIdempotencyKey()))
+        request.placement = placement
+        request.idempotencyKey = Data(Self.newIdempotencyKey())
         return try await send(.adoptRule, request, to: placement)
     }
 
@@ -77,7 +88,9 @@ extension FailoverClient {
         _ grant: Claviger_V1_Grant, key: String
     ) async throws(ClientError) -> Claviger_V1_GrantsResponse {
         var request = Claviger_V1_CreateGrantRequest()
-        (request.key, request.grant, request.idempotencyKey) = (key, grant, Data(Self.newIdempotencyKey()))
+        request.key = key
+        request.grant = grant
+        request.idempotencyKey = Data(Self.newIdempotencyKey())
         return try await send(AccessMethod.createGrant.path, request, toKey: key, isWrite: true, timeout: nil)
     }
 
@@ -119,7 +132,9 @@ extension FailoverClient {
     /// Ends a grant.
     package func revokeGrant(_ id: String, key: String) async throws(ClientError) -> Claviger_V1_AccessChangeResponse {
         var request = Claviger_V1_RevokeGrantRequest()
-        (request.key, request.id, request.idempotencyKey) = (key, id, Data(Self.newIdempotencyKey()))
+        request.key = key
+        request.id = id
+        request.idempotencyKey = Data(Self.newIdempotencyKey())
         return try await send(AccessMethod.revokeGrant.path, request, toKey: key, isWrite: true, timeout: nil)
     }
 
@@ -130,7 +145,8 @@ extension FailoverClient {
         placement: String, scope: String, subject: String, rate: UInt32, burst: UInt32
     ) async throws(ClientError) -> Claviger_V1_AccessChangeResponse {
         var request = Self.limitRequest(placement, scope, subject)
-        (request.limit.rate, request.limit.burst) = (rate, burst)
+        request.limit.rate = rate
+        request.limit.burst = burst
         return try await send(.setLimit, request, to: placement)
     }
 
@@ -151,7 +167,9 @@ extension FailoverClient {
         _ placement: String, _ scope: String, _ subject: String
     ) -> Claviger_V1_LimitRequest {
         .with {
-            ($0.placement, $0.limit.scope, $0.limit.subject) = (placement, scope, subject)
+            $0.placement = placement
+            $0.limit.scope = scope
+            $0.limit.subject = subject
             $0.idempotencyKey = Data(newIdempotencyKey())
         }
     }

@@ -23,7 +23,10 @@ extension FailoverClient {
     package func auditHeads(
         of placement: String, node: String, fresh: Bool = false
     ) async throws(ClientError) -> [Claviger_V1_AuditHeadsResponse.Head] {
-        let request = Claviger_V1_AuditHeadsRequest.with { ($0.placement, $0.fresh) = (placement, fresh) }
+        let request = Claviger_V1_AuditHeadsRequest.with {
+            $0.placement = placement
+            $0.fresh = fresh
+        }
         let reply: Claviger_V1_AuditHeadsResponse = try await ask(node, .heads, request)
         return reply.heads
     }

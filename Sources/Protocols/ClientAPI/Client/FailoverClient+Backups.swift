@@ -28,7 +28,8 @@ extension FailoverClient {
         _ fill: (inout Claviger_V1_BackupSettingsRequest) -> Void = { _ in }
     ) async throws(ClientError) -> Claviger_V1_BackupSettings {
         var request = Claviger_V1_BackupSettingsRequest.with(fill)
-        (request.placement, request.idempotencyKey) = (placement, Data(Self.newIdempotencyKey()))
+        request.placement = placement
+        request.idempotencyKey = Data(Self.newIdempotencyKey())
         return try await send(method.path, request, toKey: placement + "/", isWrite: true, timeout: nil)
     }
 

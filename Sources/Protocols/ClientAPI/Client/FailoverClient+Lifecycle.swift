@@ -29,10 +29,13 @@ extension FailoverClient {
         evenIfUsed: Bool = false, reason: String = "", expectedGeneration: UInt64 = 0, timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_KeyResponse {
         var request = Claviger_V1_KeyStateRequest()
-        (request.name, request.evenIfUsed, request.reason) = (name, evenIfUsed, reason)
+        request.name = name
+        request.evenIfUsed = evenIfUsed
+        request.reason = reason
         if let version { request.version = version }
         if let days { request.days = days }
-        (request.expectedGeneration, request.idempotencyKey) = (expectedGeneration, Data(Self.newIdempotencyKey()))
+        request.expectedGeneration = expectedGeneration
+        request.idempotencyKey = Data(Self.newIdempotencyKey())
         return try await send(method, request, to: name, timeout: timeout)
     }
 
@@ -54,8 +57,11 @@ extension FailoverClient {
         _ version: UInt32, of name: String, isDryRun: Bool, expectedGeneration: UInt64 = 0
     ) async throws(ClientError) -> Claviger_V1_SetKeyFloorResponse {
         var request = Claviger_V1_SetKeyFloorRequest()
-        (request.name, request.version, request.dryRun) = (name, version, isDryRun)
-        (request.expectedGeneration, request.idempotencyKey) = (expectedGeneration, Data(Self.newIdempotencyKey()))
+        request.name = name
+        request.version = version
+        request.dryRun = isDryRun
+        request.expectedGeneration = expectedGeneration
+        request.idempotencyKey = Data(Self.newIdempotencyKey())
         return try await send(.setKeyFloor, request, to: name)
     }
 
@@ -69,7 +75,9 @@ extension FailoverClient {
         _ rotation: Claviger_V1_AutoRotation, of name: String
     ) async throws(ClientError) -> Claviger_V1_AutoRotation {
         var request = Claviger_V1_SetAutoRotationRequest()
-        (request.name, request.rotation, request.idempotencyKey) = (name, rotation, Data(Self.newIdempotencyKey()))
+        request.name = name
+        request.rotation = rotation
+        request.idempotencyKey = Data(Self.newIdempotencyKey())
         return try await send(.setAutoRotation, request, to: name)
     }
 
@@ -83,7 +91,8 @@ extension FailoverClient {
     package func requestTurnover(of placement: String, tenantKeys: Bool) async throws(ClientError) -> Claviger_V1_Epochs
     {
         var request = Claviger_V1_RequestTurnoverRequest()
-        (request.placement, request.tenantKeys) = (placement, tenantKeys)
+        request.placement = placement
+        request.tenantKeys = tenantKeys
         request.idempotencyKey = Data(Self.newIdempotencyKey())
         return try await send(.requestTurnover, request, to: placement + "/")
     }
@@ -93,7 +102,8 @@ extension FailoverClient {
         of placement: String, epochPeriod: Int64?, backupRetention: Int64?, auditRetention: Int64? = nil
     ) async throws(ClientError) -> Claviger_V1_Epochs {
         var request = Claviger_V1_ConfigureTurnoverRequest()
-        (request.placement, request.idempotencyKey) = (placement, Data(Self.newIdempotencyKey()))
+        request.placement = placement
+        request.idempotencyKey = Data(Self.newIdempotencyKey())
         if let epochPeriod { request.epochPeriodMs = epochPeriod }
         if let backupRetention { request.backupRetentionMs = backupRetention }
         if let auditRetention { request.auditRetentionMs = auditRetention }
@@ -105,7 +115,9 @@ extension FailoverClient {
         of node: String, incarnation: UInt32, in placement: String
     ) async throws(ClientError) -> Claviger_V1_Epochs {
         var request = Claviger_V1_AttestWipeRequest()
-        (request.placement, request.node, request.incarnation) = (placement, node, incarnation)
+        request.placement = placement
+        request.node = node
+        request.incarnation = incarnation
         request.idempotencyKey = Data(Self.newIdempotencyKey())
         return try await send(.attestWipe, request, to: placement + "/")
     }

@@ -58,7 +58,11 @@ extension FailoverClient {
         _ message: [UInt8], key: Claviger_V1_KeyReference, options: Claviger_V1_SignatureOptions = .init(),
         timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_OutputResponse {
-        let request = Claviger_V1_SignRequest.with { ($0.key, $0.message, $0.options) = (key, Data(message), options) }
+        let request = Claviger_V1_SignRequest.with {
+            $0.key = key
+            $0.message = Data(message)
+            $0.options = options
+        }
         let answer: Claviger_V1_OutputResponse = try await use(key, .sign, request, timeout)
         try options.checkHeeded(byNodeNaming: answer.algorithm)
         return answer
@@ -70,7 +74,10 @@ extension FailoverClient {
         options: Claviger_V1_SignatureOptions = .init(), timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_VerifyResponse {
         let request = Claviger_V1_VerifyRequest.with {
-            ($0.key, $0.message, $0.options, $0.signature) = (key, Data(message), options, Data(signature))
+            $0.key = key
+            $0.message = Data(message)
+            $0.options = options
+            $0.signature = Data(signature)
         }
         let answer: Claviger_V1_VerifyResponse = try await use(key, .verify, request, timeout)
         try options.checkHeeded(byNodeNaming: answer.algorithm)
@@ -82,7 +89,9 @@ extension FailoverClient {
         async throws(ClientError) -> Claviger_V1_VerifyResponse
     {
         let request = Claviger_V1_VerifyMacRequest.with {
-            ($0.key, $0.message, $0.mac) = (key, Data(message), Data(mac))
+            $0.key = key
+            $0.message = Data(message)
+            $0.mac = Data(mac)
         }
         return try await use(key, .verifyMac, request, timeout)
     }
@@ -91,7 +100,11 @@ extension FailoverClient {
     package func call(
         _ method: CryptoMethod, _ input: [UInt8], key: Claviger_V1_KeyReference, timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_OutputResponse {
-        try await use(key, method, Claviger_V1_InputRequest.with { ($0.key, $0.input) = (key, Data(input)) }, timeout)
+        let request = Claviger_V1_InputRequest.with {
+            $0.key = key
+            $0.input = Data(input)
+        }
+        return try await use(key, method, request, timeout)
     }
 
     /// Calls `asymmetricEncrypt` or `asymmetricDecrypt`.
@@ -99,7 +112,11 @@ extension FailoverClient {
         _ method: CryptoMethod, _ input: [UInt8], key: Claviger_V1_KeyReference, hash: String?,
         timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_OutputResponse {
-        let request = Claviger_V1_OAEPRequest.with { ($0.key, $0.input, $0.hash) = (key, Data(input), hash ?? "") }
+        let request = Claviger_V1_OAEPRequest.with {
+            $0.key = key
+            $0.input = Data(input)
+            $0.hash = hash ?? ""
+        }
         return try await use(key, method, request, timeout)
     }
 
@@ -115,7 +132,9 @@ extension FailoverClient {
         _ key: Claviger_V1_KeyReference, length: UInt32 = 0, withPlaintext: Bool = true, timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_SecretResponse {
         let request = Claviger_V1_DataKeyRequest.with {
-            ($0.key, $0.length, $0.withoutPlaintext) = (key, length, !withPlaintext)
+            $0.key = key
+            $0.length = length
+            $0.withoutPlaintext = !withPlaintext
         }
         return try await use(key, .generateDataKey, request, timeout)
     }
@@ -125,7 +144,9 @@ extension FailoverClient {
         _ key: Claviger_V1_KeyReference, algorithm: String, withPlaintext: Bool = true, timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_SecretResponse {
         let request = Claviger_V1_DataKeyPairRequest.with {
-            ($0.key, $0.algorithm, $0.withoutPlaintext) = (key, algorithm, !withPlaintext)
+            $0.key = key
+            $0.algorithm = algorithm
+            $0.withoutPlaintext = !withPlaintext
         }
         return try await send(
             CryptoMethod.generateDataKeyPair.path, request, toKey: key.name, isWrite: false, timeout: timeout,
@@ -136,7 +157,10 @@ extension FailoverClient {
     package func random(_ length: UInt32, scope: String, timeout: TimeAmount? = nil) async throws(ClientError)
         -> Claviger_V1_OutputResponse
     {
-        let request = Claviger_V1_RandomRequest.with { ($0.scope, $0.length) = (scope, length) }
+        let request = Claviger_V1_RandomRequest.with {
+            $0.scope = scope
+            $0.length = length
+        }
         return try await send(
             CryptoMethod.generateRandom.path, request, toKey: scope + "/", isWrite: false, timeout: timeout)
     }
@@ -167,7 +191,9 @@ extension FailoverClient {
         expires: Date? = nil, timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_KeyResponse {
         var request = Claviger_V1_ImportKeyRequest()
-        (request.key, request.wrappingKey, request.wrappedMaterial) = (key, wrappingKey, Data(wrapped))
+        request.key = key
+        request.wrappingKey = wrappingKey
+        request.wrappedMaterial = Data(wrapped)
         request.key.idempotencyKey = Data(Self.newIdempotencyKey())
         request.expires = try Self.milliseconds(ofEnd: expires)
         return try await send(
@@ -213,7 +239,9 @@ extension FailoverClient {
         async throws(ClientError) -> Claviger_V1_OutputResponse
     {
         let request = Claviger_V1_ExportKeyRequest.with {
-            ($0.key, $0.recipient, $0.idempotencyKey) = (key, Data(recipient), Data(Self.newIdempotencyKey()))
+            $0.key = key
+            $0.recipient = Data(recipient)
+            $0.idempotencyKey = Data(Self.newIdempotencyKey())
         }
         return try await send(CryptoMethod.exportKey.path, request, toKey: key.name, isWrite: true, timeout: timeout)
     }

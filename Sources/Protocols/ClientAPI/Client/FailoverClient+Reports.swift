@@ -19,7 +19,10 @@ extension FailoverClient {
     ) async throws(ClientError) -> (bytes: [UInt8], findingCount: UInt64) {
         let made: Claviger_V1_CreateReportResponse = try await ask(
             .createReport, request, .holders(placement: request.placement, isWrite: false))
-        var next = Claviger_V1_ReadReportRequest.with { ($0.placement, $0.id) = (request.placement, made.id) }
+        var next = Claviger_V1_ReadReportRequest.with {
+            $0.placement = request.placement
+            $0.id = made.id
+        }
         var bytes: [UInt8] = []
         while true {
             next.offset = UInt64(bytes.count)

@@ -26,7 +26,10 @@ package final class ClientUpstream: KeyUpstream {
     package func takeOver(_ other: ClientUpstream) -> FailoverClient {
         let (client, term) = other.state.withLock { ($0.client, $0.term) }
         return state.withLock { state in
-            defer { (state.client, state.term) = (client, term) }
+            defer {
+                state.client = client
+                state.term = term
+            }
             return state.client
         }
     }

@@ -25,9 +25,8 @@ package struct SignatureV4: Sendable {
         _ method: String, path: String, query: [String: String] = [:], headers: [String: String], body: [UInt8] = [],
         at time: Int
     ) -> (target: String, headers: [String: String]) {
-        let (stamp, bodyHash) = (
-            TimestampFormat.basicText(seconds: Int64(time)), Self.hexadecimal(SHA256.hash(data: body))
-        )
+        let stamp = TimestampFormat.basicText(seconds: Int64(time))
+        let bodyHash = Self.hexadecimal(SHA256.hash(data: body))
         var headers = headers
         headers["x-amz-date"] = stamp
         headers["x-amz-content-sha256"] = bodyHash

@@ -6,7 +6,8 @@ struct XMLContent {
 
     /// The content of each element of this name, at any depth. One that does not end is left out.
     func elements(_ name: String) -> [XMLContent] {
-        let (opening, closing) = (Array("<\(name)".utf8), Array("</\(name)>".utf8))
+        let opening = Array("<\(name)".utf8)
+        let closing = Array("</\(name)>".utf8)
         var found: [XMLContent] = []
         var rest = bytes
         while let start = Self.find(opening, in: rest) {

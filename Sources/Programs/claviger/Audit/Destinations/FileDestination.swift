@@ -17,7 +17,8 @@ final class FileDestination: AuditDestination {
 
     /// A file with content is taken only if it is the one that the cursor knows, or a copy of that.
     init(_ path: String, format: AuditFormat, resuming known: AuditCursor.FileEnd?) throws {
-        (self.path, self.format) = (path, format)
+        self.path = path
+        self.format = format
         try withFile { file, found in
             guard found.length > 0 else { return }
             guard let known, try isContinuation(of: known, file: file, found: found) else {
