@@ -70,7 +70,7 @@ def test_a_syslog_collector_that_closes_by_itself_gets_no_credit(exporter: Expor
     with serving(refuse) as address:
         result = exporter.run("--syslog", address, "--syslog-plain", "--syslog-hold", "60")
 
-    exporter.assert_nothing_counted(result, says="closed the connection by itself")
+    exporter.assert_nothing_counted(result, says="closed the connection unexpectedly")
 
 
 def test_a_proxy_that_gives_up_after_the_hold_gets_no_credit(exporter: Exporter) -> None:
@@ -85,7 +85,7 @@ def test_a_proxy_that_gives_up_after_the_hold_gets_no_credit(exporter: Exporter)
     with serving(give_up) as address:
         result = exporter.run("--syslog", address, "--syslog-plain", "--syslog-hold", "0.1")
 
-    exporter.assert_nothing_counted(result, says="closed the connection by itself")
+    exporter.assert_nothing_counted(result, says="closed the connection unexpectedly")
 
 
 def test_a_slow_syslog_collector_counts(exporter: Exporter) -> None:
@@ -109,7 +109,7 @@ def test_large_records_reach_syslog_in_parts_that_verify(exporter: Exporter, tls
         result = exporter.run("--syslog", address, *options, "--syslog-max-bytes=1024")
 
     assert result.code == 0
-    assert "syslog has no receipts" in result.stderr
+    assert "syslog has no acknowledgements" in result.stderr
     assert "sent in parts" in result.stderr
     assert exporter.metric("up") == 1
     assert max(map(len, collector.messages)) <= 1024
@@ -169,7 +169,7 @@ def test_records_posted_with_a_client_certificate_and_a_token_verify(exporter: E
     identity = exporter.folder / "identity"
     with serving(collector, tls) as address:
         url = ["--https", f"https://{address}/in?a=b", "--https-max-bytes=2048"]
-        exporter.assert_nothing_counted(exporter.run(*url), says="no TLS with this --https-ca")
+        exporter.assert_nothing_counted(exporter.run(*url), says="TLS failed with this --https-ca")
         files = [f"--https-token-file={token}", f"--https-header-file={exporter.folder}/headers"]
         result = exporter.run(*url, f"--https-ca={identity}/cert.pem", f"--https-identity={identity}", *files)
 
@@ -188,13 +188,13 @@ def test_records_posted_with_a_client_certificate_and_a_token_verify(exporter: E
     [
         ((200, {"content-type": "text/html; charset=utf-8"}, b"Sign in"), "a web page"),
         ((200, {}, b"\n<!doctype html><form>"), "a web page"),
-        ((200, {}, b"Please log in \x1b[2J"), "no receipt: Please log in \\u001b[2J"),
-        ((200, {}, b'{"took":3,"errors":true}'), "reports an error"),
+        ((200, {}, b"Please log in \x1b[2J"), "not an acknowledgement: Please log in \\u001b[2J"),
+        ((200, {}, b'{"took":3,"errors":true}'), "reported an error"),
         ((200, {}, b"x" * 70_000), "more than 65536 bytes"),
-        ((302, {"location": "/login"}, b""), "redirects are not followed"),
+        ((302, {"location": "/login"}, b""), "does not follow redirects"),
         ((401, {}, TOKEN.encode()), "401. Check --https-token-file"),
         ((400, {}, f"bad header: {TOKEN[:12]}".encode()), "400"),
-        ((413, {}, b""), "413 to record eu-west:"),
+        ((413, {}, b""), "413 for the single record eu-west:"),
     ],
     ids=["html", "form", "text", "errors", "huge", "redirect", "401", "echo", "413"],
 )

@@ -123,7 +123,7 @@ def test_shares_may_be_write_only_but_not_lost(nodes: Federation, bucket: Bucket
     assert site.read("backup verify", "--shares", site.shares, check=False).code == 1
 
     bucket.intercept = lambda *_: (200, b"<html>Please sign in</html>")
-    assert "not as S3 does" in site.create(check=False).stderr
+    assert "not like an S3 service" in site.create(check=False).stderr
 
     bucket.objects.clear()
     bucket.intercept = lambda method, _: (200, b"") if method == "PUT" else None
@@ -235,7 +235,7 @@ def test_a_backup_writes_again_what_a_prune_has_taken_meanwhile(nodes: Federatio
         return None
 
     bucket.intercept = prune_slowly
-    assert "waiting for a prune" in site.create().stderr
+    assert "waiting up to two minutes for a prune" in site.create().stderr
     site.read("backup verify")
 
 
@@ -266,7 +266,7 @@ def test_init_from_a_file_is_repeatable_and_keeps_other_settings_of_the_units(si
 
 @pytest.mark.parametrize(
     ("changes", "said"),
-    [({"retension": "1d"}, "unknown key"), ({"required": 4}, "from 2 to 3"), ({"every": "1s"}, "from 1m to 366d")],
+    [({"retension": "1d"}, "unknown field"), ({"required": 4}, "from 2 to 3"), ({"every": "1s"}, "from 1m to 366d")],
 )
 def test_init_refuses_a_wrong_file_with_its_line(site: Site, changes: dict[str, Any], said: str) -> None:
     refused = site.run("backup", "init", "eu", "--file", settings_file(site, **changes), check=False)
@@ -288,6 +288,6 @@ def test_the_dialogue_of_init_asks_again_and_saves_a_file_that_says_the_same(sit
             env=site.federation.programs.environment(),
             timeout=PATIENCE_SECONDS,
         )
-    assert ended.returncode == 0 and b"Left to do" in ended.stdout, ended.stderr
+    assert ended.returncode == 0 and b"Remaining steps" in ended.stdout, ended.stderr
     assert site.federation.json("backup", "status", "eu")["interval"] == "3h"
     assert site.federation.json("backup", "init", "eu", "--file", "saved.yaml")["changed"] == []

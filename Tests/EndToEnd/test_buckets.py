@@ -56,7 +56,7 @@ def test_an_endpoint_with_the_bucket_in_its_name_is_pointed_out(programs: Progra
 
 def test_a_web_page_is_no_listing(programs: Programs, bucket: Bucket) -> None:
     bucket.fixed_answers["GET"] = (200, {}, b"<html>Please sign in</html>")
-    assert "not as S3 does" in list_backups(programs, bucket.location("b")).stderr
+    assert "not like an S3 service" in list_backups(programs, bucket.location("b")).stderr
 
 
 def test_each_role_takes_its_own_file_and_else_the_variables(
@@ -83,7 +83,7 @@ def test_each_role_takes_its_own_file_and_else_the_variables(
         ("", "[backups] or [default]"),
         ("[a]\n[b]\n", "[backups] or [default]"),
         (f"[default]\n{SECRET}\n", "line 2"),
-        (f"[default]\naws_secret_access_key = {SECRET}\n", "needs aws_access_key_id"),
+        (f"[default]\naws_secret_access_key = {SECRET}\n", "requires aws_access_key_id"),
         (f"[default]\naws_access_key_id = a\naws_secret_access_key = {SECRET} b\n", "has a space"),
     ],
 )

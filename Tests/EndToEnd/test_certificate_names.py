@@ -119,8 +119,8 @@ def test_a_node_joins_with_the_names_of_its_token(desk):
         (["--dns", "a" * 64 + ".example"], "not a DNS name"),
         (["--ip", "localhost"], "--dns"),
         (["--ip", "192.0.2.0/24"], "not an IP address"),
-        (["--ip", "0.0.0.0"], "no client calls"),
-        ([f"--dns=n{number}.example" for number in range(33)], "more than the 32"),
+        (["--ip", "0.0.0.0"], "clients cannot connect to"),
+        ([f"--dns=n{number}.example" for number in range(33)], "exceed the limit of 32"),
     ],
 )
 def test_what_no_client_could_call_is_refused(desk, arguments, words):
@@ -159,7 +159,7 @@ def test_an_authority_of_another_trust_domain_is_refused(desk, target, names):
 
     assert result.code == 1
     assert "foreign.pem" in result.stderr
-    assert "partner.example is not of keys.example" in result.stderr
+    assert "partner.example does not belong to keys.example" in result.stderr
     assert desk.run(f"claviger ca trust {target}").text == before
 
 

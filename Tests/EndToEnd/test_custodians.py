@@ -168,7 +168,7 @@ def test_a_custodian_proves_their_key_alone(site: Site) -> None:
     assert site.custodian("prove", "--key", "bob.key", "--ask-placement").code == 1
     damage(file)
     result = site.custodian("prove", *ANNS_KEY, *alone)
-    assert result.code == 1 and "does not open" in result.stderr
+    assert result.code == 1 and "a share cannot be opened" in result.stderr
     shutil.rmtree(file.parent)
     assert "there is no share" in site.custodian("prove", *ANNS_KEY, *alone).stderr
 
@@ -202,7 +202,7 @@ def test_googles_generations_are_removed_with_a_warning_of_soft_delete(site: Sit
 def test_a_web_server_stores_no_share(site: Site, bucket: Bucket, headers: dict[str, str], page: bytes) -> None:
     bucket.fixed_answers["PUT"] = (200, headers, page)
     result = site.back_up(check=False)
-    assert result.code == 1 and "not as S3 does" in result.stderr
+    assert result.code == 1 and "not like an S3 service" in result.stderr
 
 
 def test_a_wipe_finds_the_folder_of_a_former_key(site: Site) -> None:

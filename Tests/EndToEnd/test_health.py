@@ -26,8 +26,8 @@ def test_a_caller_without_the_right_learns_nothing_of_backups_and_exports(shared
     backup = await_finding(shared_federation, "note", "backup", "eu", "--identity", identity)
     export = await_finding(shared_federation, "note", "export", "eu-west", "--identity", identity)
 
-    assert backup["text"] == "not judged: it takes describeBackups in eu"
-    assert export["text"].startswith("not judged: it takes readAudit")
+    assert backup["text"] == "not checked: this requires the permission describeBackups in eu"
+    assert export["text"].startswith("not checked: this requires the permission readAudit")
 
 
 def test_the_doctor_follows_backups_and_exports_and_a_node_that_is_turned_away(federation):
@@ -42,7 +42,7 @@ def test_the_doctor_follows_backups_and_exports_and_a_node_that_is_turned_away(f
     store = federation.folder / "store"
     federation.claviger("backup", "destination", "eu", str(store), "--jurisdiction", "EU")
     federation.claviger("backup", "create", "eu", "--to", f"{store}/backups", "--shares", f"{store}/shares")
-    assert "found 0 of 2 shares" in await_finding(federation, "note", "shares", "eu")["text"]
+    assert "confirmed 0 of 2 shares" in await_finding(federation, "note", "shares", "eu")["text"]
 
     federation.claviger("audit", "export", "eu", "--jurisdiction", "EU", "--file", "eu.jsonl", "--cursor", "cursor")
     assert await_finding(federation, "ok", "export", "eu-west")["placement"] == "eu"

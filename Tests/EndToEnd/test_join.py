@@ -55,7 +55,7 @@ def test_a_node_that_has_joined_needs_no_token(programs, pod, token):
 
     result = claviger(programs, pod, "node join --token-file token --identity identity")
 
-    assert "joined before" in result.text
+    assert "already joined" in result.text
     assert ("not a join token" in result.stderr) == (token is not None)
     assert (pod / "identity/key.pem").read_bytes() == key
 
@@ -64,7 +64,7 @@ def test_a_node_that_has_joined_needs_no_token(programs, pod, token):
     ("arguments", "words"),
     [
         ("--token-file token --identity new", "has not joined yet"),
-        ("--token-file token --identity ann", "no node's identity"),
+        ("--token-file token --identity ann", "no node identity"),
         ("--token-file token --identity identity --replace", "token"),
         ("--token-file - --identity identity", "standard input"),
         ("--token-file eu-2 --identity identity", "the token is for"),

@@ -42,7 +42,7 @@ def test_pem_is_read_however_it_was_saved(site: KeySite) -> None:
         "Schlüssel\n".encode("latin-1") + parameters + pem("CERTIFICATE", b"\x30\x00") + traditional,
     ]:
         assert site.public(site.imported(form, "ecdsa-p256")) == spki(key)
-    assert "cut off" in site.import_refusal(text[:-40].encode(), "ecdsa-p256")
+    assert "is truncated" in site.import_refusal(text[:-40].encode(), "ecdsa-p256")
     assert "has 2 keys" in site.import_refusal(text.encode() + traditional, "ecdsa-p256")
     assert "use --algorithm ecdsa-p256 or ecdh-p256" in site.import_refusal(traditional, "ecdsa-p384")
     assert "use --algorithm ecdsa-p256" in site.import_refusal(traditional, "aes-256")
@@ -61,7 +61,7 @@ def test_the_post_quantum_keys_of_openssl_are_read(site: KeySite, algorithm: str
     public = der((OPENSSL_3_5 / f"{algorithm}.public.pem").read_bytes())
     for form in ["both", "seed"]:
         assert site.public(site.imported(OPENSSL_3_5 / f"{algorithm}.{form}.pem", algorithm)) == public
-    assert "needs the seed" in site.import_refusal(OPENSSL_3_5 / f"{algorithm}.expanded.pem", algorithm)
+    assert "requires the seed" in site.import_refusal(OPENSSL_3_5 / f"{algorithm}.expanded.pem", algorithm)
     other_seed = bytearray(der((OPENSSL_3_5 / f"{algorithm}.both.pem").read_bytes()))
     other_seed[35] ^= 1
     assert "do not belong together" in site.import_refusal(bytes(other_seed), algorithm)

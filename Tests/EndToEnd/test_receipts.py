@@ -83,7 +83,7 @@ def test_a_signed_receipt_verifies_only_as_it_was_written(destroyed: Destroyed, 
     site.claviger("report verify saved --keys eu.keys")
     for old, new in [(destroyed.export["recipient"], "0" * 64), ("claviger-receipt-", "claviger-report-")]:
         (site.folder / "changed").write_text(text.replace(old, new))
-        assert "it was changed" in site.refusal("report verify changed --keys eu.keys")
+        assert "the file was changed" in site.refusal("report verify changed --keys eu.keys")
 
 
 def test_the_audit_log_has_the_digest_of_every_signed_receipt(destroyed: Destroyed) -> None:

@@ -65,8 +65,8 @@ def test_a_dry_run_lists_the_lost_writes_and_says_how_far_the_files_reach(loss: 
     flagged = [change["action"] for change in plan["later"] if change["note"]]
     assert flagged == ["manageEpochs", "cancelDestruction", "putPolicy"]
     reach = "\n".join(plan["auditReach"])
-    assert "node eu-north: records of placement eu from" in reach and "nothing is known of writes after" in reach
-    assert "GAP" not in reach and "no record" not in reach and "not known" not in reach
+    assert "node eu-north: records of placement eu from" in reach and "the files do not cover writes after" in reach
+    assert "GAP" not in reach and "no record" not in reach and "unknown" not in reach
     assert not plan["restored"]
 
 
@@ -84,7 +84,7 @@ def test_a_redo_refuses_unmarked_records_of_one_tenant_and_the_output_of_a_searc
     loss.site.write_records("tenant.jsonl", [record for record in loss.site.records() if record.get("tenant")])
     assert "look like a partial export" in loss.site.refusal(f"{loss.restore} --redo --yes --audit tenant.jsonl")
     loss.site.write_records("events.jsonl", [{**loss.record("disableKey"), "records": []}])
-    assert "give an export" in loss.site.refusal(f"{loss.restore} --dry-run --audit events.jsonl")
+    assert "specify the output of `audit export`" in loss.site.refusal(f"{loss.restore} --dry-run --audit events.jsonl")
 
 
 def test_files_that_cannot_know_give_no_all_clear(loss: Loss) -> None:
@@ -96,9 +96,9 @@ def test_files_that_cannot_know_give_no_all_clear(loss: Loss) -> None:
         "made-1.jsonl has no record of placement eu, only of placement us",
         "node elsewhere is not in this federation",
         "no records of placement eu by eu-",
-        "before the state that is kept",
+        "earlier than the state that is kept",
         "no record of backup",
-        "revocations of certificates at",
+        "certificate revocations at",
     ]:
         assert text in reach
     assert "would repeat nothing" in loss.site.refusal(f"{loss.restore} --redo --yes --audit made-1.jsonl")
@@ -112,7 +112,7 @@ def test_files_are_read_as_people_save_them(loss: Loss, encoding: str) -> None:
     file.write_bytes((file.read_text().replace("\n", "\r\n") + '{"log": "eu-w').encode(encoding))
     plan = loss.site.json(f"{loss.restore} --dry-run --audit saved.jsonl")
     assert [change["key"] for change in plan["later"]] == ["eu/acme/disabled"]
-    assert "saved.jsonl ends in half a line, which is left out" in plan["auditReach"]
+    assert "saved.jsonl ends with an incomplete line, which is ignored" in plan["auditReach"]
 
 
 def test_writes_count_by_their_history_and_not_by_their_index(loss: Loss) -> None:

@@ -22,7 +22,7 @@ def test_an_end_keeps_its_offset(shared_federation: Federation, tenant: str) -> 
     assert "2099-01-31T17:30:00Z" in shared_federation.claviger(*grant, "2099-01-31 18:30:00.25+01:00").text
     result = shared_federation.claviger(*grant, "2099-02-29T00:00:00Z", check=False)
     assert result.code == 2
-    assert "no such day" in result.stderr
+    assert "this date does not exist" in result.stderr
 
 
 def test_a_printed_duration_is_taken_back(shared_federation: Federation, tenant: str) -> None:

@@ -48,7 +48,7 @@ def test_what_a_jwk_says_of_its_use_is_not_dropped_silently(site: KeySite) -> No
     assert "lacks p, q and qi" in site.import_refusal(bare, "rsa-2048")
     result = site.attempt(site.import_line(site.name(), signing, "--algorithm rsa-2048"))
     assert result.code == 0
-    assert "kid is not kept" in result.stderr and "--alg RS256" in result.stderr
+    assert "kid is not stored" in result.stderr and "--alg RS256" in result.stderr
 
 
 @pytest.mark.parametrize("ending", ["compromise", "disable"])

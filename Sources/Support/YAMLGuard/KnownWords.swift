@@ -1,6 +1,6 @@
 /// Words of which one must be written, for whoever wrote another.
 package enum KnownWords {
-    /// `did you mean 'tenant'? known here: placement, tenant, name`; without the question where nothing is near.
+    /// `did you mean 'tenant'? expected one of: placement, tenant, name`; without the question where nothing is near.
     package static func help(for word: String, among known: [String]) -> String {
         let list = "expected one of: \(known.joined(separator: ", "))"
         return nearest(to: word, among: known).map { "did you mean '\($0)'? \(list)" } ?? list

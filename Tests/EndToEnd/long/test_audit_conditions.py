@@ -16,30 +16,30 @@ from local_federation import ROOT, Federation, Programs, wait_for
         ("--action encrypt --action decrpyt", "did you mean 'decrypt'?"),
         ("--action put-policy", "did you mean 'putPolicy'?"),
         ("--action rotate", "'rotateKey'"),
-        ("--action use", "write encrypt,decrypt,sign,"),
+        ("--action use", "use encrypt,decrypt,sign,"),
         ("--action readCluster", "not recorded"),
         ("--action 'audit.*'", "is a pattern"),
         ("--action encrypt,", "a condition is empty"),
-        ("--action anomaly --tenant acme", "leave out --tenant"),
+        ("--action anomaly --tenant acme", "omit --tenant"),
         ("--outcome denied", "did you mean 'permissionDenied'?"),
         ("--outcome PERMISSION_DENIED", "did you mean 'permissionDenied'?"),
         ("--outcome success", "did you mean 'ok'?"),
         ("--outcome NotFound", "did you mean 'keyNotFound'?"),
-        ("--outcome failed", "known here: ok, invalidRequest"),
+        ("--outcome failed", "expected one of: ok, invalidRequest"),
         ("--principal admin", "spiffe://DOMAIN/operator/admin"),
-        ("--principal operator/admin", "is no identity"),
-        ("--principal spiffe:/claviger.local/operator/admin", "is no identity"),
+        ("--principal operator/admin", "is not an identity"),
+        ("--principal spiffe:/claviger.local/operator/admin", "is not an identity"),
         ("--principal 'spiffe://claviger.local/workload/*'", "is a pattern"),
-        ("--key eu/acme/orders", "write --tenant acme --key orders"),
-        ("--key us/acme/orders", "not in placement eu; write us --tenant acme --key orders"),
-        ("--tenant eu/acme", "write --tenant acme"),
+        ("--key eu/acme/orders", "use --tenant acme --key orders"),
+        ("--key us/acme/orders", "not in placement eu; use us --tenant acme --key orders"),
+        ("--tenant eu/acme", "use --tenant acme"),
         ("--tenant Acme", "did you mean 'acme'?"),
-        ("--request-id 'a b'", "is no request ID"),
-        ("--since 1h --until 2h", "exchange them"),
-        ("--since 1h --until 60m", "the same moment"),
+        ("--request-id 'a b'", "is not a valid request ID"),
+        ("--since 1h --until 2h", "swap the two values"),
+        ("--since 1h --until 60m", "the same time"),
         ("--since 2026-02-28 --until 2026-02-28", "--until 2026-03-01"),
         ("--until 1969-07-20", "no record is older"),
-        ("--events --format ocsf", "text or json"),
+        ("--events --format ocsf", "only text and json"),
     ],
 )
 def test_conditions_that_match_nothing_are_refused(programs: Programs, conditions: str, advice: str) -> None:
@@ -72,7 +72,7 @@ def test_every_value_in_a_real_log_can_be_searched(shared_federation: Federation
 def test_an_empty_result_is_explained_where_the_conditions_cause_it(shared_federation: Federation) -> None:
     result = shared_federation.claviger("audit", "search", "eu", "--action", "applyTopology", check=False)
     assert result.code == 2
-    assert "name --node instead" in result.stderr
+    assert "specify --node instead" in result.stderr
     nodes = " ".join(f"--node {node}" for node in shared_federation.endpoints())
     assert records(shared_federation, f"search {nodes} --action applyTopology")
     assert "in the future" in shared_federation.claviger("audit", "search", "eu", "--since", "2999-01-01").stderr

@@ -49,6 +49,6 @@ def test_a_recovery_doubts_exports_and_backups_that_are_ahead_but_older(federati
     def rehearse(options):
         return json.loads(site.insist(f"placement recover eu --dry-run --output json {options}").stdout)
 
-    assert "may be of another federation" in rehearse("--audit older.jsonl")["auditReach"][-1]
+    assert "may come from another federation" in rehearse("--audit older.jsonl")["auditReach"][-1]
     assert "another federation" not in " ".join(rehearse("--audit eu.jsonl")["auditReach"])
-    assert "is it of another federation?" in rehearse("--backups vault/backups")["newestBackup"]["text"]
+    assert "may belong to another federation" in rehearse("--backups vault/backups")["newestBackup"]["text"]

@@ -91,7 +91,7 @@ def fail_redo(site: RestoreSite, line: str) -> None:
         site.federation.kill(NORTH)
         question.agree()
         code, said = question.outcome()
-    assert code == 1 and "the redo has not ended" in said, said
+    assert code == 1 and "the redo has not finished" in said, said
     launch(site.federation, NORTH)
 
 
@@ -115,7 +115,7 @@ def test_an_interrupted_restore_is_replaced_or_abandoned_or_goes_on_at_another_n
 
     interrupt(site, restore, newer)
     site.expect_refused("orders", "being restored")
-    assert "only a part" in site.refusal("placement open eu")
+    assert "only partly restored" in site.refusal("placement open eu")
     assert "--replace" in site.refusal(f"{restore} --backup {older} --dry-run")
     assert site.json("restore eu --abandon --yes")["keys"] == 2201
 
@@ -148,7 +148,7 @@ def test_a_placement_that_was_set_up_anew_does_not_bury_its_backups(site: Restor
     anew = RestoreSite(site.federation)
     anew.create(*(f"k-{number}" for number in range(12)))
 
-    assert "set up anew" in anew.refusal("backup create eu --to vault/backups --shares vault/shares")
+    assert "was created again" in anew.refusal("backup create eu --to vault/backups --shares vault/shares")
     assert [file.name for file in (site.folder / "vault/backups/eu/manifests").iterdir()] == [backup]
 
 
@@ -243,7 +243,7 @@ def test_a_rehearsal_finds_the_revocations_that_a_redo_could_not_repeat(site: Re
     assert "1 of the directory's 3 voters" in site.refusal(f"{restore} --dry-run {both}")
     for consent in ("--dry-run", "--yes"):
         assert "lock you out" in site.refusal(f"{restore} {consent} {revoking(site, OPERATOR)}")
-    assert "was open already" in site.claviger("placement open eu").text
+    assert "was already open" in site.claviger("placement open eu").text
     assert not site.json("ca revoked")
 
 
@@ -393,7 +393,7 @@ def test_a_version_whose_receipt_is_complete_is_gone_for_good(site: RestoreSite)
     for name in CUSTODIANS:
         site.claviger(f"custodian attest-wipe eu spiffe://{TRUST_DOMAIN}/operator/{name}")
     assert site.json("key receipt eu/acme/orders")["goneFromBackupsFrom"]
-    assert "cannot bring back" in site.refusal(restore)
+    assert "cannot restore the versions" in site.refusal(restore)
     site.expect_refused("orders", "destroyed")
 
 
@@ -415,7 +415,7 @@ def test_the_programs_of_0_2_work_with_these(programs: Programs, request: pytest
     federation.programs = programs
     for option in ["--hold", "--replace", f"--redo {audit}", "--tenant acme"]:
         assert "federation upgrade" in site.refusal(f"{restore} {option} --yes")
-    assert "older program" in site.claviger(f"{restore} --dry-run").stderr
+    assert "older release" in site.claviger(f"{restore} --dry-run").stderr
     federation.kill(*NODES)
     federation.start(*NODES)
     site.told(f"{restore} --hold --yes", "finish the upgrade")

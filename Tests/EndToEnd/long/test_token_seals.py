@@ -119,7 +119,7 @@ def test_a_rotation_keeps_its_key_until_the_file_names_another(token: Token) -> 
     assert (node.data / "secrets/hsm.key-id").read_text() == "01"
 
     token.select(id="02")
-    assert "the key that last did has the id 01" in node.seal("prove", check=False).text
+    assert "the key that last opened it has the id 01" in node.seal("prove", check=False).text
     node.seal("rotate")
     token.delete("01")
     token.select(key="root")
@@ -169,7 +169,7 @@ def test_a_node_opens_by_itself_after_a_lockout(token: Token, lockout: str) -> N
     token.node.start()
     token.behave(lockout)
     token.node.start(sealed=True)
-    assert "the node keeps asking" in wait_for("the seal has failed", lambda: token.node.problem("hsm"))
+    assert "the node keeps retrying" in wait_for("the seal has failed", lambda: token.node.problem("hsm"))
     (token.folder / lockout).unlink()
     token.node.wait_until_open()
 
@@ -186,7 +186,7 @@ def test_a_wrong_pin_is_sent_once_and_no_advice_sends_it_again(token: Token, beh
     for _ in range(2):
         node.start(sealed=True)
         problem = wait_for("the seal has failed", lambda: node.problem("hsm"))
-        assert "write the right PIN" in problem and "claviger" not in problem.replace(str(token.pin), "")
+        assert "write the correct PIN" in problem and "claviger" not in problem.replace(str(token.pin), "")
     token.behave("final-try")
     assert "locks after one more wrong PIN" in node.seal("prove", check=False).text
     assert token.logins() == before + 1

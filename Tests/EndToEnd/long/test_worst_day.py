@@ -173,7 +173,7 @@ def stop_and_expire(federation):
     identities = [file.parent for file in federation.directory.rglob("cert.pem") if file.parent != authority]
     for identity in identities:
         expire(federation, identity, authority)
-    wait_for("the certificates have expired", lambda: "ended" in federation.claviger("doctor", check=False).text)
+    wait_for("the certificates have expired", lambda: "expired" in federation.claviger("doctor", check=False).text)
     return authority, identities
 
 

@@ -83,7 +83,7 @@ struct AccessTests {
         let approve = "claviger approval approve eu \(id) --key"
         try await terminal.run("claviger approval list eu", says: "delete policy tests")
         try await terminal.run("claviger approval show eu \(id) | sed '/^$/,$d' | sha256sum", says: id)
-        try await terminal.run("\(approve) bob < /dev/null", code: 1, says: "nothing is signed")
+        try await terminal.run("\(approve) bob < /dev/null", code: 1, says: "nothing was signed")
         try await terminal.run("\(approve) ann --yes", code: 1, says: "their own request")
         for node in TestFederation.holders {
             let key = federation.files(node).identity.keyPath

@@ -127,7 +127,7 @@ struct AuditCommandTests {
             try await auditor.run(files, says: "intact")
             try await auditor.run("prune eu --older-than \(age)")
         }
-        try await auditor.run(files, code: 1, says: "are missing, and not pruned")
+        try await auditor.run(files, code: 1, says: "are missing, and were not pruned")
         #expect(try await auditor.run("search eu --action encrypt").isEmpty)
         try await auditor.run("search eu --action audit.prune", says: "operator/admin  records ")
         try await auditor.run("verify eu \(Self.proof)", says: "intact")

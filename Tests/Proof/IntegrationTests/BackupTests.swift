@@ -90,7 +90,7 @@ struct BackupTests {
         try await shell.run("test ! -e vault/backups/eu && test ! -e vault/shares/eu")
         try await shell.run("\(create) --identity eu-north")
         try await shell.run("claviger backup destination eu vault --jurisdiction EU")
-        try await shell.run("claviger backup create eu --to vault --shares vault/shares", code: 2, says: "apart")
+        try await shell.run("claviger backup create eu --to vault --shares vault/shares", code: 2, says: "separate")
     }
 
     /// The first backup has the version, so its receipt waits for the shares that open that backup.

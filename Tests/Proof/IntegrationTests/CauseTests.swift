@@ -27,7 +27,7 @@ struct CauseTests {
                 LoopbackProbe.status(host: node.host, port: node.metricsPort, path: "/readyz") == 503
             }
             try await eventually("the log tells of the end", within: .seconds(45)) {
-                says(federation, "eu-north", "this node's certificate has ended")
+                says(federation, "eu-north", "this node's certificate has expired")
             }
             // An operator's new connection finds the same from outside.
             let outside = try await run(federation, ["--endpoint", node.apiEndpoint])

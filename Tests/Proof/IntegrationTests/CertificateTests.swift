@@ -28,21 +28,21 @@ struct CertificateTests {
         let token = try await site.run("node add new --region eu-west --ca @/eu --signer \(site.address())")
         try folder.write([0xEF, 0xBB, 0xBF] + Array((token + "\r\n").utf8), "token")
         try folder.write(Array(token.utf8.dropLast(9)), "short")
-        try await site.run("node join --token-file @/short --identity @/a", refused: "cut short")
+        try await site.run("node join --token-file @/short --identity @/a", refused: "truncated")
         try await site.serve("other")
         try await site.run("node join --token-file @/token --identity @/a", refused: "not issued by a trusted")
         try await site.serve("eu")
         for _ in 0..<2 { try await site.run("node join --token-file @/token --identity @/a") }
         let joined = try IdentityMaterial(reading: site.identity("a")).check(expecting: node)
         try await site.serve("eu")
-        try await site.run("node join --token-file @/token --identity @/b", refused: "was used")
+        try await site.run("node join --token-file @/token --identity @/b", refused: "was already used")
         try await site.run("ca renew --identity @/a --signer \(site.address())", refused: "without --endpoint")
 
         try await site.run("ca request --uri \(node) --identity @/a")
         let sign = "ca sign --ca @/eu --request @/a/request.pem --out @/signed.pem --uri"
         try await site.run("\(sign) \(admin)", refused: "the request is for")
         try await site.run("\(sign) \(node)")
-        try await site.run("ca accept @/signed.pem --identity @/b", refused: "for no key")
+        try await site.run("ca accept @/signed.pem --identity @/b", refused: "matches no key")
         try await site.run("ca accept @/signed.pem --identity @/a")
         try await site.run("ca renew --identity @/a --ca @/eu --days 8")
         let last = try IdentityMaterial(reading: site.identity("a")).check(expecting: node)
@@ -198,7 +198,8 @@ struct CertificateTests {
         let north = "spiffe://claviger.local/region/eu-north/node/eu-north"
         try await site.run("ca issue --ca @/us --uri \(north) --out @/forged")
         try await site.run(
-            "ca renew --identity @/forged --signer \(site.address()) --jurisdiction EU", refused: "this one is for EU")
+            "ca renew --identity @/forged --signer \(site.address()) --jurisdiction EU",
+            refused: "this authority is for EU")
         try await site.run(
             "ca renew --identity @/nodes/eu-west/identity --signer \(site.address(1))",
             refused: "not issued by a trusted")

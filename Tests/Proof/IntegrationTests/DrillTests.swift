@@ -78,14 +78,14 @@ struct DrillTests {
 
     private func refuseRegions(_ federation: TestFederation) async throws {
         let unknown = try await OperatorCommand.run(Self.drill("atlantis", hold: "2s"), in: federation)
-        #expect(unknown.code == 1 && unknown.text.contains("there is no 'atlantis'"), "\(unknown)")
+        #expect(unknown.code == 1 && unknown.text.contains("there is no region 'atlantis'"), "\(unknown)")
         for region in federation.federation.topology.regions {
             #expect(unknown.text.contains(region.name), "\(region.name) is not named; \(unknown)")
         }
         let outside = try await OperatorCommand.run(Self.drill("us-east", hold: "2s"), in: federation)
         #expect(outside.code == 1 && outside.text.contains("no placement has a replica in 'us-east'"), "\(outside)")
         let brief = try await OperatorCommand.run(Self.drill("eu-west", hold: "500ms"), in: federation)
-        #expect(brief.code == 2 && brief.text.contains("--hold: 500ms is not from 1s to 30m"), "\(brief)")
+        #expect(brief.code == 2 && brief.text.contains("--hold: 500ms is not in the range 1s to 30m"), "\(brief)")
         #expect(try departures(federation) == [])
     }
 
@@ -126,7 +126,7 @@ struct DrillTests {
         try #require(try federation.process(killed).crash())
         let ending = try await OperatorCommand.run(Self.drill(region, hold: "2s"), in: federation)
         #expect(ending.code == 1, "\(ending)")
-        let reason = "the drill is refused: placement eu: \(killed) stays, but is unreachable"
+        let reason = "the drill is refused: placement eu: \(killed) would remain, but is unreachable"
         #expect(ending.text.contains(reason) && ending.text.contains("--force"), "\(ending)")
         for name in TestFederation.holders where name != killed {
             #expect(try await isolation(of: name, client) == 0, "\(name)")

@@ -77,7 +77,7 @@ struct KeyClientTests {
     @Test("What cannot work is refused before any call, with the cause")
     func refusals() async throws {
         for (endpoints, cause) in [
-            ([], "no endpoint"), (["somewhere"], "'somewhere'"), (["[::1]:7201"], "/nowhere/ca.pem"),
+            ([], "at least one endpoint"), (["somewhere"], "'somewhere'"), (["[::1]:7201"], "/nowhere/ca.pem"),
         ] {
             do {
                 _ = try await KeyClient(endpoints: endpoints, identity: "/nowhere")

@@ -13,10 +13,10 @@ struct KeyFileTests {
             let create = "claviger key create --file"
             try shell.write(Array("eu/acme/k1\n\neu/Acme/k2\r\neu/acme/k1\n".utf8), to: "wrong")
             let refusal = try await shell.run("\(create) wrong", code: 1, says: "wrong: line 3: the tenant name")
-            #expect(refusal.contains("wrong: line 4: the name is on line 1 already"))
-            try await shell.run("\(create) - < /dev/null", code: 1, says: "standard input has no name")
-            try await shell.run("\(create) wrong eu/acme/k1", code: 2, says: "--file takes the place")
-            try await shell.run("\(create) wrong --algorithm rot13", code: 2, says: "--algorithm is one of")
+            #expect(refusal.contains("wrong: line 4: the name is already on line 1"))
+            try await shell.run("\(create) - < /dev/null", code: 1, says: "standard input contains no key name")
+            try await shell.run("\(create) wrong eu/acme/k1", code: 2, says: "--file cannot be combined")
+            try await shell.run("\(create) wrong --algorithm rot13", code: 2, says: "--algorithm must be one of")
 
             let text = "\u{FEFF}# keys\r\n" + (1...1100).map { " eu/acme/k\($0)\r\n" }.joined()
             try shell.write(text.utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }, to: "names")

@@ -24,7 +24,7 @@ struct LifecycleCommandTests {
             try await eventually("the key rotates") { try await client.describeKey(key).primaryVersion == 2 }
             let versions = try await client.describeKey(key).versions
             #expect(versions.map(\.deactivated) == [versions[1].activated, 0] && versions[0].compromised == 0)
-            try await run("key auto-rotate \(key) --off", says: "by hand only")
+            try await run("key auto-rotate \(key) --off", says: "only manually")
             let kept = Array(try await client.encrypt(key: key, plaintext: [2]).ciphertext)
             try await run("key floor \(key) --version 2 --dry-run", says: "operator/admin")
             try await run("key usage \(key)", says: "eu-west")

@@ -54,7 +54,7 @@ struct PluginLifeTests {
             try FileManager.default.removeItem(atPath: "\(root)/run")
             try await eventually("a plugin that cannot have a socket ends") { next.status != nil }
             #expect(next.status.map { $0 >> 8 } == 1)
-            #expect(log(root).contains("the socket was taken away and cannot be made anew"), "\(log(root))")
+            #expect(log(root).contains("the socket was removed, and cannot be created again"), "\(log(root))")
         }
     }
 

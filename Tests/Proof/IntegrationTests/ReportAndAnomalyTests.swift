@@ -36,7 +36,7 @@ struct ReportAndAnomalyTests {
                 """, in: federation, says: "windows: signed by eu-")
             try await shell(
                 "sed s/eu-north/us-north/ residency.text > forged; claviger report verify forged --keys keys",
-                in: federation, code: 1, says: "it was changed")
+                in: federation, code: 1, says: "the file was changed")
         }
     }
 

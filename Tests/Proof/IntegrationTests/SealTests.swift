@@ -44,7 +44,7 @@ struct SealTests {
                 try await seal("prove safe --key b", files, code: 1, says: "not the private key")
                 #expect(try await seal("prove safe --key a", files, says: "safe").contains(/safe +escrow +ok/))
                 try await seal("remove passphrase", files, says: "not added")
-                try await seal("remove hsm", files, code: 1, says: "without a person")
+                try await seal("remove hsm", files, code: 1, says: "opens automatically")
 
                 try token.setAway(true)
                 try await seal("prove", files, code: 1, says: "not proved: hsm")
@@ -93,7 +93,7 @@ struct SealTests {
 
             try PrivateFile.write("seals: {hsm: {pkcs: 1}}", to: files.sealsPath, replacing: true)
             let wrong = try await sole.launch(profile: "development")
-            #expect(wrong.code == 2 && wrong.text.contains("line 1: seals.hsm.pkcs: unknown key"), "\(wrong.text)")
+            #expect(wrong.code == 2 && wrong.text.contains("line 1: seals.hsm.pkcs: unknown field"), "\(wrong.text)")
             try FileManager.default.removeItem(atPath: files.sealsPath)
             let without = try await sole.launch(profile: "development")
             #expect(without.code == 1 && without.text.contains("seal hsm: neither the command"), "\(without.text)")

@@ -69,7 +69,8 @@ struct UpgradeTests {
             try await eventually("the status names the old program") {
                 let status = try await OperatorCommand.run(["federation", "status"], in: federation)
                 let row = status.text.split(separator: "\n").first { $0.hasPrefix("eu-north") } ?? ""
-                return row.contains("degraded") && row.contains("does not know feature level \(FeatureLevel.highest)")
+                return row.contains("degraded")
+                    && row.contains("does not support feature level \(FeatureLevel.highest)")
             }
         }
     }

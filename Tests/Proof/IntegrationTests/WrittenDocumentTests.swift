@@ -39,12 +39,12 @@ struct WrittenDocumentTests {
             try Self.writeUTF16(Self.policy.replacing("tenant:", with: "tenants:"), to: "\(root)/till.yaml")
             let refused = try await OperatorCommand.run(["policy", "put", "eu", "till", "\(root)/till.yaml"], in: made)
             #expect(refused.code == 1, "\(refused)")
-            #expect(refused.text.contains("line 6: statements[0].keys.tenants: unknown key; did you mean 'tenant'?"))
+            #expect(refused.text.contains("line 6: statements[0].keys.tenants: unknown field; did you mean 'tenant'?"))
 
             let topology = try TextFile.read(made.federation.topologyPath, limit: FederationTopology.fileLimit)
             try Self.writeUTF16(topology, to: "\(root)/again.yaml")
             let plan = try await OperatorCommand.run(["topology", "plan", "\(root)/again.yaml"], in: made)
-            #expect(plan.code == 0 && plan.text.contains("the federation is as"), "\(plan)")
+            #expect(plan.code == 0 && plan.text.contains("the federation matches"), "\(plan)")
         }
     }
 }

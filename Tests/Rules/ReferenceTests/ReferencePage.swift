@@ -78,9 +78,11 @@ enum KeyProbe {
         return braces.map { String($0) } + blocks
     }
 
-    /// `t: line 3: nodes[0].qqqq: unknown key; known here: name, number` as `nodes[].name`, `nodes[].number`.
+    /// `t: line 3: nodes[0].qqqq: unknown field; expected one of: name, number` as `nodes[].name`, `nodes[].number`.
     private static func known(in refusal: String) -> [String] {
-        guard let match = refusal.firstMatch(of: /: ([^ ]*)qqqq: unknown key; known here: (.*)$/) else { return [] }
+        guard let match = refusal.firstMatch(of: /: ([^ ]*)qqqq: unknown field; expected one of: (.*)$/) else {
+            return []
+        }
         let place = match.1.replacing(/\[\d+\]/, with: "[]").replacing(/^(regions|placements)\.[^.]+/) {
             "\($0.1).NAME"
         }

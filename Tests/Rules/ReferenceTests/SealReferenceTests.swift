@@ -29,13 +29,14 @@ struct SealReferenceTests {
     @Test(
         "Mistakes are refused with their place",
         arguments: [
-            ("a: {}", "seals.a: a seal is one of"),
-            ("a: {escrow: /k, passphraseFile: /p}", "seals.a: a seal is one of"),
+            ("a: {}", "seals.a: a seal must have exactly one of"),
+            ("a: {escrow: /k, passphraseFile: /p}", "seals.a: a seal must have exactly one of"),
             ("a: {escrow: k}", "seals.a.escrow: 'k' is not an absolute path"), ("A: {escrow: /k}", "a seal's name"),
-            ("passphrase: {escrow: /k}", "is taken"), ("a: {pkcs11: {module: /m}}", "'token' is missing"),
-            ("a: {pkcs11: {pin: '1234'}}", "seals.a.pkcs11.pin: unknown key"), ("a: {escrow: \"/k\\0\"}", "zero byte"),
+            ("passphrase: {escrow: /k}", "is reserved"), ("a: {pkcs11: {module: /m}}", "'token' is missing"),
+            ("a: {pkcs11: {pin: '1234'}}", "seals.a.pkcs11.pin: unknown field"),
+            ("a: {escrow: \"/k\\0\"}", "zero byte"),
             ("a: {pkcs11: {module: /m, token: t, pinFile: /p}}", "'key' is missing"),
-            ("a: {pkcs11: {module: /m, token: t, id: 1}}", "seals.a.pkcs11.id: an id has"),
+            ("a: {pkcs11: {module: /m, token: t, id: 1}}", "seals.a.pkcs11.id: an id must have"),
         ])
     func mistakes(seals: String, cause: String) {
         #expect(Self.refusal(of: "seals: {\(seals)}")?.contains(cause) == true)

@@ -25,7 +25,7 @@ struct HostPortTests {
     @Test(arguments: ["::1:7201", "2001:db8::1:7201"])
     func `an IPv6 address without brackets is told what it lacks`(_ text: String) {
         let error = #expect(throws: HostPortError.self) { try HostPort(parsing: text) }
-        #expect(error?.description.contains("stands in brackets") == true)
+        #expect(error?.description.contains("put an IPv6 address in brackets") == true)
     }
 
     @Test(arguments: [
@@ -44,7 +44,7 @@ struct HostPortTests {
         #expect(
             ListenError(address, code: 99).description
                 == "cannot listen on [2001:db8::1]:7201: this machine has no such address")
-        #expect(ListenError(address, code: 98).description.hasSuffix("another program listens there"))
-        #expect(ListenError(address, code: nil).description.hasSuffix("the host's name has no address here"))
+        #expect(ListenError(address, code: 98).description.hasSuffix("another program is listening there"))
+        #expect(ListenError(address, code: nil).description.hasSuffix("the host name does not resolve on this machine"))
     }
 }

@@ -112,8 +112,9 @@ private final class SignedLog {
             removed.remove(at: index)
             exchanged.swapAt(index, index + 1)
             for (forged, words) in [
-                (changed, "not those that were signed"), (removed, "removed|cut"), (exchanged, "exchanged|removed"),
-                (Array(lines.prefix(index)), "tail is cut"),
+                (changed, "not those that were signed"), (removed, "removed|truncated"),
+                (exchanged, "exchanged|removed"),
+                (Array(lines.prefix(index)), "log is truncated"),
             ] {
                 let fault = try log.verify(forged, heads: heads).fault ?? ""
                 #expect(fault.contains(try Regex(words)), "line \(index): \(fault)")
@@ -134,7 +135,7 @@ private final class SignedLog {
                 "UPDATE record SET seq = -seq WHERE seq IN (14, 16); UPDATE record SET seq = 30 + seq WHERE seq < 0",
                 "14 was changed or exchanged"
             ),
-            (2, "DELETE FROM record WHERE seq > 33", "tail is cut"),
+            (2, "DELETE FROM record WHERE seq > 33", "log is truncated"),
             (0, "DELETE FROM record", "1 to 12 are missing"),
         ]) func rows(file: Int, sql: String, words: String) async throws
     {

@@ -48,9 +48,9 @@ struct CheckTests {
     }
 
     @Test(arguments: [
-        ("maxAg: 1d", "did you mean 'maxAge'"), ("maxAge: 90", "line 1: maxAge: '90' is neither a period"),
-        ("maxAge: 99999999999d", "neither a period"), ("algorithms: [aes256]", "did you mean 'aes-256'"),
-        ("algorithms: []", "allows nothing"), ("maxAgeOf: {des: 1d}", "unknown key"), ("minApprovals: 17", "0 to 16"),
+        ("maxAg: 1d", "did you mean 'maxAge'"), ("maxAge: 90", "line 1: maxAge: '90' is neither a duration"),
+        ("maxAge: 99999999999d", "neither a duration"), ("algorithms: [aes256]", "did you mean 'aes-256'"),
+        ("algorithms: []", "allows nothing"), ("maxAgeOf: {des: 1d}", "unknown field"), ("minApprovals: 17", "0 to 16"),
     ])
     func `a mistake in a policy is named`(text: String, words: String) {
         let error = #expect(throws: DocumentError.self) { try CompliancePolicy(parsing: text, source: "p.yaml") }

@@ -27,10 +27,13 @@ struct TextFileTests {
 
     static let refusals: [(bytes: [UInt8], sentence: String)] = [
         ([0xFF, 0xFE, 0, 0, 0x61, 0, 0, 0], "t: is UTF-32 text; save it as UTF-8"),
-        ([0xFF, 0xFE, 0x61], "t: begins as UTF-16 text and is none; save it as UTF-8"),
-        ([0xFF, 0xFE, 0x00, 0xD8, 0x61, 0x00], "t: begins as UTF-16 text and is none; save it as UTF-8"),
+        ([0xFF, 0xFE, 0x61], "t: begins like UTF-16 text, but is not valid UTF-16; save it as UTF-8"),
+        (
+            [0xFF, 0xFE, 0x00, 0xD8, 0x61, 0x00],
+            "t: begins like UTF-16 text, but is not valid UTF-16; save it as UTF-8"
+        ),
         (Array("a: 1\nb: k".utf8) + [0xE4] + Array("se".utf8), "t: line 2: is not UTF-8 text; save the file as UTF-8"),
-        ([0x61, 0, 0xE4, 0], "t: is not UTF-8 text, but maybe UTF-16 without its byte-order mark; save it as UTF-8"),
+        ([0x61, 0, 0xE4, 0], "t: is not UTF-8 text, and may be UTF-16 without a byte-order mark; save it as UTF-8"),
     ]
 
     @Test(arguments: refusals)

@@ -48,18 +48,18 @@ struct ForeignCertificateTests {
     @Test func `what every peer would refuse is refused at the start, with the reason`() throws {
         let names = "URI:\(Self.uri)"
         let expired = try #require(try problem(authority.identity(names, days: -1)))
-        #expect(expired.hasPrefix("DIR/cert.pem: the certificate ended on 20"))
+        #expect(expired.hasPrefix("DIR/cert.pem: the certificate expired on 20"))
         #expect(
             try problem(authority.identity(names, chain: []))
                 == "DIR/cert.pem: was not issued by an authority in DIR/ca.pem")
         let server = try #require(try problem(authority.identity(names, usage: "serverAuth")))
-        #expect(server.contains("needs both serverAuth and clientAuth"))
+        #expect(server.contains("must include both serverAuth and clientAuth"))
         let two = try #require(try problem(authority.identity("\(names), URI:spiffe://claviger.local/b")))
         #expect(two.hasPrefix("DIR/cert.pem: the certificate is for nobody"))
         let end = "basicConstraints = critical, CA:TRUE\nkeyUsage = critical, keyCertSign\n"
         try authority.make("issuing", by: "root", end, days: -1)
         let outdated = try #require(try problem(authority.identity(names)))
-        #expect(outdated.hasPrefix("DIR/cert.pem: was issued by an authority that ended on 20"))
+        #expect(outdated.hasPrefix("DIR/cert.pem: was issued by an authority that expired on 20"))
         try authority.remove()
     }
 

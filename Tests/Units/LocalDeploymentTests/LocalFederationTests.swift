@@ -133,7 +133,8 @@ struct LocalFederationTests {
         let layout = try LocalLayout(scratch.path)
         #expect(
             throws: LocatedError(
-                "\(path): nodes[0].host", "'10.0.0.1' is not this machine; a local federation needs 127.0.0.1 or ::1")
+                "\(path): nodes[0].host", "'10.0.0.1' is not this machine; a local federation requires 127.0.0.1 or ::1"
+            )
         ) { try LocalFederation(topologyPath: path, layout: layout) }
     }
 
@@ -158,7 +159,7 @@ struct LocalFederationTests {
         var steps: [String] = []
         try fake.federation.start(Array(fake.nodes.prefix(2)), daemon: daemon, isReady: isReady) { steps.append($0) }
         #expect(fake.federation.status(isReady: isReady).map(\.pid) == status.map(\.pid))
-        #expect(steps.contains("n1: runs already, pid \(pid)"))
+        #expect(steps.contains("n1: already running, pid \(pid)"))
 
         let processes = fake.nodes.map { fake.federation.process(of: $0) }
         #expect(LocalProcess.stop(processes) == [.stopped, .stopped, .notRunning])
@@ -216,7 +217,7 @@ struct LocalFederationTests {
             error
                 == LocatedError(
                     "node n1",
-                    "ended with status 3 before it was ready; the end of \(log):\n  first\n  seal: wrong passphrase"))
+                    "exited with status 3 before it was ready; the end of \(log):\n  first\n  seal: wrong passphrase"))
     }
 
     @Test func `a node that is not ready in time is reported, and runs on`() throws {
@@ -233,7 +234,7 @@ struct LocalFederationTests {
     @Test func `a missing daemon and a port in use are said before anything starts`() throws {
         let fake = try FakeFederation(basePort: 27180)
         let absent = "\(fake.scratch.path)/absent"
-        #expect(throws: LocatedError(absent, "there is no such program; build it or name it with --daemon")) {
+        #expect(throws: LocatedError(absent, "there is no such program; build it or specify it with --daemon")) {
             try fake.federation.start(fake.nodes, daemon: absent)
         }
         let listener = try LoopbackListener(reply: "")
@@ -275,7 +276,7 @@ struct LocalFederationTests {
     @Test func `an unknown node is named together with the known ones`() throws {
         let fake = try FakeFederation(basePort: 27200)
         let error = #expect(throws: LocatedError.self) { try fake.federation.nodes(named: ["n9"]) }
-        #expect(error?.problem == "there is no node 'n9'; there are n1, n2, n3")
+        #expect(error?.problem == "there is no node 'n9'; the nodes are n1, n2, n3")
         #expect(try fake.federation.nodes(named: ["n3", "n1"]).map(\.name) == ["n1", "n3"])
         #expect(try fake.federation.nodes(named: []).count == 3)
     }

@@ -25,8 +25,8 @@ import UnaryGRPC
             keys: {tenants: acme}
         """
     private static let sentence =
-        "the policy: line 6: statements[0].keys.tenants: unknown key; did you mean 'tenant'? "
-        + "known here: placement, tenant, name, tags"
+        "the policy: line 6: statements[0].keys.tenants: unknown field; did you mean 'tenant'? "
+        + "expected one of: placement, tenant, name, tags"
 
     private static func request(_ document: String) -> Claviger_V1_PutPolicyRequest {
         var request = Claviger_V1_PutPolicyRequest()

@@ -121,11 +121,11 @@ struct PolicyDocumentTests {
         ("- 1", "the policy: expected a mapping"), ("statements: 5", "statements: expected a list"),
         ("statements: []", "1 to 64 statements"), ("{}", "'statements' is missing"),
         (statement(("id: a, ", "")), "'id' is missing"), (statement(("effect: allow, ", "")), "'effect' is missing"),
-        (statement(("effect: allow", "effect: maybe")), "'maybe' is not known; known here: allow, forbid"),
+        (statement(("effect: allow", "effect: maybe")), "'maybe' is not a known value; expected one of: allow, forbid"),
         (statement(("id: a", "id: \"A b\"")), "an id is 1-63"),
         (statement(("[use]", "[encript]")), "no action; did you mean 'encrypt'?"),
         (statement(("[use]", "[]")), "at least one action"),
-        (statement(("[use]", "use")), "actions: expected a list, as [a, b]"),
+        (statement(("[use]", "use")), "actions: expected a list, such as [a, b]"),
         (statement(("[\"spiffe://e.org/w\"]", "[]")), "principals are needed"),
         (statement(("spiffe://e.org/w", "ann")), "a principal is spiffe://"),
         (statement(("spiffe://e.org/w", "spiffe://e.org/w*")), "a lone '*'"),
@@ -148,17 +148,18 @@ struct PolicyDocumentTests {
     static let idle: [(text: String, sentence: String)] = [
         (
             statement(("[use]", "[use], keys: {tenants: acme}")),
-            "statements[0].keys.tenants: unknown key; did you mean 'tenant'? known here: placement, tenant, name, tags"
+            "statements[0].keys.tenants: unknown field; did you mean 'tenant'? expected one of: placement, tenant, "
+                + "name, tags"
         ),
         (
             statement(("[use]", "[use], key: {tenant: acme}")),
-            "statements[0].key: unknown key; did you mean 'keys'? known here: id, effect, principals, actions, keys, "
-                + "when"
+            "statements[0].key: unknown field; did you mean 'keys'? expected one of: id, effect, principals, actions, "
+                + "keys, when"
         ),
         (statement(("[use]", "[use], keys: {tenant: }")), "statements[0].keys.tenant: is empty"),
         (
             statement(("[use]", "[use], keys: {tenant: null}")),
-            "statements[0].keys.tenant: is null; leave the key out, or write 'null' in quotes if that is its value"
+            "statements[0].keys.tenant: is null; omit the field, or write 'null' in quotes if that is its value"
         ),
         (statement(("[use]", "[use], keys: ")), "statements[0].keys: is empty"),
         (
@@ -177,9 +178,9 @@ struct PolicyDocumentTests {
         ),
         (
             statement(("[use]", "[use], when: [{key: a, present: true, value: b}]")),
-            "statements[0].when[0].value: unknown key; known here: key, equals, prefix, present"
+            "statements[0].when[0].value: unknown field; expected one of: key, equals, prefix, present"
         ),
-        ("version: 2\n" + statement(("id: a", "id: a")), "version: unknown key; known here: statements"),
+        ("version: 2\n" + statement(("id: a", "id: a")), "version: unknown field; expected one of: statements"),
     ]
 
     @Test(arguments: idle)

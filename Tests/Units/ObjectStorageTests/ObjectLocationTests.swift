@@ -25,13 +25,13 @@ struct ObjectLocationTests {
     @Test(arguments: [
         ("", "empty"), ("gs://keys/a", "gs://"), ("file://vault", "file://HOST/PATH"), ("file://vault/a/../b", ".."),
         ("file://vault/a%0Ab", "control"), ("/tmp/a\tb", "control"), ("file://vault/%f", "%25"),
-        ("s3://keys/a", "endpoint="), ("s3://me:hunter2@keys?endpoint=https://a", "no bucket"),
+        ("s3://keys/a", "endpoint="), ("s3://me:hunter2@keys?endpoint=https://a", "no valid bucket name"),
         ("s3://keys?endpoint=https://me:hunter2@a", "https://HOST"), ("s3://keys?endpoint=https://a:0", "https://HOST"),
         ("s3://keys?endpoint=https://[::1", "https://HOST"), ("s3://keys?endpoint=https://a/b", "https://HOST"),
         ("s3://keys?endpoint=http://s3.example", "loopback"), ("s3://keys?endpoint=http://127.a.example", "loopback"),
         ("s3://keys?endpoint=https://a&endpoint=https://b", "once"), ("s3://keys?endpoint=https://a&region=", "region"),
         ("s3://keys?endpoint=https://a&addressing=dns", "addressing=path"),
-        ("s3://keys?endpoint=http://127.0.0.1&addressing=virtual", "host's name"),
+        ("s3://keys?endpoint=http://127.0.0.1&addressing=virtual", "requires a host name"),
         ("s3://My_Keys?endpoint=https://a&addressing=virtual", "addressing=path"),
     ])
     func aMistakeIsNamedAndNoPasswordRepeated(text: String, cause: String) throws {

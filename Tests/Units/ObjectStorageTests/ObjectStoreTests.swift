@@ -108,7 +108,7 @@ struct ObjectStoreTests {
             #expect(forged?.code == "SignatureDoesNotMatch")
             #expect(await refusal { _ = try await open("absent").get("a", limit: 1) }?.code == "NoSuchBucket")
             let untrusted = await refusal { try await open("plain", ["AWS_CA_BUNDLE": ""]).put([], as: "a") }
-            #expect(untrusted?.description.contains("no TLS") == true)
+            #expect(untrusted?.description.contains("TLS with the server failed") == true)
         }
         try authority.remove()
     }

@@ -131,7 +131,7 @@ struct PKCS11Tests {
     }
 
     @Test(arguments: [
-        ("abort();", "has ended"), ("for (;;) pause();", "no answer"), ("return 5;", "CKR_GENERAL_ERROR"),
+        ("abort();", "has exited"), ("for (;;) pause();", "did not answer"), ("return 5;", "CKR_GENERAL_ERROR"),
     ])
     func `a module that crashes, hangs or fails leaves the other seal`(body: String, cause: String) throws {
         let node = try node()
@@ -145,7 +145,7 @@ struct PKCS11Tests {
         let built = try runProgram("/usr/bin/env", ["clang", "-shared", "-fPIC", "-o", module, "\(node.path)/bad.c"])
         try #require(built.code == 0, "\(built)")
         try node.configure(["first": first.definition(module: module), "second": second.definition()])
-        if cause == "no answer" { node.timeout = .seconds(5) }
+        if cause == "did not answer" { node.timeout = .seconds(5) }
         let running = try node.start()
         #expect(running.keyring.opener == "second" && running.epochNumbers == [1])
         #expect(running.problem(of: "first")?.description.contains(cause) == true)

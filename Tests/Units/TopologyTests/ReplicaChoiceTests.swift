@@ -61,7 +61,9 @@ struct ReplicaChoiceTests {
         #expect(
             throws: LocatedError(
                 "placements.p.replicas",
-                "5 replicas cannot be placed: more than 2 of them would be in one region, whose loss they must survive")
+                "5 replicas cannot be placed: more than 2 replicas would be in one region, and the placement must "
+                    + "survive the loss of a region"
+            )
         ) { try Self.topology(clouds: ["a", "b", "c"], nodes: [0, 0, 0, 1, 2], placement: placement) }
     }
 

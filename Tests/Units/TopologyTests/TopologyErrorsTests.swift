@@ -35,20 +35,21 @@ struct TopologyErrorsTests {
     static let euNorthNode =
         "  - {name: eu-north, number: 3, region: eu-north, host: 127.0.0.1, peerPort: 7103, apiPort: 7203, "
         + "metricsPort: 7303}\n"
-    static let nameRule = "is not a name: 1-63 of a-z, 0-9 and -, beginning and ending with a letter or digit"
+    static let nameRule =
+        "is not a valid name: use 1 to 63 characters of a-z, 0-9 and -, and begin and end with a letter or digit"
 
     static let syntax: [Mistake] = [
         Mistake(
             "trustDomain: claviger.local", "trustDomian: claviger.local",
-            "trustDomian: unknown key; did you mean 'trustDomain'? known here: cluster, trustDomain, "
+            "trustDomian: unknown field; did you mean 'trustDomain'? expected one of: cluster, trustDomain, "
                 + "operators, clouds, regions, nodes, directory, placements, timing"),
         Mistake(
             "  name: local", "  name: local\n  nmae: x",
-            "cluster.nmae: unknown key; did you mean 'name'? known here: name, id"),
-        Mistake("  name: local", "  name: local\n  name: x", "duplicate key 'name'", on: "  name"),
+            "cluster.nmae: unknown field; did you mean 'name'? expected one of: name, id"),
+        Mistake("  name: local", "  name: local\n  name: x", "duplicate field 'name'", on: "  name"),
         Mistake("  name: local", "  {}", "cluster: 'name' is missing", on: "cluster:"),
         Mistake("  name: local", "  name:", "cluster.name: is empty"),
-        Mistake("  name: local", "  name: [local]", "cluster.name: expected a text"),
+        Mistake("  name: local", "  name: [local]", "cluster.name: expected a string"),
         Mistake("number: 1,", "number: 0,", "nodes[0].number: '0' is not a whole number from 1 to 65535"),
         Mistake("number: 1,", "number: 65536,", "nodes[0].number: '65536' is not a whole number from 1 to 65535"),
         Mistake(
@@ -64,14 +65,16 @@ struct TopologyErrorsTests {
         Mistake(
             "[eu-west, eu-central]", "[eu-west, eu-west]",
             "placements.eu.leaderPreference[1]: 'eu-west' is listed twice"),
-        Mistake("  name: local", "  name: local\n  id: abc", "cluster.id: a cluster id is 32 hexadecimal digits"),
+        Mistake(
+            "  name: local", "  name: local\n  id: abc",
+            "cluster.id: the federation's ID must have 32 hexadecimal digits"),
     ]
 
     static let names: [Mistake] = [
         Mistake("name: local", "name: Local", "cluster.name: 'Local' \(nameRule)"),
         Mistake(
             "trustDomain: claviger.local", "trustDomain: Claviger",
-            "trustDomain: 'Claviger' is not a trust domain: a-z, 0-9, '.', '-' and '_'"),
+            "trustDomain: 'Claviger' is not a valid trust domain: use only a-z, 0-9, '.', '-' and '_'"),
         Mistake(
             "spiffe://claviger.local/operator/admin", "spiffe://elsewhere/operator/admin",
             "operators[0]: spiffe://elsewhere/operator/admin is not in the trust domain claviger.local"),
@@ -85,33 +88,35 @@ struct TopologyErrorsTests {
         Mistake("host: 127.0.0.1", "host: a b", "nodes[0].host: 'a b' is not a host name or address"),
         Mistake(
             "host: 127.0.0.1", "host: 0.0.0.0",
-            "nodes[0].host: nobody can call '0.0.0.0'; name the address at which others reach the node, and "
-                + "keep this one as 'listen'"),
+            "nodes[0].host: other nodes cannot connect to '0.0.0.0'; specify the address at which they reach the node, "
+                + "and move this one to 'listen'"),
         Mistake(
             "host: 127.0.0.1", "host: '::', listen: '::1'",
-            "nodes[0].host: nobody can call '::'; name the address at which others reach the node, and keep "
-                + "this one as 'listen'"),
+            "nodes[0].host: other nodes cannot connect to '::'; specify the address at which they reach the node, and "
+                + "move this one to 'listen'"),
         Mistake(
             "host: 127.0.0.1", "host: ff02::1",
-            "nodes[0].host: 'ff02::1' is the address of a group of machines, not of a node"),
+            "nodes[0].host: 'ff02::1' is a multicast or broadcast address, not the address of a node"),
         Mistake(
             "host: 127.0.0.1", "host: 127.0.0.1, listen: 224.0.0.1",
-            "nodes[0].listen: '224.0.0.1' is the address of a group of machines, not of a node"),
+            "nodes[0].listen: '224.0.0.1' is a multicast or broadcast address, not the address of a node"),
         Mistake(
-            "apiPort: 7202", "apiPort: 7101", "nodes[1].apiPort: port 7101 of 127.0.0.1 is already nodes[0].peerPort"),
+            "apiPort: 7202", "apiPort: 7101",
+            "nodes[1].apiPort: port 7101 of 127.0.0.1 is already used by nodes[0].peerPort"),
         Mistake(
             "[eu-west, eu-central, eu-north, us-east, us-central]", "[eu-west, eu-central]",
-            "directory.voters: 2 voters are not an odd number"),
+            "directory.voters: there are 2 voters, but their number must be odd"),
         Mistake(
             "[eu-west, eu-central, eu-north, us-east, us-central]", "[mars]",
             "directory.voters[0]: there is no node 'mars'"),
         Mistake(
             "region: eu-central,", "region: eu-west,",
-            "directory.voters[1]: 'eu-central' is in region 'eu-west' as 'eu-west' is; spread the voters",
+            "directory.voters[1]: 'eu-central' is in region 'eu-west', and so is 'eu-west'; put the voters in "
+                + "different regions",
             on: "  voters:"),
         Mistake(
             "placements:", "timing: {election: 200ms}\nplacements:",
-            "timing.election: 200ms is not from three heartbeats to 10m; ten heartbeats are usual"),
+            "timing.election: 200ms is not in the range from three heartbeats to 10m; ten heartbeats are usual"),
     ]
 
     static let placements: [Mistake] = [
@@ -128,13 +133,17 @@ struct TopologyErrorsTests {
         Mistake(
             "replicas: 3, leaderPreference: [eu-west, eu-central]", "replicas: 3, leaderPreference: [us-east]",
             "placements.eu.leaderPreference[0]: 'us-east' is not in EU"),
-        Mistake("[EU], replicas", "[], replicas", "placements.eu.jurisdictions: at least one jurisdiction is needed"),
+        Mistake("[EU], replicas", "[], replicas", "placements.eu.jurisdictions: at least one jurisdiction is required"),
         Mistake(
             "[EU], replicas", "[eu], replicas",
-            "placements.eu.jurisdictions[0]: 'eu' is not a jurisdiction: A-Z, 0-9 and -, as EU or US-CA"),
+            "placements.eu.jurisdictions[0]: 'eu' is not a valid jurisdiction: use A-Z, 0-9 and -, as in EU or US-CA"),
         Mistake("[EU], replicas", "[EU, CH], replicas", "placements.eu.jurisdictions[1]: no region is in CH"),
-        Mistake("maxStaleness: 60s}", "maxStaleness: 4s}", "placements.eu.maxStaleness: 4s is not from 5s to 24h"),
-        Mistake("maxStaleness: 60s}", "maxStaleness: 25h}", "placements.eu.maxStaleness: 25h is not from 5s to 24h"),
+        Mistake(
+            "maxStaleness: 60s}", "maxStaleness: 4s}", "placements.eu.maxStaleness: 4s is not in the range 5s to 24h"),
+        Mistake(
+            "maxStaleness: 60s}", "maxStaleness: 25h}",
+            "placements.eu.maxStaleness: 25h is not in the range 5s to "
+                + "24h"),
         Mistake(
             "maxStaleness: 60s}", "maxStaleness: 60s, servePlaintextAt: [US]}",
             "placements.eu.servePlaintextAt[0]: no region that may hold the keys (EU) is in US"),

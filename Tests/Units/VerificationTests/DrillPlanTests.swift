@@ -23,24 +23,24 @@ struct DrillPlanTests {
 
     @Test func `whoever stays must be well`() throws {
         let plan = try Self.plan(problems: ["b": "is unreachable"])
-        #expect(plan.objections == ["placement eu: b stays, but is unreachable"])
+        #expect(plan.objections == ["placement eu: b would remain, but is unreachable"])
         let stranger = try Self.plan(holders: ["a", "b", "x"])
-        #expect(stranger.objections == ["placement eu: x stays, but is not known"])
+        #expect(stranger.objections == ["placement eu: x would remain, but is not known"])
     }
 
     @Test func `a majority must stay`() throws {
         let single = try Self.plan("us-east")
-        #expect(single.objections == ["placement us: 0 of 1 holders stay, which is no majority"])
+        #expect(single.objections == ["placement us: 0 of 1 holders would remain, which is not a majority"])
         let pair = try Self.plan(holders: ["a", "a2", "b"])
-        #expect(pair.objections == ["placement eu: 1 of 3 holders stay, which is no majority"])
+        #expect(pair.objections == ["placement eu: 1 of 3 holders would remain, which is not a majority"])
         let half = try Self.plan(holders: ["a", "b"])
-        #expect(half.objections == ["placement eu: 1 of 2 holders stay, which is no majority"])
+        #expect(half.objections == ["placement eu: 1 of 2 holders would remain, which is not a majority"])
     }
 
     @Test func `a node that cannot be asked does not leave, and that speaks against the drill`() throws {
         let plan = try Self.plan(problems: ["a2": "is unreachable"])
         #expect(plan.leaving == ["a"])
-        #expect(plan.objections == ["a2 is to leave and cannot be asked: is unreachable"])
+        #expect(plan.objections == ["a2 must leave service for the drill, but cannot be asked: is unreachable"])
     }
 
     @Test func `nothing to be lost, nothing to be seen`() {

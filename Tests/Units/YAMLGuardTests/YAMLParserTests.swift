@@ -70,20 +70,23 @@ struct YAMLParserTests {
     func refusal(text: String, sentence: String) { #expect(Self.outline(of: text) == "t: \(sentence)") }
 
     static let misshapen: [(text: String, sentence: String)] = [
-        ("b: 1\na: 1\nc:\n  d: 1\n  d: 2\na: 2\nb: 2", "line 4: duplicate key 'd'"),
-        ("b: 1\na: 1\na: 2\nb: 2\n", "line 2: duplicate key 'a', 'b'"),
-        ("\u{E9}: 1\ne\u{301}: 2", "line 1: duplicate key '\u{E9}'"),
+        ("b: 1\na: 1\nc:\n  d: 1\n  d: 2\na: 2\nb: 2", "line 4: duplicate field 'd'"),
+        ("b: 1\na: 1\na: 2\nb: 2\n", "line 2: duplicate field 'a', 'b'"),
+        ("\u{E9}: 1\ne\u{301}: 2", "line 1: duplicate field '\u{E9}'"),
         ("a: 1\na: 2\nb: [", "line 4: did not find expected node content (column 1)"),
-        ("a: 1\n---\nb: [", "has more than one document; write one, without '---' between two parts"),
-        ("a: &a [1]\nb: *a", "line 2: an alias; write out what it stands for"),
-        ("a: &a 1\n<<: *a", "line 2: an alias; write out what it stands for"),
+        ("a: 1\n---\nb: [", "has more than one YAML document; remove the '---' between the parts"),
+        ("a: &a [1]\nb: *a", "line 2: YAML aliases are not supported; write out the value"),
+        ("a: &a 1\n<<: *a", "line 2: YAML aliases are not supported; write out the value"),
         // An alias is told before everything else that is wrong.
-        ("a: 1\na: 2\nb: *a", "line 3: an alias; write out what it stands for"),
-        ("a: 1\n---\nb: 1\n---\n*a", "line 5: an alias; write out what it stands for"),
-        (String(repeating: "[", count: 33) + String(repeating: "]", count: 33), "line 1: more than 32 levels"),
-        (String(repeating: "[", count: 9000), "line 1: more than 32 levels"),
-        (String(repeating: "- ", count: 33), "line 1: more than 32 levels"),
-        (String(repeating: "{a: ", count: 900), "line 1: more than 32 levels"),
+        ("a: 1\na: 2\nb: *a", "line 3: YAML aliases are not supported; write out the value"),
+        ("a: 1\n---\nb: 1\n---\n*a", "line 5: YAML aliases are not supported; write out the value"),
+        (
+            String(repeating: "[", count: 33) + String(repeating: "]", count: 33),
+            "line 1: the document is nested more than 32 levels deep"
+        ),
+        (String(repeating: "[", count: 9000), "line 1: the document is nested more than 32 levels deep"),
+        (String(repeating: "- ", count: 33), "line 1: the document is nested more than 32 levels deep"),
+        (String(repeating: "{a: ", count: 900), "line 1: the document is nested more than 32 levels deep"),
     ]
 
     @Test("What would grow, is too deep or says a thing twice is refused", arguments: misshapen)
@@ -96,8 +99,8 @@ struct YAMLParserTests {
         }
         #expect(try lines(4096) { _ in "- x" }.items().count == 4096)
         #expect(try lines(4096) { "k\($0): x" }.members().count == 4096)
-        #expect(throws: DocumentError("t", "more than 4096 items")) { try lines(4097) { _ in "- x" }.items() }
-        #expect(throws: DocumentError("t", "more than 4096 members")) { try lines(4097) { "k\($0): x" }.members() }
+        #expect(throws: DocumentError("t", "has more than 4096 items")) { try lines(4097) { _ in "- x" }.items() }
+        #expect(throws: DocumentError("t", "has more than 4096 fields")) { try lines(4097) { "k\($0): x" }.members() }
     }
 
     @Test("A text that readers would take for something else is written in quotes")

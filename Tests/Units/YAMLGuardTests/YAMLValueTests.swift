@@ -30,26 +30,26 @@ struct YAMLValueTests {
 
     static let refusals: [(text: String, sentence: String)] = [
         ("", "t: is empty"), ("# nothing\n", "t: is empty"), ("list", "t: expected a mapping"),
-        ("lsit: [a]", "t: line 1: lsit: unknown key; did you mean 'list'? known here: list, map"),
-        ("elsewhere: 1", "t: line 1: elsewhere: unknown key; known here: list, map"),
-        ("map:\n  Name: x", "t: line 2: map.Name: unknown key; did you mean 'name'? known here: name, size"),
+        ("lsit: [a]", "t: line 1: lsit: unknown field; did you mean 'list'? expected one of: list, map"),
+        ("elsewhere: 1", "t: line 1: elsewhere: unknown field; expected one of: list, map"),
+        ("map:\n  Name: x", "t: line 2: map.Name: unknown field; did you mean 'name'? expected one of: name, size"),
         ("list: [a]\nmap:\n", "t: line 2: map: is empty"),
         ("map: {name: }", "t: line 1: map.name: is empty"), ("map: {name: \"\"}", "t: line 1: map.name: is empty"),
         (
             "map:\n  name: ~",
-            "t: line 2: map.name: is null; leave the key out, or write '~' in quotes if that is its value"
+            "t: line 2: map.name: is null; omit the field, or write '~' in quotes if that is its value"
         ),
         (
             "list: [a, null]",
-            "t: line 1: list[1]: is null; leave the key out, or write 'null' in quotes if that is its value"
+            "t: line 1: list[1]: is null; omit the field, or write 'null' in quotes if that is its value"
         ),
-        ("list: a", "t: line 1: list: expected a list, as [a, b]"),
+        ("list: a", "t: line 1: list: expected a list, such as [a, b]"),
         ("list: [a, a]", "t: line 1: list[1]: 'a' is listed twice"),
         ("map: {size: 10}", "t: line 1: map.size: '10' is not a whole number from 1 to 9"),
-        ("list: [a]\n\"list\": [b]", "t: line 1: duplicate key 'list'"),
-        ("list: &a [b]\nmap: *a", "t: line 2: an alias; write out what it stands for"),
-        ("list: [a]\n---\nlist: [b]", "t: has more than one document; write one, without '---' between two parts"),
-        ("l\u{0}i\u{0}", "t: has zero bytes, as UTF-16 has without its byte-order mark; save it as UTF-8"),
+        ("list: [a]\n\"list\": [b]", "t: line 1: duplicate field 'list'"),
+        ("list: &a [b]\nmap: *a", "t: line 2: YAML aliases are not supported; write out the value"),
+        ("list: [a]\n---\nlist: [b]", "t: has more than one YAML document; remove the '---' between the parts"),
+        ("l\u{0}i\u{0}", "t: contains zero bytes, so it may be UTF-16 without a byte-order mark; save it as UTF-8"),
         (
             "list: [a\nmap: {name: x}",
             "t: line 2: did not find expected ',' or ']', while parsing a flow sequence that begins in line 1"
@@ -62,11 +62,11 @@ struct YAMLValueTests {
     static let lookAlikes: [(text: String, sentence: String)] = [
         (
             "```yaml\nlist: [a]\n```\n",
-            "t: line 1: a Markdown fence; only what stands between the fences is the document"
+            "t: line 1: this line is a Markdown fence; keep only the text between the fences"
         ),
-        ("list: [a]\n```\n", "t: line 2: a Markdown fence; only what stands between the fences is the document"),
-        ("map:\n\tname: x\n", "t: line 2: a tab before the first word; YAML is indented by spaces"),
-        ("map:\n  name: x\n\tsize: 1\n", "t: line 3: a tab before the first word; YAML is indented by spaces"),
+        ("list: [a]\n```\n", "t: line 2: this line is a Markdown fence; keep only the text between the fences"),
+        ("map:\n\tname: x\n", "t: line 2: this line is indented with a tab; YAML requires spaces"),
+        ("map:\n  name: x\n\tsize: 1\n", "t: line 3: this line is indented with a tab; YAML requires spaces"),
         (
             "{\n\t\"list\": [\"a\"]\n\t\"map\": {\"name\": \"x\"}\n}\n",
             "t: line 3: did not find expected ',' or '}', while parsing a flow mapping that begins in line 1"
@@ -74,18 +74,21 @@ struct YAMLValueTests {
         ("// why\n{\"list\": [\"a\"]}", "t: line 1: a comment begins with '#', not with '//'"),
         (
             #"{"list": ["\ud83d\ude00"]}"#,
-            "t: line 1: a character written as two escapes, as JSON may; write the character itself"
+            "t: line 1: a character is written as two escapes, which only JSON allows; write the character itself"
         ),
-        ("list:\u{A0}[a]\nmap: {name: x}\n", "t: line 1: there is a no-break space (U+00A0); write the plain sign"),
+        (
+            "list:\u{A0}[a]\nmap: {name: x}\n",
+            "t: line 1: this line contains a no-break space (U+00A0); replace it with the plain ASCII character"
+        ),
         (
             "map: {name\u{A0}: x}",
-            "t: line 1: map.name\u{A0}: unknown key with a no-break space (U+00A0); did you mean 'name'? "
-                + "known here: name, size"
+            "t: line 1: map.name\u{A0}: unknown field with a no-break space (U+00A0); did you mean 'name'? "
+                + "expected one of: name, size"
         ),
         (
             "map: {size: “3”}",
-            "t: line 1: map.size: '“3”' is not a whole number from 1 to 9; there is a typographic quotation mark "
-                + "(U+201C) in it"
+            "t: line 1: map.size: '“3”' is not a whole number from 1 to 9; the value contains a typographic quotation "
+                + "mark (U+201C)"
         ),
     ]
 

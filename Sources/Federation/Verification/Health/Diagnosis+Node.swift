@@ -41,7 +41,7 @@ extension Diagnosis {
                 advice: "add the node to the topology file, and run 'claviger topology apply FILE'")
         case .turnedAway:
             add(
-                .failure, .membership, node.name, "is running, but is rejected: its peers know it with another disk",
+                .failure, .membership, node.name, "is running, but is turned away: its peers know it with another disk",
                 advice: Self.askDoctor)
         case .fenced(let reason):
             add(.failure, .membership, node.name, "is fenced and refuses all calls (\(reason))", advice: Self.askDoctor)

@@ -45,7 +45,7 @@ struct RecoveryAdvice {
         guard let names = groupsInNeed(of: node) else {
             return
                 "the node may have keys and disables that the live history lacks: stop it, copy its data directory to "
-                + "a safe place, remove 'store' from the data directory, and start it. If it is still rejected, "
+                + "a safe place, remove 'store' from the data directory, and start it. If it is still turned away, "
                 + "run '\(rejoin)'. The node's own audit export then shows those writes"
         }
         let keep = "keep its disk: \(names) may need it"

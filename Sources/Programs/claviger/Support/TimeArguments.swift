@@ -63,7 +63,7 @@ struct PeriodArgument: ExpressibleByArgument, CustomStringConvertible {
     static func parse(_ text: String) throws -> PeriodArgument {
         let milliseconds = try DurationParser.milliseconds(text)
         guard milliseconds <= longest else {
-            throw ValidationError("this duration is too long; specify one such as 90d")
+            throw ValidationError("this duration is too long; write it as 90d")
         }
         return PeriodArgument(milliseconds)
     }

@@ -6,20 +6,21 @@ import Testing
 struct ScenarioMistakeTests {
     /// Changes of the whole file, and the errors that they cause.
     static let inWhole: KeyValuePairs<String, String> = [
-        "short: yes => shrt: yes": "shrt: unknown key; did you mean 'short'? \(keys)",
+        "short: yes => shrt: yes": "shrt: unknown field; did you mean 'short'? \(keys)",
         "short: yes => short: true": "short: 'true' is neither 'yes' nor 'no'",
         "[R1, R16] => [R1, R25]": "promises[1]: 'R25' is no promise; known are R1 to R24",
-        "short: yes => subject: consul": "subject: 'consul' is not known; known here: claviger, etcd",
+        "short: yes => subject: consul": "subject: 'consul' is not a known value; expected one of: claviger, etcd",
         "short: yes => release: 0.0": "release: '0.0' is no release; known are 0.1, 0.2",
         "local.yaml => lokal.yaml": "topology: ../topology/lokal.yaml: cannot be opened: No such file or directory",
         "500us => 500 us": "distances.within: '500 us' is not a duration; write it as 500us, 250ms, 10s, 5m or 24h",
         "20ms => 20s": "distances.between: more than 10s from one host to another",
         "0.5% => 0.5": "distances.loss: '0.5' is not a share; write it as 95%, at most 100%",
         "rate: 50 => rate: 0": "load[0].writes.rate: '0' is not a number from 0.1 to 10000",
-        "rate: 50 => rate: 50, keys: 2": "load[0].writes.keys: unknown key; known here: placement, rate, regions",
+        "rate: 50 => rate: 50, keys: 2":
+            "load[0].writes.keys: unknown field; expected one of: placement, rate, regions",
         "placement: eu, rate: 50 => rate: 50": "load[0].writes: 'placement' is missing",
         "placement: eu, rate: 50 => placement: uk, rate: 50":
-            "load[0].writes.placement: there is no placement 'uk'; known here: eu, us",
+            "load[0].writes.placement: there is no placement 'uk'; expected one of: eu, us",
         "us-east] => us-esat]":
             "load[1].crypto.regions[1]: there is no region 'us-esat'; did you mean 'us-east'? \(regions)",
         "- lifecycle: {placement: us => - registers: {placement: us": "load[2].registers: \(noLoad)",
@@ -34,7 +35,8 @@ struct ScenarioMistakeTests {
         "kill: leader of eu => kill: leader of eu, pause: all":
             "schedule[1]: 'kill', 'pause' are 2 things; each is an item of its own",
         "writesBack: 3s => writeBack: 3s":
-            "expect.writeBack: there is no measure 'writeBack'; did you mean 'writesBack'? known here: \(measures)",
+            "expect.writeBack: there is no measure 'writeBack'; did you mean 'writesBack'? expected one of: "
+            + "\(measures)",
         "cryptoErrors: 0 => lostWrites: 1":
             "expect.lostWrites: 'lostWrites' is 0 in every run whatever a file says; leave it away",
         "cryptoErrors: 0 => kubernetesGap: 1s": "expect.kubernetesGap: needs a load of 'kubernetes'",
@@ -43,14 +45,14 @@ struct ScenarioMistakeTests {
         "cryptoErrors: 0 => affectedCryptoGap: 1s": "expect.affectedCryptoGap: \(noRegion)",
         "secondsWithWrites: 95% => secondsWithWrites: 0.95": "expect.secondsWithWrites: \(share)",
         "cryptoErrors: 0 => cryptoErrors: 0s": "expect.cryptoErrors: '0s' is not a whole number from 0 to 1000000000",
-        "title: Everything => promises: []\ntitle: Everything": "duplicate key 'promises'",
+        "title: Everything => promises: []\ntitle: Everything": "duplicate field 'promises'",
     ]
 
     static let keys =
-        "known here: title, promises, short, subject, topology, distances, load, length, schedule, expect, release"
-    static let regions = "known here: eu-west, eu-central, eu-north, us-east, us-central, us-west"
+        "expected one of: title, promises, short, subject, topology, distances, load, length, schedule, expect, release"
+    static let regions = "expected one of: eu-west, eu-central, eu-north, us-east, us-central, us-west"
     static let noLoad =
-        "there is no such load of claviger; known here: writes, lifecycle, crypto, kubernetes, probe, pinned, "
+        "there is no such load of claviger; expected one of: writes, lifecycle, crypto, kubernetes, probe, pinned, "
         + "policies, listing, revocation, turnover, destruction"
     static let noRegion = "needs a fault that is about a region's clients: 'lose', 'split', or clients cut off"
     static let nothing =
@@ -85,15 +87,15 @@ struct ScenarioMistakeTests {
             "schedule[1]: 'same' is whom the item before was about, and that was nobody",
         "at: 1s, kill: us-east": "schedule[0].kill: \(nobody)",
         "at: 1s, kill: region us-east":
-            "schedule[0].kill: there is no region 'us-east'; known here: eu-west, eu-central, eu-north",
-        "at: 1s, kill: leader of us": "schedule[0].kill: there is no placement 'us'; known here: eu, directory",
+            "schedule[0].kill: there is no region 'us-east'; expected one of: eu-west, eu-central, eu-north",
+        "at: 1s, kill: leader of us": "schedule[0].kill: there is no placement 'us'; expected one of: eu, directory",
         "at: 1s, kill: 3 followers of eu": "schedule[0].kill: 'eu' has 2 followers, not 3",
         "at: 1s, kill: clients of eu-west":
             "schedule[0].kill: clients are not hurt; only the network may be about them",
         "at: 1s, kill: [eu-west, eu-west]": "schedule[0].kill[1]: 'eu-west' is listed twice",
         "at: 58s, kill: eu-west, for: 5s":
             "schedule[0]: it lasts longer than the load; leave 'for' away, and it is undone after the end",
-        "at: 1s, start: eu-west, for: 5s": "schedule[0].for: unknown key; known here: at, start",
+        "at: 1s, start: eu-west, for: 5s": "schedule[0].for: unknown field; expected one of: at, start",
         "at: 1s, flap: eu-west, from: eu-north, every: 2s": "schedule[0]: 'for' is missing: it never ends by itself",
         "at: 1s, cut: eu-west": "schedule[0]: 'from' is missing",
         "at: 1s, split: [eu-west]": "schedule[0].split: a split has two groups at least: [[A], [B, C]]",
@@ -107,7 +109,7 @@ struct ScenarioMistakeTests {
             "schedule[0].to: '2 followers of eu' may be several nodes; name one",
         "at: 1s, pull: eu, from: eu-west": "schedule[0].from: 'eu-west' holds 'eu', so there is nothing to pull to it",
         "at: 1s, fillDisk: eu-west, area: log, left: 0":
-            "schedule[0].area: 'log' is not known; known here: store, audit, all",
+            "schedule[0].area: 'log' is not a known value; expected one of: store, audit, all",
         "at: 1s, fillDisk: eu-west, left: 1GB":
             "schedule[0].left: '1GB' is not a number of bytes; write it as 0, 64KiB or 2MiB",
         "at: 1s, slowProcessor: eu-west, share: 100%":
@@ -117,7 +119,7 @@ struct ScenarioMistakeTests {
     ]
 
     static let nobody =
-        "there is no node 'us-east'; known here: eu-west, eu-central, eu-north; or write a node, 'region R', "
+        "there is no node 'us-east'; expected one of: eu-west, eu-central, eu-north; or write a node, 'region R', "
         + "'clients of R', 'leader of P', 'follower of P', '2 followers of P', 'holders of P', 'all', 'same'"
 
     @Test(arguments: inSchedule)

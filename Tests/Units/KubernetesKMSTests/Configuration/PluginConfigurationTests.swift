@@ -55,13 +55,13 @@ import YAMLGuard
     }
 
     @Test(arguments: [
-        ("sockett: /a", "line 5: sockett: unknown key; did you mean 'socket'?"),
+        ("sockett: /a", "line 5: sockett: unknown field; did you mean 'socket'?"),
         ("logLevel: ~", "line 5: logLevel: is null"), ("socketMode: 0666", "octal"), ("socketMode: 660x", "octal"),
         ("socketOwner: root", "number"), ("socketOwner: 4294967295", "number"), ("regions: eu-west", "list"),
         ("regions: [a, a]", "twice"), ("statusRefresh: 2", "duration"), ("statusRefresh: 1ms", "duration"),
-        ("proofInterval: 99999999999999999999s", "duration"), ("allowedUIDs: []", "nobody"),
+        ("proofInterval: 99999999999999999999s", "duration"), ("allowedUIDs: []", "is empty; omit the field"),
         ("allowedUIDs: [-1]", "number"),
-        ("logLevel: loud", "none of"), ("key: a/b/c", "duplicate"), ("trustDomain: ''", "empty"), ("a: [", "line"),
+        ("logLevel: loud", "not one of"), ("key: a/b/c", "duplicate"), ("trustDomain: ''", "empty"), ("a: [", "line"),
     ])
     func `a wrong line is refused in one sentence that names it`(line: String, expected: String) {
         do {
