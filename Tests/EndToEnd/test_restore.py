@@ -95,7 +95,7 @@ def test_files_that_cannot_know_give_no_all_clear(loss: Loss) -> None:
         "made-0.jsonl has no record",
         "made-1.jsonl has no record of placement eu, only of placement us",
         "node elsewhere is not in this federation",
-        "no records of placement eu by eu-",
+        "no records of placement eu from eu-",
         "earlier than the state that is kept",
         "no record of backup",
         "certificate revocations at",
