@@ -43,7 +43,7 @@ def test_pem_is_read_however_it_was_saved(site: KeySite) -> None:
     ]:
         assert site.public(site.imported(form, "ecdsa-p256")) == spki(key)
     assert "is truncated" in site.import_refusal(text[:-40].encode(), "ecdsa-p256")
-    assert "has 2 keys" in site.import_refusal(text.encode() + traditional, "ecdsa-p256")
+    assert "contains 2 keys" in site.import_refusal(text.encode() + traditional, "ecdsa-p256")
     assert "use --algorithm ecdsa-p256 or ecdh-p256" in site.import_refusal(traditional, "ecdsa-p384")
     assert "use --algorithm ecdsa-p256" in site.import_refusal(traditional, "aes-256")
 
