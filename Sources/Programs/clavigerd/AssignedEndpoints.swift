@@ -32,7 +32,8 @@ actor AssignedEndpoints {
         self.network = network
         self.server = server
         self.logger = logger
-        (peerPorts, apiPorts) = ([Int(place.peerPort)], [Int(place.apiPort)])
+        peerPorts = [Int(place.peerPort)]
+        apiPorts = [Int(place.apiPort)]
     }
 
     /// Works until cancelled.
@@ -46,7 +47,8 @@ actor AssignedEndpoints {
     func open() async {
         guard let endpoints = directory.endpointsToOpen else { return }
         do {
-            let (peer, api) = (try HostPort(parsing: endpoints.peer), try HostPort(parsing: endpoints.api))
+            let peer = try HostPort(parsing: endpoints.peer)
+            let api = try HostPort(parsing: endpoints.api)
             try await open(peer, isOwnPort: peerPorts.contains(peer.port)) { [network] in
                 try await network.listen(at: $0)
             }
@@ -61,7 +63,10 @@ actor AssignedEndpoints {
         } catch {
             guard told.admits("\(error)") else { return }
             logger.warning(
-                "this node is not reached at its new endpoints; if they are right, start it with the new topology file",
+                """
+                this node is not reachable at its new endpoints; if they are correct, restart it with the new topology \
+                file
+                """,
                 metadata: [LogKey.errorReason: "\(error)"])
         }
     }

@@ -112,7 +112,7 @@ final class Node: Sendable {
         registerMetrics()
         if settings.descriptors.isShort {
             logger.warning(
-                "few callers can be connected at a time: the process may have few open files (LimitNOFILE)",
+                "the limit on open files (LimitNOFILE) is low, so only few callers can be connected at a time",
                 metadata: [
                     "descriptors": "\(settings.descriptors.limit)",
                     "connections": "\(settings.descriptors.server.maximumConnections)",
@@ -125,7 +125,8 @@ final class Node: Sendable {
         _ settings: NodeSettings, _ watch: IdentityWatch, on resources: NodeResources, logger: Logger,
         serve: @escaping @Sendable (TLSCredentials) throws -> Void
     ) -> IdentityReloader {
-        let (admission, network) = (resources.admission, resources.network)
+        let admission = resources.admission
+        let network = resources.network
         let renewer = CertificateRenewer(settings, logger: logger)
         return IdentityReloader(watch, admission: admission, renewer: renewer, logger: logger) { material in
             try material.checkScope(under: settings.region.jurisdictions)

@@ -18,7 +18,10 @@ package struct JoinToken: Sendable, Equatable, CustomStringConvertible, CustomRe
     private static let prefix = "claviger-join-1."
 
     package init(secret: [UInt8], identity: SPIFFEID, signer: HostPort, authority: Certificate) {
-        (self.secret, self.identity, self.signer, self.authority) = (secret, identity, signer, authority)
+        self.secret = secret
+        self.identity = identity
+        self.signer = signer
+        self.authority = authority
     }
 
     /// Reads a token, also one that a mail has broken into lines. `source` names it in errors.
@@ -32,7 +35,7 @@ package struct JoinToken: Sendable, Equatable, CustomStringConvertible, CustomRe
             let identity = try? SPIFFEID(content.identity), identity.nodeName != nil,
             let signer = try? HostPort(parsing: content.signer), HostPort.isHost(signer.host),
             let authority = try? Certificate(derEncoded: Array(content.authority))
-        else { throw LocatedError(source, "the join token is damaged or cut short") }
+        else { throw LocatedError(source, "the join token is damaged or truncated") }
         self.init(secret: Array(content.secret), identity: identity, signer: signer, authority: authority)
     }
 

@@ -47,13 +47,14 @@ package struct SignerClient: Sendable {
     ///     says whom to trust, so a foreign one must not be taken for it.
     package func renew(onlyIfDue: Bool, jurisdictions: [String] = []) async throws -> Bool {
         let material = try await onThread { try IdentityMaterial(reading: directory) }
-        let (leaf, trusted) = (try material.leaf(), try material.bundle())
+        let leaf = try material.leaf()
+        let trusted = try material.bundle()
         let summary = CertificateSummary(leaf)
         guard let identity = summary.identity else {
             throw LocatedError(directory.certificatePath, "the certificate has no SPIFFE ID")
         }
         if let problem = summary.problem() {
-            throw LocatedError(directory.certificatePath, "\(problem); a signer renews only what is valid")
+            throw LocatedError(directory.certificatePath, "\(problem); a signer renews only valid certificates")
         }
         let own = trusted.issuer(of: leaf)
         let believed = trusted.filter {
@@ -77,7 +78,7 @@ package struct SignerClient: Sendable {
     private func install(_ answer: Claviger_V1_SignerResponse, as identity: SPIFFEID) async throws {
         let leaf = try CertificateFile.all(answer.certificate, path: source)[0]
         guard CertificateSummary(leaf).identity == identity else {
-            throw LocatedError(source, "the certificate that it gave is not for \(identity)")
+            throw LocatedError(source, "the returned certificate is not for \(identity)")
         }
         let bundle = try TrustBundle(pem: answer.authorities, path: source)
         _ = try await onThread { try directory.install(leaf, trusting: bundle, source: source) }
@@ -103,7 +104,7 @@ package struct SignerClient: Sendable {
         }
         await client.close()
         guard let answer = try? Claviger_V1_SignerResponse(serializedBytes: Array(reply.readableBytesView)) else {
-            throw LocatedError(source, "its answer cannot be decoded")
+            throw LocatedError(source, "the reply cannot be decoded")
         }
         return answer
     }

@@ -94,9 +94,9 @@ def test_rsa_is_imported_in_its_traditional_form_and_with_the_identifier_of_pss(
         ("openssl pkey -in key -aes256 -passout pass:sesame -out made", "encrypted"),
         ("openssl ec -in key -aes256 -passout pass:sesame -out made", "encrypted"),
         ("openssl pkcs8 -topk8 -in key -passout pass:sesame -outform DER -out made", "encrypted"),
-        ("openssl ec -in key -param_enc explicit -out made", "spells its curve out"),
+        ("openssl ec -in key -param_enc explicit -out made", "defines its curve with explicit parameters"),
         ("openssl pkcs12 -export -inkey key -in certificate -passout pass:sesame -out made", "PKCS #12"),
-        ("cp ssh made; ssh-keygen -p -N sesame -f made", "OpenSSH is encrypted"),
+        ("cp ssh made; ssh-keygen -p -N sesame -f made", "OpenSSH private key is encrypted"),
         ("puttygen ssh -o made", "PuTTY"),
     ],
 )
@@ -112,12 +112,12 @@ def test_the_command_in_a_refusal_makes_a_private_key(site: KeySite, making: str
     ("making", "found"),
     [
         ("cp key made", "this is a private key"),
-        ("cp ssh made", "private key of OpenSSH"),
+        ("cp ssh made", "this is an OpenSSH private key"),
         ("openssl pkcs8 -topk8 -in key -passout pass:sesame -outform DER -out made", "encrypted private key"),
         ("cp certificate made", "this is a certificate"),
         ("openssl x509 -in certificate -outform DER -out made", "this is a certificate"),
         ("openssl req -new -key key -subj /CN=a -out made", "certificate request"),
-        ("openssl ec -in key -param_enc explicit -pubout -out made", "spells its curve out"),
+        ("openssl ec -in key -param_enc explicit -pubout -out made", "defines its curve with explicit parameters"),
         ("openssl pkcs12 -export -inkey key -in certificate -passout pass:sesame -out made", "PKCS #12"),
         ("ssh-keygen -e -f ssh > made", "SSH2"),
         ("puttygen ssh -o made", "PuTTY"),
@@ -228,5 +228,5 @@ def test_nodes_of_0_2_are_not_taken_to_heed_new_options(
     federation.kill(*nodes)
     federation.start(*nodes)
     assert "cluster upgrade" in site.refusal(new_version)
-    site.claviger("cluster upgrade")
+    site.claviger("federation upgrade")
     wait_for("the placement takes a new version", lambda: site.attempt(new_version).code == 0)

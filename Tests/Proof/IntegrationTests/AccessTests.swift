@@ -66,7 +66,7 @@ struct AccessTests {
     private func nameApprovers(_ terminal: Terminal) async throws {
         try await terminal.run(
             #"""
-            claviger cluster upgrade; claviger approval keygen ann; claviger approval keygen bob
+            claviger federation upgrade; claviger approval keygen ann; claviger approval keygen bob
             openssl ecparam -name prime256v1 -genkey -out cleo
             openssl pkey -in cleo -pubout | sed 's/$/ \r/' | iconv -t UTF-16 > cleo.pub
             """#)
@@ -83,7 +83,7 @@ struct AccessTests {
         let approve = "claviger approval approve eu \(id) --key"
         try await terminal.run("claviger approval list eu", says: "delete policy tests")
         try await terminal.run("claviger approval show eu \(id) | sed '/^$/,$d' | sha256sum", says: id)
-        try await terminal.run("\(approve) bob < /dev/null", code: 1, says: "nothing is signed")
+        try await terminal.run("\(approve) bob < /dev/null", code: 1, says: "nothing was signed")
         try await terminal.run("\(approve) ann --yes", code: 1, says: "their own request")
         for node in TestFederation.holders {
             let key = federation.files(node).identity.keyPath

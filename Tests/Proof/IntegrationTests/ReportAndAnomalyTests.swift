@@ -25,7 +25,7 @@ struct ReportAndAnomalyTests {
     @Test("Reports come in pages and verify without a node; a flood is flagged and throttled")
     func wholeFlow() async throws {
         try await TestFederation.run(of: TestFederation.holders) { federation, client in
-            try await shell("claviger cluster upgrade; claviger report public-keys eu > keys", in: federation)
+            try await shell("claviger federation upgrade; claviger report public-keys eu > keys", in: federation)
             try await makeReports(federation, client)
             try await expectThrottle(federation, client)
             try await federation.stop()
@@ -36,7 +36,7 @@ struct ReportAndAnomalyTests {
                 """, in: federation, says: "windows: signed by eu-")
             try await shell(
                 "sed s/eu-north/us-north/ residency.text > forged; claviger report verify forged --keys keys",
-                in: federation, code: 1, says: "it was changed")
+                in: federation, code: 1, says: "the file was changed")
         }
     }
 

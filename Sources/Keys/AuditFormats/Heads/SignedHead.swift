@@ -9,7 +9,9 @@ package struct HeadKey: Hashable, Sendable, Codable {
     package var publicKeys: String
 
     package init(node: String, replica: UInt64, publicKeys: [UInt8]) {
-        (self.node, self.replica, self.publicKeys) = (node, replica, Hexadecimal.encode(publicKeys))
+        self.node = node
+        self.replica = replica
+        self.publicKeys = Hexadecimal.encode(publicKeys)
     }
 }
 
@@ -22,12 +24,14 @@ package struct SignedHead: Hashable, Sendable, Codable {
     package var isHolder: Bool
 
     package init(statement: String, signature: [UInt8], isHolder: Bool) {
-        (self.statement, self.signature, self.isHolder) = (statement, Hexadecimal.encode(signature), isHolder)
+        self.statement = statement
+        self.signature = Hexadecimal.encode(signature)
+        self.isHolder = isHolder
     }
 
     /// The statement, if the replica that it names has signed it.
     package func verified(by keys: [HeadKey]) throws(EvidenceError) -> HeadStatement {
-        guard let head = HeadStatement(text: statement) else { throw EvidenceError("a head is not of format 1") }
+        guard let head = HeadStatement(text: statement) else { throw EvidenceError("a head does not have format 1") }
         let name = "head \(head.number) of node \(head.node)"
         let known = Set(keys.filter { $0.replica == head.replica && $0.node == head.node }.map(\.publicKeys))
         guard let key = known.first else { throw EvidenceError("there is no key for \(name)") }

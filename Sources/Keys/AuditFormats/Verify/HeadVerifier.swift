@@ -24,7 +24,9 @@ package struct HeadVerifier {
     package init(
         heads: [SignedHead], keys: [HeadKey], node: String?, placement: String? = nil, isWholeLog: Bool = false
     ) throws(EvidenceError) {
-        (self.node, self.placement, self.isWholeLog) = (node, placement, isWholeLog)
+        self.node = node
+        self.placement = placement
+        self.isWholeLog = isWholeLog
         var streams: [Stream: [(head: HeadStatement, isHolder: Bool)]] = [:]
         for signed in heads {
             if let node, let named = HeadStatement(text: signed.statement), named.node != node { continue }
@@ -76,7 +78,9 @@ package struct HeadVerifier {
             + withoutHead.sorted { $0.key < $1.key }.map { stream, count in
                 var verdict = HeadVerdict(node: stream.node, placement: stream.placement, unproven: count)
                 if stream.placement.isEmpty {
-                    verdict.notes = ["records of no placement are proven in the node's directory only: not examined"]
+                    verdict.notes = [
+                        "records without a placement can be verified only in the node's directory: not examined"
+                    ]
                 } else {
                     verdict.fault = "there is no head for these records"
                 }
@@ -94,7 +98,7 @@ package struct HeadVerifier {
         guard !isPartial else {
             throw EvidenceError(
                 "\(path) is marked as a partial export, and heads prove only complete ones: nothing was examined; "
-                    + "export as somebody who has readAudit for every tenant and key")
+                    + "export as a caller who has readAudit for every tenant and key")
         }
         endSurvey()
         try ExportFile.read(path) { check($0.stored, of: $0.log) }

@@ -116,7 +116,7 @@ final class DrillProbe: Sendable {
             await self.call {
                 let opened = try await self.client.decrypt(ciphertext: sealed, timeout: Self.timeout)
                 guard Array(opened.plaintext) == plaintext else {
-                    throw ClientError(.internalError, "another plaintext came back")
+                    throw ClientError(.internalError, "Decrypt returned a different plaintext")
                 }
             }
         }
@@ -149,7 +149,8 @@ final class DrillProbe: Sendable {
         } catch {
             failure = "\(error)"
         }
-        let (from, until) = ((start - began) / .seconds(1), (ContinuousClock.now - began) / .seconds(1))
+        let from = (start - began) / .seconds(1)
+        let until = (ContinuousClock.now - began) / .seconds(1)
         state.withLock { [failure] in $0.calls.add(began: from, ended: until, error: failure) }
         return value
     }

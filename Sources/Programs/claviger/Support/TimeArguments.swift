@@ -1,6 +1,7 @@
 import ArgumentParser
 import FoundationEssentials
 import ProgramSupport
+import TimeFormats
 
 // Options take these types by `transform:`, because only then the argument parser shows why a value is refused.
 
@@ -39,7 +40,7 @@ struct MomentArgument: Sendable {
     static func parsePast(_ text: String) throws -> MomentArgument {
         let moment = try parse(text)
         guard moment.sinceEpoch <= now else {
-            throw ValidationError("this time is in the future; write a past date, or an age as 400d")
+            throw ValidationError("this time is in the future; specify a past date, or an age such as 400d")
         }
         return moment
     }
@@ -47,7 +48,6 @@ struct MomentArgument: Sendable {
 
 /// A duration that is given with its unit.
 struct PeriodArgument: ExpressibleByArgument, CustomStringConvertible {
-    private static let units: [(name: String, size: Int64)] = [("d", 86_400_000), ("h", 3_600_000), ("m", 60_000)]
     /// About 12 million years. Nodes add periods to times, so they stay far from the end of 64 bits.
     private static let longest = Int64(UInt32.max) * 86_400_000
 
@@ -62,12 +62,11 @@ struct PeriodArgument: ExpressibleByArgument, CustomStringConvertible {
 
     static func parse(_ text: String) throws -> PeriodArgument {
         let milliseconds = try DurationParser.milliseconds(text)
-        guard milliseconds <= longest else { throw ValidationError("this duration is too long; write it as 90d") }
+        guard milliseconds <= longest else {
+            throw ValidationError("this duration is too long; write it as 90d")
+        }
         return PeriodArgument(milliseconds)
     }
 
-    var description: String {
-        let unit = Self.units.first { milliseconds.isMultiple(of: $0.size) } ?? ("ms", 1)
-        return "\(milliseconds / unit.size)\(unit.name)"
-    }
+    var description: String { DurationFormat.text(milliseconds: milliseconds, inFirstOf: [.days, .hours, .minutes]) }
 }

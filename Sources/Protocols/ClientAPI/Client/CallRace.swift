@@ -167,7 +167,8 @@ final class CallRace {
         guard !request.asksOnce, let hint = status.metadata[ErrorMetadata.retryAfter].flatMap({ UInt32($0) }) else {
             return false
         }
-        (lastStatus, next) = (status, candidates.count)
+        lastStatus = status
+        next = candidates.count
         guard running.isEmpty else { return true }
         let pause = .milliseconds(Int64(hint)) + backoff()
         // A write that an earlier attempt may have made must end as unknown, not as refused.
@@ -196,7 +197,7 @@ final class CallRace {
         let refusal = refusal(beside: unreached)
         if request.isWrite, mayHaveHappened || running.contains(where: wasSent) {
             let cause = refusal.map { $0.code == .outcomeUnknown ? "" : "; the last answer was \($0)" } ?? ""
-            return ClientError(.outcomeUnknown, "no node said in time whether the change was made\(cause)")
+            return ClientError(.outcomeUnknown, "no node confirmed in time whether the change was made\(cause)")
         }
         if let refusal { return refusal }
         if let lastStatus, lastStatus.metadata[ErrorMetadata.code] != nil { return ClientError(lastStatus) }

@@ -19,14 +19,17 @@ extension FailoverClient {
     ) async throws(ClientError) -> (bytes: [UInt8], findingCount: UInt64) {
         let made: Claviger_V1_CreateReportResponse = try await ask(
             .createReport, request, .holders(placement: request.placement, isWrite: false))
-        var next = Claviger_V1_ReadReportRequest.with { ($0.placement, $0.id) = (request.placement, made.id) }
+        var next = Claviger_V1_ReadReportRequest.with {
+            $0.placement = request.placement
+            $0.id = made.id
+        }
         var bytes: [UInt8] = []
         while true {
             next.offset = UInt64(bytes.count)
             let page: Claviger_V1_ReadReportResponse = try await ask(.readReport, next, .node(made.node))
             bytes += page.data
             guard page.size <= limit, bytes.count <= page.size else {
-                throw ClientError(.internalError, "node \(made.node) sends more than a report can have")
+                throw ClientError(.internalError, "node \(made.node) sent more data than a report may contain")
             }
             if page.size > 0, bytes.count == page.size { return (bytes, page.findingCount) }
         }

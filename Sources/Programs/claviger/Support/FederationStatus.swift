@@ -1,8 +1,8 @@
 import ClientAPI
 import Verification
 
-/// What `cluster status` shows.
-struct ClusterStatus: Encodable {
+/// What `federation status` shows.
+struct FederationStatus: Encodable {
     struct NodeRow: Encodable {
         let node: String
         let number: UInt32
@@ -86,7 +86,7 @@ struct ClusterStatus: Encodable {
         let status = survey.answer(of: node.name)?.status
         var complaints = status == nil ? [] : NodeHealth.complaints(among: findings)
         if let status, max(1, status.highestFeatureLevel) < survey.featureLevel {
-            complaints.append("its program does not know feature level \(survey.featureLevel)")
+            complaints.append("the node's release does not support feature level \(survey.featureLevel)")
         }
         return NodeRow(
             node: node.name, number: node.number, region: node.region, cloud: region?.cloud,
@@ -129,7 +129,7 @@ struct ClusterStatus: Encodable {
     }
 }
 
-extension ClusterStatus {
+extension FederationStatus {
     static let nodeColumns: [Column<NodeRow>] = [
         Column("node") { $0.node }, Column("region") { $0.region }, Column("cloud") { $0.cloud ?? "" },
         Column("jurisdictions") { $0.jurisdictions.joined(separator: ",") }, Column("health") { $0.health.rawValue },
