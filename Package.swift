@@ -70,7 +70,8 @@ let package = Package(
         .target(name: "TimeFormats"),
         .target(name: "HTTPClient", dependencies: ["Addressing", nio, nioHTTP1, nioPosix, nioSSL]),
         .target(name: "SQLite", dependencies: ["CSQLite"]),
-        .target(name: "Transport", dependencies: ["Addressing", "Files", nio, nioPosix, nioSSL, nioTLS]),
+        .target(
+            name: "Transport", dependencies: ["Addressing", "Files", "TimeFormats", nio, nioPosix, nioSSL, nioTLS]),
         .target(name: "HTTPServer", dependencies: ["Addressing", "Transport", nio, nioHTTP1, deque]),
         .target(
             name: "UnaryGRPC",
@@ -106,7 +107,8 @@ let package = Package(
                 crypto,
             ]),
         .target(
-            name: "Backup", dependencies: ["Bytes", "CGFShare", "COpenSSL", "KeyCrypto", "Sovereignty", crypto],
+            name: "Backup",
+            dependencies: ["Bytes", "CGFShare", "COpenSSL", "KeyCrypto", "Sovereignty", "TimeFormats", crypto],
             linkerSettings: [.linkedLibrary(":libgfshare.a")]),
         .target(
             name: "Compliance",
@@ -201,15 +203,18 @@ let package = Package(
             ]),
 
         // 7: protocols
-        .target(name: "Serving", dependencies: ["KeyModel", "ServiceCore", "Telemetry", deque, nio]),
+        .target(
+            name: "Serving",
+            dependencies: [
+                "KeyModel", "ServiceCore", "Telemetry", "Files", "Identity", "Topology", "Transport", deque, nio,
+            ]),
         .target(
             name: "NodeEndpoints",
             dependencies: [
-                "Bytes", "Addressing", "UnaryGRPC", "KeyModel", "ClientAPI", "Telemetry", "Files", "Topology",
-                "Identity", "KeyOperations", "AuditFormats", "Compliance", "Raft", "Verification", "AccessOperations",
+                "Bytes", "Addressing", "UnaryGRPC", "KeyModel", "ClientAPI", "Telemetry", "Files", "Identity",
+                "KeyOperations", "AuditFormats", "Compliance", "Raft", "Verification", "AccessOperations",
                 "AuditOperations", "ComplianceOperations", "EpochOperations", "FederationOperations",
-                "RecoveryOperations", "ServiceCore", "Serving", "Sovereignty", "Transport", "YAMLGuard", "HTTPServer",
-                nio, nioPosix, nioHTTP1, protobuf, deque,
+                "RecoveryOperations", "ServiceCore", "Serving", "HTTPServer", nio, nioHTTP1, protobuf, deque,
             ]),
         .target(
             name: "KubernetesKMS",
@@ -260,8 +265,7 @@ let package = Package(
                 "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Authority", "Storage", "Peering", "Cluster",
                 "KeyReplication", "KubernetesKMS", "Addressing", "Enrollment", "Sealing", "Adversary",
                 "InMemoryTables", "Backup", "Compliance", "KeyFormats", "StreamEncryption", "AccessOperations",
-                "FederationOperations", "ServiceCore", "Transport", "KeyOperations", "NodeEndpoints", nio, nioHPACK,
-                nioSSL, protobuf,
+                "FederationOperations", "ServiceCore", "Transport", nio, nioHPACK, nioSSL, protobuf,
             ]),
 
         .target(

@@ -1,6 +1,7 @@
 import Bytes
 import FoundationEssentials
 import Sovereignty
+import TimeFormats
 
 /// What a backup consists of. It names no key and no tenant, and is written last: a backup exists once it is there.
 package struct BackupManifest: Codable, Hashable, Sendable {
@@ -52,8 +53,8 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     package var id: String { Self.id(at: time) }
 
     static func id(at time: Int64) -> String {
-        let date = Date(timeIntervalSince1970: Double(time / 1000)).formatted(.iso8601).filter(\.isNumber)
-        return "\(date.prefix(8))T\(date.suffix(6))\(String(1000 + time % 1000).suffix(3))Z"
+        let seconds = TimestampFormat.basicText(seconds: time / 1000).dropLast()
+        return "\(seconds)\(String(1000 + time % 1000).suffix(3))Z"
     }
 
     /// The file: this as one line of JSON, its authentication code, and the SHA-256 of both.

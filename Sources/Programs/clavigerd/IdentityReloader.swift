@@ -5,6 +5,7 @@ import Logging
 import NIOPosix
 import NodeEndpoints
 import ServiceCore
+import Serving
 import Synchronization
 import Telemetry
 import Topology

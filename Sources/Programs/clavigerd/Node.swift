@@ -92,13 +92,11 @@ final class Node: Sendable {
         loops = MultiThreadedEventLoopGroup(numberOfThreads: settings.threads.eventLoops)
         let refusals = RefusalLog(logger: logger)
         certificateEnd = CertificateEnd(credentials)
-        let handlers =
-            Self.keyHandlers(keys, core: core) + backups.handlers + auditing.handlers + compliance.handlers + [
-                Self.federationHandler(
-                    settings, federation: federation, runner: runner, certificateEnd: certificateEnd, reporter: reporter
-                ),
-                CertificateHandler(federation: federation, admission: admission),
-            ]
+        var handlers = Self.keyHandlers(keys, core: core) + backups.handlers + auditing.handlers + compliance.handlers
+        handlers.append(CertificateHandler(federation: federation, admission: admission))
+        handlers.append(
+            Self.federationHandler(
+                settings, federation: federation, runner: runner, certificateEnd: certificateEnd, reporter: reporter))
         server = UnaryServer(
             services: Self.services(handlers, crypto: keys.crypto, core: core, runner: runner, reporter: reporter),
             configuration: settings.descriptors.server, group: loops, onRefusal: { refusals.tell($0) })
@@ -110,14 +108,17 @@ final class Node: Sendable {
         }
         reporter.attach(self)
         registerMetrics()
-        if settings.descriptors.isShort {
-            logger.warning(
-                "the limit on open files (LimitNOFILE) is low, so only few callers can be connected at a time",
-                metadata: [
-                    "descriptors": "\(settings.descriptors.limit)",
-                    "connections": "\(settings.descriptors.server.maximumConnections)",
-                ])
-        }
+        warnOfFewDescriptors()
+    }
+
+    private func warnOfFewDescriptors() {
+        guard settings.descriptors.isShort else { return }
+        logger.warning(
+            "the limit on open files (LimitNOFILE) is low, so only few callers can be connected at a time",
+            metadata: [
+                "descriptors": "\(settings.descriptors.limit)",
+                "connections": "\(settings.descriptors.server.maximumConnections)",
+            ])
     }
 
     /// `serve` gives the API its renewed credentials.

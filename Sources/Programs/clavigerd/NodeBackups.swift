@@ -2,6 +2,7 @@ import FederationOperations
 import NodeEndpoints
 import RecoveryOperations
 import ServiceCore
+import Serving
 import UnaryGRPC
 
 /// The parts of a node that make and restore backups, and recover groups.

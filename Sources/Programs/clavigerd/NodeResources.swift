@@ -11,6 +11,7 @@ import Peering
 import Raft
 import Sealing
 import ServiceCore
+import Serving
 import Storage
 import Telemetry
 import Topology

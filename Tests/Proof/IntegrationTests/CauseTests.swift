@@ -31,7 +31,7 @@ struct CauseTests {
             }
             // An operator's new connection finds the same from outside.
             let outside = try await run(federation, ["--endpoint", node.apiEndpoint])
-            #expect(outside.text.contains("\(node.apiEndpoint): its certificate ended on 20"), "\(outside)")
+            #expect(outside.text.contains("\(node.apiEndpoint): its certificate expired on 20"), "\(outside)")
         }
     }
 
@@ -54,9 +54,9 @@ struct CauseTests {
         let old = IdentityDirectory("\(root)/old")
         try authority.issue(admin, days: 1, now: Date() - 2 * 86_400).save(to: old)
         let expired = try await run(federation, ["--identity", old.path, "--endpoint", node.apiEndpoint])
-        #expect(expired.text.contains("the certificate \(old.certificatePath) ended on 20"), "\(expired)")
+        #expect(expired.text.contains("the certificate \(old.certificatePath) expired on 20"), "\(expired)")
         try await eventually("the node tells whose certificate ended") {
-            says(federation, "eu-west", "its certificate ended on 20")
+            says(federation, "eu-west", "its certificate expired on 20")
         }
 
         let foreign = IdentityDirectory("\(root)/foreign")

@@ -42,8 +42,8 @@ struct RefusalLogTests {
             2, try issuer.identity([TestFederation.uri(2)], until: -60), theirs)
         try good.update(peers: [oldAddress])
         try old.update(peers: [goodAddress])
-        try await eventually("we name it") { ours.has("its certificate ended on 20", "peer.id=node-2") }
-        try await eventually("they name it") { theirs.has("the certificate ended on 20", "peer.id=node-1") }
+        try await eventually("we name it") { ours.has("its certificate expired on 20", "peer.id=node-2") }
+        try await eventually("they name it") { theirs.has("the certificate expired on 20", "peer.id=node-1") }
         // Both go on trying.
         try await eventually("more are refused") { good.statistics.refusals[.tls, default: 0] > 5 }
         #expect(ours.all.count { $0.contains("its certificate ended") && $0.contains("peer.id=node-2") } == 1)

@@ -48,7 +48,7 @@ package struct KeyService: Sendable {
             let page = try KeyPage(
                 of: runtime.view, prefix: scope.prefix, after: after, limit: min(max(limit, 1), Self.maximumPageSize),
                 isVisible: { visibility.shows($0.target) })
-            // Each key is decided by itself. A caller who may see none is refused, and does not learn whether any exist.
+            // Each key is decided by itself. A caller who may see none is refused, whether or not any exist.
             let showsNothing = page.keys.isEmpty && page.next == nil && after == nil
             if showsNothing { try core.authorize(scope.target, call: &call) }
             call.record.decision = .allow

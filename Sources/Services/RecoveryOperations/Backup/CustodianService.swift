@@ -66,7 +66,8 @@ package struct CustodianService: Sendable {
         else {
             throw KMSError(
                 .invalidRequest,
-                "a report names at most \(Self.maximumReportedShares) check values of 16 bytes, each as present or missing"
+                "a report names at most \(Self.maximumReportedShares) check values of 16 bytes, each as present or "
+                    + "missing"
             )
         }
         return try await manageBackups(

@@ -1,5 +1,5 @@
-import FoundationEssentials
 import Glibc
+import TimeFormats
 
 /// The validity period of a certificate, and the file that contains it. Times are seconds since 1970.
 package struct CertificateTerm: Hashable, Sendable {
@@ -28,9 +28,7 @@ package struct CertificateTerm: Hashable, Sendable {
     var name: String { file.isEmpty ? "the certificate" : "the certificate \(file)" }
 
     /// Formats a time as `2026-12-20T18:00:00Z`.
-    package static func text(_ time: Int64) -> String {
-        Date(timeIntervalSince1970: TimeInterval(time)).formatted(.iso8601)
-    }
+    package static func text(_ time: Int64) -> String { TimestampFormat.text(seconds: time) }
 
     /// Messages give only the day of the clock, so that repeated failures have equal texts.
     static func startOfDay(_ time: Int64) -> Int64 { time - time % 86_400 }

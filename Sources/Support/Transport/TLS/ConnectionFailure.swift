@@ -98,7 +98,7 @@ extension ConnectionFailure.Cause: CustomStringConvertible {
     private var ownCertificateText: String? {
         switch self {
         case .ownCertificateEnded(let term, let today):
-            "\(term.name) ended on \(CertificateTerm.text(term.ends)); \(Self.clockText(today))"
+            "\(term.name) expired on \(CertificateTerm.text(term.ends)); \(Self.clockText(today))"
         case .ownCertificateNotBegun(let term, let today):
             "\(term.name) begins only on \(CertificateTerm.text(term.begins)); \(Self.clockText(today))"
         case .ownCertificateRefused(let term, let alert):
@@ -110,13 +110,13 @@ extension ConnectionFailure.Cause: CustomStringConvertible {
     private var otherCertificateText: String? {
         switch self {
         case .certificateEnded(let end, let today):
-            "its certificate ended on \(CertificateTerm.text(end)); \(Self.clockText(today))"
+            "its certificate expired on \(CertificateTerm.text(end)); \(Self.clockText(today))"
         case .certificateNotBegun(let begin, let today):
             "its certificate begins only on \(CertificateTerm.text(begin)); \(Self.clockText(today))"
         case .authorityUnknown(let file):
             "its certificate was not issued by \(file.isEmpty ? "a trusted authority" : "an authority in \(file)")"
         case .authorityEnded(let file, let end, let today):
-            "\(file.isEmpty ? "the authorities" : file) ended on \(CertificateTerm.text(end)); \(Self.clockText(today))"
+            "\(file.isEmpty ? "the authorities" : file) expired on \(CertificateTerm.text(end)); \(Self.clockText(today))"
         case .certificateMissing: "it shows no certificate"
         case .certificateNameless: "its certificate does not have exactly one URI name"
         case .otherTrustDomain(let identity, let expected):

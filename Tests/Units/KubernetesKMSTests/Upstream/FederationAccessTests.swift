@@ -87,7 +87,7 @@ import UnaryGRPC
         #expect(await eventually { (try? plugin.status().healthz) != "ok" })
         await plugin.check(confirmed: false)
         let status = try plugin.status()
-        #expect(status.healthz.hasPrefix("the certificate \(node.directory)/me/cert.pem ended on 20"))
+        #expect(status.healthz.hasPrefix("the certificate \(node.directory)/me/cert.pem expired on 20"))
         #expect(!status.keyID.isEmpty)
     }
 
@@ -115,7 +115,7 @@ import UnaryGRPC
         Fault(testDescription: "a clock that is behind", expected: "/me/cert.pem begins only on 20") { node, _ in
             try node.renewIdentity(by: node.authority, seconds: 3 * 86_400)
         },
-        Fault(testDescription: "a certificate that has run out", expected: "/me/cert.pem ended on 20") { node, _ in
+        Fault(testDescription: "a certificate that has run out", expected: "/me/cert.pem expired on 20") { node, _ in
             try node.renewIdentity(by: node.authority, seconds: -60)
         },
     ]

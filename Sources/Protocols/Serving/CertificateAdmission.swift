@@ -114,7 +114,7 @@ package final class CertificateAdmission: Sendable {
     }
 
     /// The nodes that are known here by a name or key, this one included.
-    func nodes(matching name: String) -> [String] {
+    package func nodes(matching name: String) -> [String] {
         let subjects = state.withLock { [$0.own.subject] + $0.open.values.filter(\.isPeer).map(\.subject) }
         return subjects.filter { $0.uri == name || $0.key == name }.compactMap { try? SPIFFEID($0.uri).nodeName }
     }
