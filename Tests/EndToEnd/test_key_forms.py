@@ -13,6 +13,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from key_site import MESSAGE, OPENSSL_3_5, KeySite, der, pem
 
 from local_federation import Federation
+from local_federation.waiting import wait_for
 
 
 @pytest.fixture
@@ -129,3 +130,14 @@ def test_what_a_command_prints_in_base64_its_counterpart_takes_back(site: KeySit
     printed = site.claviger(f"encapsulate {name}")
     site.claviger(f"key rotate {name}")
     assert base64.b64encode(site.claviger(f"decapsulate {name}", printed)) in printed
+
+
+def test_each_holder_records_an_import_once(site: KeySite) -> None:
+    _, tenant, key = site.imported(os.urandom(32), "aes-256").split("/")
+
+    def logs() -> list[str]:
+        events = site.claviger(f"audit search eu --events --tenant {tenant} --key {key} --format json").splitlines()
+        return [record["log"] for event in events for record in json.loads(event)["records"]]
+
+    wait_for("every holder has the record", lambda: len(set(logs())) == 3)
+    assert len(logs()) == 3

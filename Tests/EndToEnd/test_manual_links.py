@@ -68,3 +68,9 @@ def test_programs_and_packages_name_the_current_pages(folder):
     named = {name for path in written for name in re.findall(rb"docs/[a-z/-]+\.md", path.read_bytes())}
     assert named
     assert {name for name in named if ROOT / name.decode() not in PAGES} == set()
+
+
+def test_the_source_files_that_the_architecture_names_exist():
+    named = re.findall(r"`(\w+/[\w/+]+\.swift)`", prose(DOCS / "design/architecture.md"))
+    assert len(named) > 10
+    assert [path for path in named if not (ROOT / "Sources" / path).exists()] == []

@@ -46,6 +46,8 @@ extension Operations {
                     }
                     await #expect(throws: KMSError(code, "")) { try await node.createKey(key, in: context()) }
                 }
+                let waited = try node.records().filter { $0.outcome == AuditOutcome(.stale) }
+                #expect(waited.map { "\($0.action) \($0.keyName)" }.sorted() == ["createKey new", "sign new"])
             }
         }
 
@@ -63,7 +65,7 @@ extension Operations {
                 await #expect(throws: KMSError(.permissionDenied, "")) {
                     try await node.crypto.decrypt(opening, in: node.context("spiffe://claviger.local/workload/other"))
                 }
-                let records = try AuditReader.tail(directory: node.auditDirectory, limit: 100).compactMap(\.record)
+                let records = try node.records()
                 let uses = records.filter { $0.action.hasSuffix("crypt") }.map { "\($0.action) \($0.decision)" }
                 #expect(uses.sorted() == ["decrypt allow", "decrypt deny", "encrypt allow"])
             }
