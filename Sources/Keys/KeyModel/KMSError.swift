@@ -1,5 +1,5 @@
-/// The one error above the adapters. `message` is safe to show to the caller; `cause` goes to the log and never to a
-/// caller.
+/// The error of every service. `message` is safe to show to the caller, and names no command-line flag. `cause` goes to
+/// the log and never to a caller. Code decides by `code` and `reason`, never by the message.
 package struct KMSError: Error, Sendable, CustomStringConvertible {
     /// Each code has a row in every protocol's mapping; a test holds that.
     package enum Code: String, Sendable, CaseIterable {
@@ -15,12 +15,26 @@ package struct KMSError: Error, Sendable, CustomStringConvertible {
         case approvalRequired
     }
 
-    package var code: Code
+    package let code: Code
+    /// Which meaning of the code applies. It is nil where the code says it all, and for a rejection that was stored as
+    /// a sentence, below feature level `codedRefusals`.
+    package let reason: Reason?
     package var message: String
     package var cause: (any Error)?
 
+    /// An error without a reason. A rule of TidyTests keeps the services from making `invalidKeyState`, `keyNotFound`
+    /// and `approvalRequired` this way.
     package init(_ code: Code, _ message: String, cause: (any Error)? = nil) {
         self.code = code
+        self.reason = nil
+        self.message = message
+        self.cause = cause
+    }
+
+    /// An error whose code follows from its reason.
+    package init(reason: Reason, _ message: String, cause: (any Error)? = nil) {
+        self.code = reason.code
+        self.reason = reason
         self.message = message
         self.cause = cause
     }

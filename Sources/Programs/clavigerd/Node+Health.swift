@@ -28,7 +28,7 @@ extension Node {
             try NodeHealth(core: core).checkServing(placement)
             return nil
         } catch {
-            return error.message
+            return error.nativeMessage
         }
     }
 
@@ -159,7 +159,7 @@ extension Node {
             try NodeHealth(core: core).checkServing(name)
             return .serves
         } catch {
-            return error.code == .sovereigntyViolation ? .excluded : .refuses(error.message)
+            return error.code == .sovereigntyViolation ? .excluded : .refuses(error.nativeMessage)
         }
     }
 

@@ -147,7 +147,9 @@ extension Node {
     /// What an operator does about a node that its peers turn away. Only the doctor sees whether a recovery needs its
     /// replicas.
     var recovery: String {
-        guard cluster.fence == nil else { return fence.advice }
+        guard cluster.fence == nil else {
+            return CommandLineAdvice.forFencedNode(fence.node, canReturn: fence.canReturn)
+        }
         return cluster.publishedStatuses.isEmpty
             ? "run `claviger node rejoin \(settings.node.name)`"
             : "keep its disk and run `claviger doctor`, which says how to prepare for "

@@ -12,7 +12,8 @@ extension AuditAnchoring {
         }
         let held = runtimes
         guard !held.isEmpty, held.count == core.placements.all.count else {
-            throw KMSError(.invalidKeyState, "node \(core.node) prunes only behind a head in each of its placements")
+            throw KMSError(
+                reason: .auditHeadMissing, "node \(core.node) prunes only behind a head in each of its placements")
         }
         if let keeper = try await keeper(of: file, endingAt: end, in: context) { return PruneResult(keeper: keeper) }
         try await catchUp()

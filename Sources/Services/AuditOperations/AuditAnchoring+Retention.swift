@@ -44,14 +44,14 @@ extension AuditAnchoring {
             try await core.quorumRead(of: runtime, in: context)
             // A backup's approvers are the last rows to come.
             if let refusal = runtime.view.placement?.restoreRefusal {
-                throw KMSError(.invalidKeyState, "nothing is pruned now: \(refusal.message)")
+                throw KMSError(reason: .placementNotOpen(refusal), "nothing is pruned now: \(refusal.message)")
             }
         }
         if let keeper = AuditKeeper.strictest(at: core), keeper.keptFrom <= end { return keeper }
         for group in try await formerGroups(in: file) {
             guard let report = await GroupReport.ask(about: group, from: core) else {
                 throw KMSError(
-                    .invalidKeyState,
+                    reason: .auditRetentionUnknown,
                     "the oldest audit file of node \(core.node) has records of placement \(group.placement), which "
                         + "has no majority to tell its minimum audit retention: start its holders, and prune again")
             }

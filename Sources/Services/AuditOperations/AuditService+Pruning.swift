@@ -93,10 +93,9 @@ extension AuditService {
     private func refusal(by keeper: AuditKeeper, olderThan age: Int64) -> KMSError {
         let name = keeper.placement
         return KMSError(
-            .invalidKeyState,
+            reason: .auditRetained(by: name, age: age),
             "the oldest audit file of node \(core.node) has records of placement \(name), which keeps them for "
-                + "\(AuditRetention.text(keeper.minimum)) also at former holders: wait, or have `claviger audit prune "
-                + "\(name) --older-than \(AuditRetention.text(age))` approved first")
+                + "\(AuditRetention.text(keeper.minimum)) also at former holders")
     }
 
     // MARK: Approval
@@ -115,16 +114,20 @@ extension AuditService {
         for runtime in waiting { try Self.checkApprovable(runtime) }
         // Only closed files go, and the approval will not reach one that is closed later.
         _ = try await closeFile(begunBefore: cutoff)
-        var pending: [String] = []
+        var messages: [String] = []
+        var pending: [KMSError.PendingApproval] = []
         for runtime in waiting {
             do throws(KMSError) {
                 try await askApprovers(of: runtime, before: cutoff, olderThan: age, in: context)
             } catch {
-                guard error.code == .approvalRequired else { throw error }
-                pending.append(error.message)
+                guard case .approvalPending(let requests) = error.reason else { throw error }
+                messages.append(error.message)
+                pending += requests
             }
         }
-        guard pending.isEmpty else { throw KMSError(.approvalRequired, pending.joined(separator: "; ")) }
+        guard pending.isEmpty else {
+            throw KMSError(reason: .approvalPending(pending), messages.joined(separator: "; "))
+        }
     }
 
     private static func checkApprovable(_ runtime: PlacementRuntime) throws(KMSError) {
@@ -134,7 +137,7 @@ extension AuditService {
         guard runtime.view.featureLevel >= FeatureLevel.guardedEvidence else {
             let minimum = AuditRetention.text(runtime.view.auditRetention.minimum)
             throw KMSError(
-                .invalidKeyState,
+                reason: .upgradeRequired,
                 "placement \(runtime.name) has approvers, and so a minimum audit retention of \(minimum). They can "
                     + "approve an earlier prune once `claviger cluster upgrade` has raised the feature level")
         }

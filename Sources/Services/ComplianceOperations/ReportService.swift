@@ -70,7 +70,7 @@ package final class ReportService: Sendable {
             let visibility = core.access.visibility(of: runtime, by: .createReport, to: context.principal)
             // A right for some names or tags must not tell which tenants exist.
             if let tenant, visibility.shows(target), runtime.view.tenant(tenant) == nil {
-                throw KMSError(.keyNotFound, "placement \(runtime.name) has no tenant \(tenant)")
+                throw KMSError(reason: .notFound(.tenant), "placement \(runtime.name) has no tenant \(tenant)")
             }
             let policy = try Self.policy(policy)
             let image = runtime.view.image()
@@ -213,7 +213,8 @@ package final class ReportService: Sendable {
     private func result(of id: [UInt8], _ placement: PlacementName, _ principal: String) throws(KMSError) -> Signed? {
         try jobs.withLock { jobs throws(KMSError) in
             guard let job = jobs[id], job.placement == placement, job.principal == principal else {
-                throw KMSError(.keyNotFound, "node \(node) has no such report, or no longer: ask for a new one")
+                throw KMSError(
+                    reason: .notFound(.report), "node \(node) has no such report, or no longer: ask for a new one")
             }
             jobs[id]?.lastAsked = .now
             if case .failure = job.result { jobs[id]?.isRead = true }

@@ -75,7 +75,7 @@ package final class EpochKeyDistributor: Sendable {
         let value = try core.materials.hierarchy.checkValue(of: secret, placement: name, epoch: number.rawValue)
         return try runtime.whileHeld {
             guard let epoch = runtime.view.epoch(number), epoch.isNeeded else {
-                throw KMSError(.invalidKeyState, "epoch \(number) is not needed")
+                throw KMSError(reason: .epochNotInUse, "epoch \(number) is not needed")
             }
             guard value == epoch.keyCheckValue else {
                 throw KMSError(.corruption, "the delivered key is not the one that the log announces")
@@ -251,7 +251,7 @@ package final class EpochKeyDistributor: Sendable {
         let holder = try check(peer, mayHold: runtime)
         // A replica that replays the log may ask for a key whose wipes it is not counted among.
         guard runtime.view.epoch(number)?.isNeeded == true else {
-            throw KMSError(.invalidKeyState, "epoch \(number) is not needed")
+            throw KMSError(reason: .epochNotInUse, "epoch \(number) is not needed")
         }
         return try sealed(number, of: name, to: holder)
     }
@@ -291,6 +291,6 @@ package final class EpochKeyDistributor: Sendable {
             if runtime.view.epoch(number) != nil { return }
             try? await Task.sleep(for: .milliseconds(10))
         }
-        throw KMSError(.invalidKeyState, "epoch \(number) is not announced in the log")
+        throw KMSError(reason: .epochNotInUse, "epoch \(number) is not announced in the log")
     }
 }

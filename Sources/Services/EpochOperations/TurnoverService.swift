@@ -91,7 +91,8 @@ package struct TurnoverService: Sendable {
             }
             guard let wipe else {
                 throw KMSError(
-                    .keyNotFound, "there is no such former holder: see `claviger placement epochs \(placement)`")
+                    reason: .notFound(.formerHolder),
+                    "there is no such former holder: see `claviger placement epochs \(placement)`")
             }
             return .attestWipe(replica: wipe.replica, by: context.principal)
         }

@@ -16,7 +16,7 @@ extension FederationService {
             let present = try self.known(name)
             guard !self.isReachable(present) else {
                 throw KMSError(
-                    .invalidKeyState,
+                    reason: .nodeStillRunning,
                     "node \(name) is connected with the disk that the federation knows; "
                         + "only one that lost it can rejoin"
                 )
@@ -48,13 +48,12 @@ extension FederationService {
     private func fencedStore(of node: DirectoryNode) throws(KMSError) -> [UInt8] {
         guard node.incarnation > 1, !node.hasJoined else {
             throw KMSError(
-                .invalidKeyState, "node \(node.name) is not fenced: start it, and it goes on with its stores")
+                reason: .nodeNotFenced, "node \(node.name) is not fenced: start it, and it goes on with its stores")
         }
         guard let store = core.cluster.peerDisks.formerStores(of: node).last else {
             throw KMSError(
-                .invalidKeyState,
-                "node \(core.node) has never met the disk of \(node.name): ask an older node "
-                    + "with --endpoint and --only"
+                reason: .diskUnknown,
+                "node \(core.node) has never met the disk of \(node.name): ask an older node"
             )
         }
         return store

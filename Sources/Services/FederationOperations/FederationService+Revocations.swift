@@ -19,10 +19,11 @@ package struct RevocationReach: Sendable {
 
     fileprivate func requireRevocable() throws(KMSError) {
         guard !isCaller else {
-            throw KMSError(.invalidKeyState, "this would lock you out; revoke it with another operator certificate")
+            throw KMSError(
+                reason: .wouldLockOut, "this would lock you out; revoke it with another operator certificate")
         }
         guard !isAuthority else {
-            throw KMSError(.invalidRequest, "this is an authority; see `claviger ca trust --remove`")
+            throw KMSError(reason: .subjectIsAuthority, "this is an authority")
         }
     }
 }
@@ -123,7 +124,7 @@ extension FederationService {
         let left = voters.compactMap { directory.node($0) }.filter { isReachable($0) && !refused.contains($0.name) }
         guard left.count > voters.count / 2 else {
             throw KMSError(
-                .invalidKeyState,
+                reason: .wouldLoseQuorum,
                 "this would leave \(left.count) of the directory's \(voters.count) voters, too few to undo it; "
                     + "bring others back or change the voters first")
         }

@@ -68,14 +68,14 @@ extension FederationService {
     private static func check(_ survey: ProgramSurvey, above former: UInt32) throws(KMSError) {
         guard survey.silent.isEmpty else {
             throw KMSError(
-                .invalidKeyState,
+                reason: .nodeUnreachable,
                 "every node has to say what its program knows, and these do not answer: "
                     + survey.silent.joined(separator: ", "))
         }
         let older = survey.programs.filter { $0.highestLevel < FeatureLevel.highest }.map(\.node)
         guard older.isEmpty || survey.commonLevel > former else {
             throw KMSError(
-                .invalidKeyState,
+                reason: .upgradeRequired,
                 "these nodes run an older program; upgrade them first: "
                     + older.joined(separator: ", "))
         }

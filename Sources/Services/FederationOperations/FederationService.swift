@@ -186,7 +186,9 @@ package final class FederationService: Sendable {
     }
 
     func known(_ name: String) throws(KMSError) -> DirectoryNode {
-        guard let node = directory.node(named: name) else { throw KMSError(.keyNotFound, "there is no node \(name)") }
+        guard let node = directory.node(named: name) else {
+            throw KMSError(reason: .notFound(.node), "there is no node \(name)")
+        }
         return node
     }
 

@@ -33,7 +33,8 @@ final class Sessions<Value: Sendable>: Sendable {
             return entries[id]?.value
         }
         guard let found else {
-            throw KMSError(.keyNotFound, "the node knows nothing of this work any more: repeat the command")
+            throw KMSError(
+                reason: .notFound(.session), "the node knows nothing of this work any more: repeat the command")
         }
         return found
     }

@@ -86,17 +86,18 @@ package final class ServiceCore: Sendable {
         guard state.cluster != nil, !isAssigned else {
             throw KMSError(.stale, "node \(node) has not joined placement \(name) yet")
         }
-        guard state.placement(name) != nil else { throw KMSError(.keyNotFound, "there is no placement \(name)") }
+        guard state.placement(name) != nil else {
+            throw KMSError(reason: .notFound(.placement), "there is no placement \(name)")
+        }
         // Clients that have not heard of a move yet must go on to the other holders.
         let hasLeft = groups.contains { $0.departure(of: cluster.replica.node) != nil }
         guard !hasLeft else {
             throw KMSError(
-                .stale, "node \(node) holds placement \(name) no longer",
-                cause: AllowedEndpoints(endpoints: endpoints(of: name)))
+                reason: .movedTo(endpoints: endpoints(of: name)), "node \(node) holds placement \(name) no longer")
         }
         throw KMSError(
-            .sovereigntyViolation, "keys of placement \(name) are not served by node \(node) in region \(region.name)",
-            cause: AllowedEndpoints(endpoints: endpoints(of: name)))
+            reason: .servedAt(endpoints: endpoints(of: name)),
+            "keys of placement \(name) are not served by node \(node) in region \(region.name)")
     }
 
     /// Throws until this node has the directory's rows, so that its callers go on to other nodes.
@@ -116,16 +117,4 @@ package final class ServiceCore: Sendable {
 extension GroupID {
     /// The group that all nodes share.
     package static let directory = GroupID(1)
-}
-
-/// Carried as the cause of a refusal: where the caller may go instead.
-package struct AllowedEndpoints: Error, Hashable, Sendable {
-    package var endpoints: [String]
-
-    package init(endpoints: [String]) { self.endpoints = endpoints }
-}
-
-/// Carried as the cause of `alreadyExists` in a batch: the key of that name is destroyed, or of another specification.
-package struct DifferentKey: Error, Sendable {
-    package init() {}
 }

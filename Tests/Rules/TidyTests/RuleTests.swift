@@ -16,6 +16,17 @@ struct RuleTests {
         ]) func blanking(text: String, code: String)
     { #expect(CodeText.blanked(text) == code) }
 
+    @Test("A flag in a service's string is found, and one in a comment or a protocol is not") func flags() {
+        let text = "// See --hold.\nlet advice = \"add --hold\"\n"
+        #expect(ErrorRules.flags(SourceFile(path: "Sources/Services/A/B.swift", text: text)).map(\.line) == [2])
+        #expect(ErrorRules.flags(SourceFile(path: "Sources/Protocols/A/B.swift", text: text)).isEmpty)
+    }
+
+    @Test("An ambiguous code without a reason is found") func reasons() {
+        let text = "KMSError(.keyNotFound, a)\nKMSError(\n    .invalidKeyState, b)\nKMSError(.stale, c)\n"
+        #expect(ErrorRules.reasons(SourceFile(path: "Sources/Services/A/B.swift", text: text)).map(\.line) == [1, 3])
+    }
+
     @Test("A multi-line string keeps its line breaks and loses its text") func multiline() {
         #expect(CodeText.blanked("a\n\"\"\"\n x! \"q\" \n\"\"\"\nb").split(separator: "\n").count == 5)
         #expect(!CodeText.blanked("a\n\"\"\"\n x! \"q\" \n\"\"\"\nb").contains("x"))

@@ -40,6 +40,14 @@ struct TreeTests {
 
     @Test("calls nothing that is banned") func calls() { judge(Repository.sources.flatMap(WordRules.calls)) }
 
+    @Test("names no command-line flag in the services") func flags() {
+        judge(Repository.sources.flatMap(ErrorRules.flags))
+    }
+
+    @Test("gives a reason with every code that has several meanings") func reasons() {
+        judge(Repository.sources.flatMap(ErrorRules.reasons))
+    }
+
     @Test("looks whether what it writes was written") func output() {
         judge(Repository.sources.flatMap(OutputRule.check))
     }

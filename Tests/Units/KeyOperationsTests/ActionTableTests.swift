@@ -96,8 +96,12 @@ extension Operations {
                 isCalled = try await row.call(subject, node.context(principal))
             } catch let error as KMSError {
                 isCalled = error.code != .permissionDenied
-                let parts = [principal, action.rawValue, "policy explain"]
-                #expect(isCalled || parts.allSatisfy(error.message.contains), "\(error)")
+                if !isCalled {
+                    #expect([principal, action.rawValue].allSatisfy(error.message.contains), "\(error)")
+                    var isExplainable = false
+                    if case .accessDenied(principal, _, _) = error.reason { isExplainable = true }
+                    #expect(isExplainable, "\(error)")
+                }
             }
             let told = try await node.policies.explain(
                 principal, action, key: name, entries: entries, tags: row.bringsTags ? subject.tags : [],

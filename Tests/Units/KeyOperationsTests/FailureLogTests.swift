@@ -31,7 +31,7 @@ struct FailureLogTests {
     }
 
     @Test("A refusal is no failure") func refusals() {
-        let elsewhere = KMSError(.sovereigntyViolation, "no", cause: AllowedEndpoints(endpoints: []))
+        let elsewhere = KMSError(reason: .servedAt(endpoints: []), "no")
         #expect(entries([KMSError(.permissionDenied, "no"), elsewhere]).isEmpty)
     }
 }

@@ -159,8 +159,11 @@ extension Operations {
                     await refusal { try await federation.outsider.encrypt([1]) },
                 ] {
                     #expect(error?.code == .sovereigntyViolation)
-                    #expect(
-                        (error?.cause as? AllowedEndpoints)?.endpoints.sorted() == ["node-1:2", "node-2:2", "node-3:2"])
+                    guard case .servedAt(let endpoints) = error?.reason else {
+                        Issue.record("the refusal names no holders")
+                        continue
+                    }
+                    #expect(endpoints.sorted() == ["node-1:2", "node-2:2", "node-3:2"])
                 }
                 #expect(
                     await refusal { try await federation.outsider.encrypt([1], under: "mars/acme/orders") }?.code

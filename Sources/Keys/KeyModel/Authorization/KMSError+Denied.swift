@@ -6,22 +6,20 @@ extension KMSError {
         _ action: Action, on target: AccessTarget, to principal: String, isKeyNamed: Bool = false, detail: String = ""
     ) -> KMSError {
         let subject: String
-        let command: String
+        let scope: String?
         if let placement = target.placement, action.findsKeyInCiphertext, !isKeyNamed {
             subject = "the key of this ciphertext"
-            command = "policy explain \(placement)/TENANT/KEY"
+            scope = "\(placement)/TENANT/KEY"
         } else if target.placement != nil {
             let kind = target.key != nil ? "key" : target.tenant != nil ? "tenant" : "placement"
             subject = "\(kind) \(target.path)"
-            command = "policy explain \(target.path)"
+            scope = target.path
         } else {
             subject = "the federation"
-            command = "cluster policy explain"
+            scope = nil
         }
         return KMSError(
-            .permissionDenied,
-            "\(principal) lacks the right \(action.rawValue) for \(subject)\(detail.isEmpty ? "" : ": \(detail)"); an "
-                + "administrator sees why with `claviger \(command) --principal \(principal) --action "
-                + "\(action.rawValue)`")
+            reason: .accessDenied(principal: principal, action: action, scope: scope),
+            "\(principal) lacks the right \(action.rawValue) for \(subject)\(detail.isEmpty ? "" : ": \(detail)")")
     }
 }

@@ -1,6 +1,5 @@
 import ClientAPI
 package import KeyModel
-import ServiceCore
 import Serving
 package import UnaryGRPC
 
@@ -9,11 +8,13 @@ extension KMSError {
     /// allowed.
     package var grpcStatus: GRPCStatus {
         var metadata = [ErrorMetadata.code: code.rawValue]
-        if let allowed = cause as? AllowedEndpoints, !allowed.endpoints.isEmpty {
-            metadata[ErrorMetadata.endpoints] = allowed.endpoints.joined(separator: ",")
+        switch reason {
+        case .servedAt(let endpoints), .movedTo(let endpoints):
+            if !endpoints.isEmpty { metadata[ErrorMetadata.endpoints] = endpoints.joined(separator: ",") }
+        case .rateLimited(_, let milliseconds): metadata[ErrorMetadata.retryAfter] = "\(milliseconds)"
+        default: break
         }
-        if let throttled = cause as? Throttled { metadata[ErrorMetadata.retryAfter] = "\(throttled.waitMilliseconds)" }
-        return GRPCStatus(code.grpcCode, message, metadata: metadata)
+        return GRPCStatus(code.grpcCode, nativeMessage, metadata: metadata)
     }
 }
 

@@ -72,7 +72,7 @@ package struct FederationHandler: NativeHandler {
             let request: Claviger_V1_RemoveNodeRequest = try decode(call)
             let steps = try await federation.remove(
                 node: request.node, successor: request.successor, isRehearsal: request.dryRun,
-                abandoning: request.abandon, in: call.context())
+                abandoning: request.abandon, wording: CommandLineAdvice.planWording, in: call.context())
             return try encode(steps.message)
         case .inventory:
             try federation.authorizeRead(in: call.context())
@@ -170,7 +170,8 @@ package struct FederationHandler: NativeHandler {
         let request: Claviger_V1_ApplyTopologyRequest = try decode(call)
         let steps = try await federation.apply(
             topology: request.topology, isRehearsal: request.dryRun, repeats: request.repeats,
-            abandoning: request.abandon, allowedRemovals: request.limitsRemovals ? request.allowedRemovals : nil,
+            abandoning: request.abandon, wording: CommandLineAdvice.planWording,
+            allowedRemovals: request.limitsRemovals ? request.allowedRemovals : nil,
             in: call.context(token: request.consistencyToken),
             policyProblem: { text in
                 do throws(KMSError) {

@@ -54,7 +54,7 @@ final class KeyBatches: Sendable {
             for result in results {
                 writer.message(1) {
                     $0.item(result.map(\.value))
-                    $0.flag(3, result.failure?.cause is DifferentKey)
+                    $0.flag(3, result.failure?.reason == .differentKeyExists)
                 }
             }
             let last = results.compactMap { try? $0.get().token }.max { $0.index < $1.index }

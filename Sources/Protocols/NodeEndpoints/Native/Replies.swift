@@ -24,7 +24,7 @@ extension ProtobufWriter {
         case .failure(let error):
             message(1) {
                 $0.unsigned(1, UInt64(error.code.grpcCode.rawValue))
-                $0.text(2, error.message)
+                $0.text(2, error.nativeMessage)
                 $0.text(3, error.code.rawValue)
             }
         }

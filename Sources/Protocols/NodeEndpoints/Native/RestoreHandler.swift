@@ -129,7 +129,7 @@ extension RestoreState {
             }
         reply.keys = UInt64(keys)
         reply.backup = record.restoring
-        reply.abandonRefusal = abandonRefusal ?? ""
+        reply.abandonRefusal = abandonRefusal?.nativeMessage ?? ""
         reply.skippedChanges = skipped.map(\.text)
         guard let restoration = record.restoration else { return reply }
         reply.attempt = restoration.attempt

@@ -99,7 +99,7 @@ package struct PolicyService: Sendable {
                     throw KMSError(.generationConflict, "policy \(name) has generation \(present.version)")
                 }
             } else if idempotencyKey.isEmpty || placement.isEmpty {
-                throw KMSError(.keyNotFound, Self.absence(of: name, placement))
+                throw KMSError(reason: .notFound(.policy), Self.absence(of: name, placement))
             }
             try requireAdministrator(owner.policies.policies.filter { $0.name != name }, of: owner)
             call.record.effect = "policy \(name) deleted"
@@ -138,7 +138,7 @@ package struct PolicyService: Sendable {
             if let policy = owner.policy(named: name) { return policy }
             await tryQuorumRead(of: owner, in: context)
             guard let policy = owner.policy(named: name) else {
-                throw KMSError(.keyNotFound, Self.absence(of: name, placement))
+                throw KMSError(reason: .notFound(.policy), Self.absence(of: name, placement))
             }
             return policy
         }
@@ -159,7 +159,7 @@ package struct PolicyService: Sendable {
         guard LockoutCheck.isAnyoneAllowed(.putPolicy, on: owner.target, policies: policies, operators: operators)
         else {
             throw KMSError(
-                .invalidKeyState,
+                reason: .wouldLockOut,
                 "nobody could change policies here any more: a statement forbids putPolicy (it is part of admin) to "
                     + "every operator and to everybody else who is allowed it")
         }

@@ -247,7 +247,8 @@ package final class PlacementController: Sendable {
     private func checkDispensable(_ runtime: PlacementRuntime, of group: DirectoryGroup) async throws(KMSError) {
         if group.replicas.isEmpty, runtime.view.keyCount == 0 { return }
         guard await GroupReport.ask(about: group, from: core)?.needsCaller == false else {
-            throw KMSError(.invalidKeyState, "placement \(runtime.name) has not confirmed that this replica may go")
+            throw KMSError(
+                reason: .replicaStillNeeded, "placement \(runtime.name) has not confirmed that this replica may go")
         }
     }
 }

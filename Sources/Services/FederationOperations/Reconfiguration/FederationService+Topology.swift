@@ -12,7 +12,7 @@ extension FederationService {
     /// with the text of a policy. With `allowedRemovals`, nothing is changed if another removal is needed.
     package func apply(
         topology text: String, isRehearsal: Bool, repeats: Bool = false, abandoning: [String] = [],
-        allowedRemovals: [String]? = nil, in context: RequestContext,
+        wording: TopologySteps.Wording = .plain, allowedRemovals: [String]? = nil, in context: RequestContext,
         policyProblem: @escaping @Sendable (String) -> String? = { _ in nil }
     ) async throws(KMSError) -> TopologySteps {
         try await core.serve(.applyTopology, in: context) { call in
@@ -26,7 +26,8 @@ extension FederationService {
             }
             try await self.confirmDirectory(isNeeded: repeats && !isRehearsal)
             if !isRehearsal { await self.beginWithCommonLevel(in: context) }
-            let caller = TopologySteps.Caller(principal: context.principal, repeats: repeats, abandoned: abandoning)
+            let caller = TopologySteps.Caller(
+                principal: context.principal, repeats: repeats, abandoned: abandoning, wording: wording)
             let plan = try await self.plan {
                 try TopologySteps(from: $0, to: topology, for: caller, policyProblem: policyProblem)
             }
@@ -44,13 +45,15 @@ extension FederationService {
 
     /// Takes the next steps of a node's removal. An empty `successor` leaves the choice to the federation.
     package func remove(
-        node: String, successor: String, isRehearsal: Bool, abandoning: [String], in context: RequestContext
+        node: String, successor: String, isRehearsal: Bool, abandoning: [String],
+        wording: TopologySteps.Wording = .plain, in context: RequestContext
     ) async throws(KMSError) -> TopologySteps {
         try await core.serve(.applyTopology, in: context) { call in
             // It moves replicas, which is more than `manageNodes` was ever given for.
             try await core.admitToFederation(call: &call)
             try await self.confirmDirectory(isNeeded: !isRehearsal)
-            let caller = TopologySteps.Caller(principal: context.principal, repeats: true, abandoned: abandoning)
+            let caller = TopologySteps.Caller(
+                principal: context.principal, repeats: true, abandoned: abandoning, wording: wording)
             let plan = try await self.plan {
                 try TopologySteps(from: $0, removing: node, successor: successor.isEmpty ? nil : successor, for: caller)
             }
@@ -91,7 +94,7 @@ extension FederationService {
     private func carryOut(_ plan: TopologySteps, in context: RequestContext) async throws(KMSError) -> TopologySteps {
         guard plan.obstacles.isEmpty else {
             throw KMSError(
-                .invalidKeyState,
+                reason: .topologyRefused,
                 "nothing was changed, for this cannot be made so: \(plan.obstacles.joined(separator: "; "))")
         }
         var rest = plan
@@ -103,7 +106,7 @@ extension FederationService {
             case .close(let group): _ = await GroupReport.ask(about: group, closing: true, from: core)
             case .wait:
                 guard plan.caller.repeats || rest.steps.allSatisfy({ $0.action == .wait }) else {
-                    throw KMSError(.invalidKeyState, "not all is done yet: \(step.text), and apply again")
+                    throw KMSError(reason: .topologyIncomplete, "not all is done yet: \(step.text), and apply again")
                 }
                 return rest
             }

@@ -10,7 +10,7 @@ extension TopologySteps {
         try self.init(seen, for: caller)
         guard let node = state.node(named: name) else {
             guard state.nodes.contains(where: { $0.name == name }) else {
-                throw KMSError(.keyNotFound, "there is no node \(name)")
+                throw KMSError(reason: .notFound(.node), "there is no node \(name)")
             }
             return
         }
@@ -19,7 +19,8 @@ extension TopologySteps {
             candidates.removeAll { $0.name != successor }
             guard !candidates.isEmpty else {
                 throw KMSError(
-                    .keyNotFound, "there is no other node \(successor): add it to the topology and apply that")
+                    reason: .notFound(.node),
+                    "there is no other node \(successor): add it to the topology and apply that")
             }
         } else {
             candidates.removeAll { !$0.hasJoined || seen.unreachable.contains($0.number) }

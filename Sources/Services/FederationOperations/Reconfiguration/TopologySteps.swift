@@ -57,6 +57,23 @@ package struct TopologySteps: Sendable {
         }
     }
 
+    /// How a plan speaks of what the caller can do. The protocol supplies it, because only the protocol knows what its
+    /// options are called. The audit record quotes the plan as the caller saw it.
+    package struct Wording: Sendable {
+        /// The wording for a protocol without advice of its own.
+        package static let plain = Wording(abandonOption: "abandon", message: { $0.message })
+
+        /// The name of the option with which a caller abandons a node.
+        package var abandonOption: String
+        /// The text of an error, with the protocol's advice.
+        package var message: @Sendable (KMSError) -> String
+
+        package init(abandonOption: String, message: @escaping @Sendable (KMSError) -> String) {
+            self.abandonOption = abandonOption
+            self.message = message
+        }
+    }
+
     /// Who asks, and how.
     package struct Caller: Sendable {
         package var principal: String
@@ -64,11 +81,13 @@ package struct TopologySteps: Sendable {
         package var repeats: Bool
         /// Nodes whose wipes are not waited for.
         package var abandoned: [String]
+        package var wording: Wording
 
-        package init(principal: String, repeats: Bool, abandoned: [String] = []) {
+        package init(principal: String, repeats: Bool, abandoned: [String] = [], wording: Wording = .plain) {
             self.principal = principal
             self.repeats = repeats
             self.abandoned = abandoned
+            self.wording = wording
         }
     }
 
@@ -108,7 +127,7 @@ package struct TopologySteps: Sendable {
         let further = removals.filter { !allowed.contains($0) }
         guard !further.isEmpty else { return }
         throw KMSError(
-            .invalidKeyState,
+            reason: .removalNotAllowed,
             "nothing was changed, because the topology would \(further.joined(separator: ", ")), which the caller has "
                 + "not allowed: compare it by `claviger topology plan`")
     }
@@ -211,7 +230,8 @@ package struct TopologySteps: Sendable {
                 add(.wipe, text, .propose(.abandonNode(number: node.number)))
                 if !removals.contains("abandon node \(node.name)") { removals.append("abandon node \(node.name)") }
             } else {
-                let hint = seen.unreachable.contains(node.number) ? " (it does not answer; see --abandon)" : ""
+                let isSilent = seen.unreachable.contains(node.number)
+                let hint = isSilent ? " (it does not answer; see \(caller.wording.abandonOption))" : ""
                 add(.wipe, "placement \(group.placement): wipe the replica at \(node.name)\(hint)")
             }
         }
@@ -223,7 +243,8 @@ package struct TopologySteps: Sendable {
             let difference = "placements.\(placement): missing in the file"
             guard !report.hasKeys else { return refuse(difference, "it has keys, which would be lost") }
             guard !report.hasApprovers else {
-                return refuse(difference, Refusal(.placementHasApprovers, .placement(placement)).message)
+                let error = KMSError(Refusal(.placementHasApprovers, .placement(placement)))
+                return refuse(difference, caller.wording.message(error))
             }
         }
         guard reconfigure("-", "placement \(placement)") else { return }
@@ -256,11 +277,12 @@ package struct TopologySteps: Sendable {
             add(.finish, "remove node \(node.name)", .propose(.removeNode(number: node.number)))
         }
         for name in caller.abandoned {
+            let option = "\(caller.wording.abandonOption) \(name)"
             if let node = nodes.first(where: { $0.name == name }) {
                 guard !seen.unreachable.contains(node.number) else { continue }
-                refuse("--abandon \(name)", "the node answers, so it can wipe its replicas")
+                refuse(option, "the node answers, so it can wipe its replicas")
             } else if state.node(named: name) != nil || !state.nodes.contains(where: { $0.name == name }) {
-                refuse("--abandon \(name)", "no node of this name is being removed")
+                refuse(option, "no node of this name is being removed")
             }
         }
     }

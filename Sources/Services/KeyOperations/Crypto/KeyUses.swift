@@ -88,7 +88,7 @@ final class KeyUses: Sendable {
         let key = try core.authorizedKey(address, context: entries, retriesIfAbsent: true, call: &call)
         if let needed = call.action.unmetRequirement(of: key) {
             let kind = "\(key.algorithm.rawValue) with purpose \(key.purpose.rawValue)"
-            throw KMSError(.invalidRequest, "\(call.action.rawValue) needs \(needed); \(key.name) is \(kind)")
+            throw KMSError(reason: .wrongPurpose, "\(call.action.rawValue) needs \(needed); \(key.name) is \(kind)")
         }
         try core.throttle(tenant: key.tenant, key: key.name, now: now, call: &call)
         return AdmittedKey(key: key, runtime: runtime, context: bound, now: now)
@@ -113,7 +113,8 @@ final class KeyUses: Sendable {
             }
             let verb = use == .protect ? "protect data" : call.action == .decrypt ? "open data" : "be used"
             let why = obstacle?.message ?? ""
-            throw KMSError(.invalidKeyState, "version \(number) of the key may not \(verb) now: \(why)")
+            let reason = obstacle.map { KMSError.Reason($0) } ?? .versionUnknown
+            throw KMSError(reason: reason, "version \(number) of the key may not \(verb) now: \(why)")
         }
         let secret = try core.materials.secret(of: version, in: key, at: admitted.runtime, now: admitted.now)
         return OpenVersion(number: number, use: use, isCompromised: version.state == .compromised, secret: secret)

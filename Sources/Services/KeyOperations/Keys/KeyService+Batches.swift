@@ -181,8 +181,7 @@ extension KeyService {
         let isDestroyed = key.versions.allSatisfy { $0.state == .destroyed }
         guard isDestroyed || key.specification != wanted.specification else { return error }
         return KMSError(
-            .alreadyExists, "the key \(wanted.name) exists already, and is destroyed or of another kind",
-            cause: DifferentKey())
+            reason: .differentKeyExists, "the key \(wanted.name) exists already, and is destroyed or of another kind")
     }
 
     /// Makes the records durable that no log entry carries. If that fails, so do their items.

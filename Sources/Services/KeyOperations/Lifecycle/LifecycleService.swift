@@ -123,13 +123,13 @@ package struct LifecycleService: Sendable {
         let key = runtime.view.key(seen.id)?.key ?? seen
         let number = number ?? key.primary
         guard let version = key.version(number) else {
-            throw KMSError(.keyNotFound, "the key \(key.name) has no version \(number)")
+            throw KMSError(reason: .notFound(.version), "the key \(key.name) has no version \(number)")
         }
         // A version that a restore has brought back is gone from nowhere.
         let void = DestructionReceipt(Destruction(unusableSince: 0), epoch: nil, holders: [], formerHolders: [])
         guard let progress = runtime.view.receipt(for: version) ?? (version.returned == nil ? nil : void) else {
             let status = key.status(of: version, at: core.wallClock())
-            throw KMSError(.invalidKeyState, "version \(number) is \(status.text), and so has no receipt")
+            throw KMSError(reason: .notDestroyed, "version \(number) is \(status.text), and so has no receipt")
         }
         return VersionReceipt(of: version, in: key, progress: progress, lifecycle: runtime.view.lifecycle)
     }
@@ -171,9 +171,8 @@ package struct LifecycleService: Sendable {
         }
         guard changes, !survey.silent.isEmpty else { return }
         throw KMSError(
-            .invalidKeyState,
-            "\(survey.silent.joined(separator: ", ")) did not say whether the key was used, or the clocks differ: "
-                + "see `claviger doctor`, or repeat with --even-if-used")
+            reason: .usageUnknown,
+            "\(survey.silent.joined(separator: ", ")) did not say whether the key was used, or the clocks differ")
     }
 
     private func write(

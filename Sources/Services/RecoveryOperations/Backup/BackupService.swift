@@ -178,7 +178,7 @@ package final class BackupService: Sendable {
         if let damage = runtime.view.damage { throw KMSError(.corruption, damage) }
         guard !image.backupSettings.custodians.isEmpty else {
             throw KMSError(
-                .invalidKeyState,
+                reason: .noCustodians,
                 "nobody could open a backup of \(runtime.name): name custodians with `claviger backup custodians`")
         }
         let epochs = image.epochs.filter { $0.state == .active && $0.isNeeded }

@@ -39,7 +39,7 @@ package final class RecoveryService: Sendable {
             let best = plan.survivors[0]
             if let runtime, best.node == core.node, let problem = missingEpochKey(at: runtime, survey) {
                 guard request.opening.holds else {
-                    throw KMSError(.sealed, "\(problem); or recover with --hold, and see which keys open")
+                    throw KMSError(reason: .epochKeyLost, problem)
                 }
                 plan.warnings.append(problem)
             }
@@ -52,7 +52,8 @@ package final class RecoveryService: Sendable {
             }
             guard plan.approvedBy.count >= plan.required else {
                 throw KMSError(
-                    .approvalRequired, "the recovery has \(plan.approvedBy.count) of \(plan.required) approvals")
+                    reason: .recoveryApprovalPending(approvals: plan.approvedBy.count, required: Int(plan.required)),
+                    "the recovery has \(plan.approvedBy.count) of \(plan.required) approvals")
             }
             // Nothing shows a recovery that began without its record.
             _ = try await core.audit.append([call.record])
@@ -76,7 +77,7 @@ package final class RecoveryService: Sendable {
         }
         guard let fence = core.cluster.fence else {
             guard request.fencedNode.isEmpty else {
-                throw KMSError(.invalidKeyState, "node \(core.node) is not fenced: leave --from-fenced out")
+                throw KMSError(reason: .recoverySourceNotFenced, "node \(core.node) is not fenced")
             }
             return
         }
@@ -84,13 +85,12 @@ package final class RecoveryService: Sendable {
             throw KMSError(.stale, "node \(core.node) serves nothing (\(fence))")
         }
         guard .now - started >= Self.patience else {
-            throw KMSError(.invalidKeyState, "node \(core.node) was starting a moment ago: try again in 5 s")
+            throw KMSError(reason: .recoveryTooEarly, "node \(core.node) was starting a moment ago: try again in 5 s")
         }
         if let last = core.cluster.diskAcceptance.lastFence, .now - last.at < Self.patience {
             throw KMSError(
-                .invalidKeyState,
-                "node \(last.peer) runs, and has the later history: go on from there, and take this node back with "
-                    + "`claviger node rejoin \(core.node) --keep-stores`")
+                reason: .laterHistoryExists(thanAt: core.node),
+                "node \(last.peer) runs, and has the later history: go on from there")
         }
     }
 
@@ -112,12 +112,12 @@ package final class RecoveryService: Sendable {
     private func survey(_ group: GroupID, named name: String) async throws(KMSError) -> SurvivorSurvey {
         let survey = try await SurvivorSurvey(of: group, named: name, at: core)
         guard !survey.hasMajority, !survey.survivors.isEmpty else {
-            throw KMSError(.invalidKeyState, "\(name) has its majority, and needs no recovery")
+            throw KMSError(reason: .recoveryNotNeeded, "\(name) has its majority, and needs no recovery")
         }
         let silence = core.cluster.freshness(of: group) ?? .now - started
         guard !survey.survivors.contains(where: \.log.isLeader), silence >= Self.patience else {
             throw KMSError(
-                .invalidKeyState,
+                reason: .recoveryTooEarly,
                 "\(name) had a quorum or was starting a moment ago: try again in 5 s, unless `claviger cluster "
                     + "status` shows that somebody has recovered it")
         }
@@ -225,7 +225,7 @@ package final class RecoveryService: Sendable {
             if !hasClaims { try await fenceOneByOne(survey, in: context) }
         } catch {
             throw KMSError(
-                .invalidKeyState,
+                reason: .fencingIncomplete,
                 "the directory is recovered, and not every lost node is fenced: run `claviger node rejoin` for "
                     + survey.lost.map(\.node).joined(separator: ", "), cause: error)
         }

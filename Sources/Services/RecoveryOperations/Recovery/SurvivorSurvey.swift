@@ -37,16 +37,17 @@ struct SurvivorSurvey {
                 if !survivors.contains(where: { $0.node == node }) { survivors.append((node, log)) }
                 if !log.isFenced { working.append(replica) }
             } else if let log, log.isLeader {
-                throw KMSError(.invalidKeyState, "\(name) has a leader at node \(node), and needs no recovery")
+                throw KMSError(
+                    reason: .recoveryNotNeeded, "\(name) has a leader at node \(node), and needs no recovery")
             } else if log == nil, let entry, core.cluster.isReturningWithStores(entry) {
                 throw KMSError(
-                    .invalidKeyState,
+                    reason: .nodeReturning,
                     "node \(node) is coming back with its stores, which may be ahead: wait for it, or give them up "
                         + "with `claviger node rejoin \(node)`")
             } else if members.voters.contains(replica) || members.votersOutgoing.contains(replica) {
                 guard present != replica || !cluster.network.isConnected(to: replica) else {
                     throw KMSError(
-                        .invalidKeyState, "node \(node) runs, and its replica does not answer: stop it first")
+                        reason: .nodeStillRunning, "node \(node) runs, and its replica does not answer: stop it first")
                 }
                 lost.append((node, replica))
             } else if log == nil, present == replica {

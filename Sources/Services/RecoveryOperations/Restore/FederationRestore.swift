@@ -71,9 +71,8 @@ struct FederationRestore: Sendable {
         } catch {
             throw KMSError(error)
         }
-        let advice = "if that was taken back later, repeat the command with --skip-revocation"
         if let own = added.first(where: { reach($0.subject).isCaller }) {
-            throw KMSError(.permissionDenied, "the backup revokes \(own.subject), which is this caller; \(advice)")
+            throw KMSError(reason: .backupRevokesCaller, "the backup revokes \(own.subject), which is this caller")
         }
         let nodes = { (entry: Revocation) in reach(entry.subject).nodes(entry.subject) }
         guard let hit = added.first(where: { !nodes($0).isEmpty }) else { return }
@@ -81,9 +80,9 @@ struct FederationRestore: Sendable {
             try await federation.requireQuorum(without: all.flatMap(nodes))
         } catch {
             throw KMSError(
-                .invalidKeyState,
+                reason: .backupRevokesQuorum,
                 "the backup revokes \(hit.subject), and the directory would lose its majority: give those nodes new "
-                    + "certificates, or \(advice)")
+                    + "certificates")
         }
     }
 

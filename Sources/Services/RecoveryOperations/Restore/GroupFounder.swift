@@ -113,7 +113,7 @@ struct GroupFounder: Sendable {
             let node = core.directory.state.node(replica: replica)?.name ?? ""
             guard let log = await LogReport.ask(ReplicaID(replica), about: runtime.group, from: core) else {
                 throw KMSError(
-                    .invalidKeyState,
+                    reason: .nodeUnreachable,
                     "node \(node) does not say that its replica is empty: start it, and if it has lost its disk run "
                         + "`claviger node rejoin \(node)`")
             }
@@ -149,10 +149,9 @@ struct GroupFounder: Sendable {
         let standing = backup == survivor ? "not ahead" : "behind"
         let advice =
             backup > survivor
-            ? "the backup is ahead; to prefer it, run `claviger placement recover \(placement) --hold`, then repeat "
-                + "this command with --replace"
+            ? "the backup is ahead"
             : "the backup is \(standing), so run `claviger placement recover \(placement)`"
-        return KMSError(.invalidKeyState, "\(facts): \(advice)")
+        return KMSError(reason: .survivorExists(placement, isBackupAhead: backup > survivor), "\(facts): \(advice)")
     }
 
     private func hasFeatureLevel(_ runtime: PlacementRuntime) -> Bool {
@@ -171,7 +170,7 @@ extension ClusterNode {
     func confirmDirectoryForRecovery() async throws(KMSError) {
         guard (try? await barrier(GroupID.directory, timeout: .seconds(5))) != nil else {
             throw KMSError(
-                .invalidKeyState, "the directory has no majority: run `claviger placement recover --directory` first")
+                reason: .directoryWithoutQuorum, "the directory has no majority")
         }
     }
 

@@ -86,7 +86,8 @@ actor RestoreJob {
             throw KMSError(Refusal(.restoreTakenOver))
         }
         guard next == manifest.chunks.count, count >= manifest.keys else {
-            throw KMSError(.invalidKeyState, "\(next) of \(manifest.chunks.count) chunks have come, with \(count) keys")
+            throw KMSError(
+                reason: .restoreIncomplete, "\(next) of \(manifest.chunks.count) chunks have come, with \(count) keys")
         }
         try scratch?.group.apply(.backup(.finishRestore))
     }

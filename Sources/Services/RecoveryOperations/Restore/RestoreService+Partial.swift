@@ -84,7 +84,7 @@ extension RestoreService {
         try core.authorize(target, call: &call)
         try FeatureLevel.require(FeatureLevel.safeRestores, inForce: runtime.view.featureLevel)
         guard let present = runtime.view.placement else { throw KMSError(Refusal(.groupNotInitialized)) }
-        if let refusal = present.restoreRefusal { throw KMSError(.invalidKeyState, refusal.message) }
+        if let refusal = present.restoreRefusal { throw KMSError(reason: .placementNotOpen(refusal), refusal.message) }
         guard !present.isClosed else { throw KMSError(Refusal(.placementBeingRemoved, .placement(runtime.name))) }
         return present
     }

@@ -21,12 +21,12 @@ package struct RestoreState: Sendable {
     package var skipped: [RepeatedChange] = []
 
     /// Why the rows cannot be given up, or nil.
-    package var abandonRefusal: String? {
+    package var abandonRefusal: KMSError? {
         do {
             try record.checkAbandonable(record.restoration?.attempt ?? 0, for: nil)
             return nil
         } catch {
-            return error.message
+            return KMSError(error)
         }
     }
 }

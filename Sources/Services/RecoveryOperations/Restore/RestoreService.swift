@@ -225,7 +225,8 @@ package final class RestoreService: Sendable {
             try core.requireOpen(in: stage, call: &call)
         } catch {
             throw KMSError(
-                .permissionDenied, "\(call.context.principal) is refused \(call.action.rawValue): \(error.message)")
+                reason: .operatorsOnly(error.reason),
+                "\(call.context.principal) is refused \(call.action.rawValue): \(error.message)")
         }
     }
 }

@@ -61,9 +61,8 @@ struct RestoreStart: Sendable {
                 now.entries &- first.entries <= entriesOfLiveRestore, !Task.isCancelled, context.deadline > .now
             else {
                 throw KMSError(
-                    .generationConflict,
-                    "another restore of placement \(runtime.name) is running: let it finish, or end it by `claviger "
-                        + "restore \(runtime.name) --abandon`")
+                    reason: .restoreRunning(runtime.name),
+                    "another restore of placement \(runtime.name) is running: let it finish")
             }
         }
         return record
@@ -78,18 +77,15 @@ struct RestoreStart: Sendable {
             guard !record.isClosed else { throw KMSError(Refusal(.placementBeingRemoved, .placement(name))) }
             guard isEmpty else {
                 throw KMSError(
-                    .invalidKeyState,
-                    "placement \(name) is not empty, and is open: add what it lacks with --key or --tenant. That "
-                        + "keeps a key that was made anew under an old name; if clients made such keys after a loss, "
-                        + "stop them, set the placement's holders up empty once more, and restore then")
+                    reason: .placementNotEmpty,
+                    "placement \(name) is not empty, and is open")
             }
             return .load
         }
         if options.replaces, record.restoration?.redoes == true, options.opening.firstStage == nil {
             throw KMSError(
-                .invalidKeyState,
-                "what would be replaced was begun with --redo, and its disables and revocations would be undone: add "
-                    + "--redo with --audit, or --hold")
+                reason: .replacementDropsRedo,
+                "replacing this restore would undo the disables and revocations that it was begun to repeat")
         }
         if record.restoring == origin.backup {
             if stage == .loading, !options.replaces { try checkKept(record.restoration, by: options.opening) }
@@ -109,23 +105,20 @@ struct RestoreStart: Sendable {
             return .redo
         }
         // Clients would retry the stage's own refusal until their time is up.
-        let state =
-            stage == .loading
-            ? Refusal(.anotherRestoreUnfinished, .name(record.restoring)).message : record.refusal(in: stage).message
+        let refusal =
+            stage == .loading ? Refusal(.anotherRestoreUnfinished, .name(record.restoring)) : record.refusal(in: stage)
         let canReplace = view.featureLevel >= FeatureLevel.safeRestores
-        throw KMSError(.invalidKeyState, state + (canReplace ? "; to restore this backup instead, add --replace" : ""))
+        throw KMSError(reason: .restoreUnfinished(refusal, canReplace: canReplace), refusal.message)
     }
 
     /// Whoever finishes another operator's restore must not open it sooner than that one meant to.
     private static func checkKept(_ begun: Restoration?, by opening: Restoration.Opening) throws(KMSError) {
-        var dropped: [String] = []
-        if begun?.redoes == true, !opening.redoes { dropped.append("--redo") }
-        if begun?.holds == true, !opening.holds { dropped.append("--hold") }
-        guard !dropped.isEmpty else { return }
+        let dropsRedo = begun?.redoes == true && !opening.redoes
+        let dropsHold = begun?.holds == true && !opening.holds
+        guard dropsRedo || dropsHold else { return }
         throw KMSError(
-            .invalidKeyState,
-            "the interrupted restore was begun with \(dropped.joined(separator: " and ")): give that again, or "
-                + "begin anew with --replace")
+            reason: .restoreOptionsDropped(redo: dropsRedo, hold: dropsHold),
+            "the interrupted restore was begun with options that this call omits")
     }
 
     /// How many approvers the real run would wait for.

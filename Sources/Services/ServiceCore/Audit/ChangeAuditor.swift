@@ -1,4 +1,5 @@
 package import Audit
+import Bytes
 package import Cluster
 import KeyModel
 package import KeyReplication
@@ -199,8 +200,23 @@ extension AuditRecord {
     /// Notes how the call was refused.
     mutating func refuse(_ error: KMSError) {
         outcome = AuditOutcome(error.code)
-        // The part before the advice names the request. A test keeps that part from being reworded.
-        guard error.code == .approvalRequired else { return }
-        effect = "\(error.message.prefix { $0 != ":" })\(effect.isEmpty ? "" : ": ")\(effect)"
+        guard let request = Self.pendingRequest(in: error) else { return }
+        effect = effect.isEmpty ? request : "\(request): \(effect)"
+    }
+
+    /// What a record says of the approval that a call waits for. Records keep these words when messages change.
+    private static func pendingRequest(in error: KMSError) -> String? {
+        switch error.reason {
+        case .approvalPending(let requests):
+            requests.first.map {
+                "request \(Hexadecimal.encode($0.id)) has \($0.approvals) of \($0.required) approvals"
+            }
+        case .recoveryApprovalPending(let approvals, let required):
+            "the recovery has \(approvals) of \(required) approvals"
+        default:
+            // At the feature levels of release 0.2, the outcome is only a sentence. That sentence is frozen in
+            // `ReleasedSentences`, and has the words above before its first colon.
+            error.code == .approvalRequired ? String(error.message.prefix { $0 != ":" }) : nil
+        }
     }
 }

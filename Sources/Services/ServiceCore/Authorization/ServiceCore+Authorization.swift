@@ -89,7 +89,8 @@ extension ServiceCore {
         let limit = "the \(refusal.limit.scope.noun)'s limit of \(refusal.limit.rate) calls a second"
         call.record.effect = "refused by \(limit)"
         throw KMSError(
-            .quotaExceeded, "\(limit) is reached; try again in \(refusal.waitMilliseconds) ms", cause: refusal)
+            reason: .rateLimited(refusal.limit.scope, retryAfterMilliseconds: refusal.waitMilliseconds),
+            "\(limit) is reached; try again in \(refusal.waitMilliseconds) ms")
     }
 }
 

@@ -46,8 +46,8 @@ package struct TokenBuckets<Subject: Hashable & Sendable>: Sendable {
     }
 }
 
-/// Carried as the cause of a refusal: the limit that was reached, and when a token is there again.
-package struct Throttled: Error, Hashable, Sendable {
+/// The limit that a call has reached, and the time until its bucket has a token again.
+package struct Throttled: Hashable, Sendable {
     package var limit: RateLimit
     package var waitNanoseconds: UInt64
 

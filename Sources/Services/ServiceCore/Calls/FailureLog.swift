@@ -52,8 +52,8 @@ package final class FailureLog: Sendable {
     private static func severity(of error: KMSError) -> Severity? {
         if error.code == .internalError || error.code == .corruption { return .fault }
         switch error.cause {
-        // These are answers to the caller.
-        case nil, is AllowedEndpoints, is Throttled, is DifferentKey: return nil
+        // An error without a cause is an answer to the caller.
+        case nil: return nil
         case is AuditError, is StorageError: return .obstacle
         default: break
         }

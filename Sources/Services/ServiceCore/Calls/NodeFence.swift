@@ -6,7 +6,8 @@ import Raft
 
 /// Holds this node and its peers to what the directory says of their incarnations.
 package final class NodeFence: Sendable {
-    private let node: String
+    /// The name of this node.
+    package let node: String
     private let cluster: ClusterNode
     private let directory: DirectoryView
 
@@ -36,19 +37,17 @@ package final class NodeFence: Sendable {
 
     /// What callers of a fenced node are told; nil for a node in service.
     package var refusal: KMSError? {
-        cluster.fence.map { KMSError(.stale, "node \(node) serves nothing (\($0)): \(advice)") }
+        cluster.fence.map {
+            KMSError(reason: .nodeFenced(node: node, canReturn: canReturn), "node \(node) serves nothing (\($0))")
+        }
     }
 
-    /// What an operator does about this node once it is fenced.
-    package var advice: String {
-        if let cause = cluster.fence.flatMap(DiskRefusal.init)?.cause {
-            switch cause {
-            case .removed, .superseded: return "this disk cannot come back: stop the node, and set the disk aside"
-            default: break
-            }
+    /// Whether this node, once it is fenced, can rejoin with the disk that it has.
+    package var canReturn: Bool {
+        switch cluster.fence.flatMap(DiskRefusal.init)?.cause {
+        case .removed, .superseded: false
+        default: true
         }
-        return "`claviger doctor` says whether its stores are still needed; `claviger node rejoin \(node) "
-            + "--keep-stores` takes it back and removes only replicas whose placement works without them"
     }
 
     /// What a caller is told who knows this incarnation of the node; nil unless that is a later one. A caller's word

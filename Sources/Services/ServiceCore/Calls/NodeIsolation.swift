@@ -59,7 +59,7 @@ package final class NodeIsolation: Sendable {
             state.end = end
             return state.request
         }
-        guard let request else { throw KMSError(.invalidKeyState, "this node is leaving") }
+        guard let request else { throw KMSError(reason: .nodeLeaving, "this node is leaving") }
         trigger.fire()
         let isFree = await handOver()
         let isCurrent = state.withLock { state in
@@ -71,9 +71,9 @@ package final class NodeIsolation: Sendable {
             if isFree { refusedUntil.store(end, ordering: .relaxed) } else { release(&state) }
             return true
         }
-        guard isCurrent else { throw KMSError(.invalidKeyState, "the isolation was ended while it began") }
+        guard isCurrent else { throw KMSError(reason: .isolationEnded, "the isolation was ended while it began") }
         guard isFree else {
-            throw KMSError(.invalidKeyState, "no other node can lead what this one leads; it stays in service")
+            throw KMSError(reason: .noOtherLeader, "no other node can lead what this one leads; it stays in service")
         }
     }
 

@@ -119,7 +119,7 @@ extension ServiceCore {
         let (name, found) = try lookUp(address, at: runtime, call: &call)
         if found == nil, retriesIfAbsent { call.retryAfterQuorumRead(of: runtime.name) }
         try authorize(AccessTarget(name, tags: found?.tags ?? []), context: context, call: &call)
-        guard let key = found else { throw KMSError(.keyNotFound, "there is no key \(name)") }
+        guard let key = found else { throw KMSError(reason: .notFound(.key), "there is no key \(name)") }
         if call.record.keyID.isEmpty { call.record.keyID = key.id.bytes }
         return key
     }

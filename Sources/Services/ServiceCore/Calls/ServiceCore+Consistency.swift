@@ -107,8 +107,8 @@ extension ServiceCore {
         }
         guard record.placement.permitsPlaintext(region: region) || !locks.enforces(.admission) else {
             throw KMSError(
-                .sovereigntyViolation, "plaintext of placement \(runtime.name) is not served in region \(region.name)",
-                cause: AllowedEndpoints(endpoints: endpoints(of: runtime.name)))
+                reason: .servedAt(endpoints: endpoints(of: runtime.name)),
+                "plaintext of placement \(runtime.name) is not served in region \(region.name)")
         }
         return age
     }

@@ -53,7 +53,7 @@ package final class KeyUnwrapper: Sendable {
     package func open(_ version: KeyVersion, of key: Key, at runtime: PlacementRuntime) throws(KMSError) -> SharedSecret
     {
         guard let wrapped = version.wrapped, let number = version.tenantKey else {
-            throw KMSError(.invalidKeyState, "version \(version.number) of the key has no material any more")
+            throw KMSError(reason: .destroyed, "version \(version.number) of the key has no material any more")
         }
         let tenant: SharedSecret
         do {

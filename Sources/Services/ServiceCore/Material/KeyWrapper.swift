@@ -49,7 +49,10 @@ package struct KeyWrapper: KeyWrapping, Sendable {
                 try materials.open(version, of: key, at: runtime), as: version.number, of: key.id, tenant: key.tenant,
                 under: tenantKey, isChecked: true)
         } catch {
-            throw KMSError(error.code, "version \(version.number) of key \(key.id): \(error.message)", cause: error)
+            var located = error
+            located.message = "version \(version.number) of key \(key.id): \(error.message)"
+            located.cause = error
+            throw located
         }
     }
 

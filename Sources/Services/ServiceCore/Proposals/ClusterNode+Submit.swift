@@ -113,7 +113,7 @@ extension KMSError {
             case .noLeader, .timedOut: KMSError(.noLeader, "the group has no leader now", cause: error)
             case .shuttingDown:
                 KMSError(wasProposed ? .outcomeUnknown : .noLeader, "the node is shutting down", cause: error)
-            case .refused, .groupExists: KMSError(.invalidKeyState, "\(error)", cause: error)
+            case .refused, .groupExists: KMSError(reason: .groupRefused, "\(error)", cause: error)
             case .noSpace:
                 KMSError(
                     wasProposed ? .outcomeUnknown : .overloaded,

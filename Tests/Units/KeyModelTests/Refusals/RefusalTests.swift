@@ -75,6 +75,16 @@ struct PinnedRefusal {
         }
     }
 
+    @Test("The error for a refusal has the refusal's code, and its message names no flag")
+    func errors() throws {
+        for pinned in try PinnedRefusal.all() {
+            let refusal = try pinned.sample()
+            let error = KMSError(refusal)
+            #expect(error.code == refusal.code && error.reason != nil, "\(pinned.name)")
+            #expect(!error.message.contains("--"), "\(pinned.name): \(error.message)")
+        }
+    }
+
     @Test("Wherever the model makes a refusal, it gives the pinned kinds of arguments in the pinned order")
     func arguments() throws {
         let kinds = Dictionary(uniqueKeysWithValues: try PinnedRefusal.all().map { ($0.name, $0.kinds) })
@@ -137,10 +147,15 @@ struct PinnedRefusal {
         }
     }
 
-    @Test("The sentence about a pending approval begins with what audit records quote from it")
+    @Test("A pending approval is a reason, and its stored sentence begins with what audit records quote")
     func pendingApproval() throws {
         let refusal = Refusal(.approvalPending, .id([0xab]), .count(1), .number(2), .placement(try PlacementName("eu")))
-        #expect(refusal.message.hasPrefix("request ab has 1 of 2 approvals:"))
+        #expect(refusal.releasedSentence.hasPrefix("request ab has 1 of 2 approvals:"))
+        guard case .approvalPending(let requests) = KMSError(refusal).reason else {
+            Issue.record("the refusal has another reason")
+            return
+        }
+        #expect(requests.map { "\($0.id) \($0.placement) \($0.approvals) \($0.required)" } == ["[171] eu 1 2"])
     }
 
     @Test("An unknown reason, and arguments that do not fit, still make an error")

@@ -1,0 +1,98 @@
+import Bytes
+import FederationOperations
+package import KeyModel
+
+extension KMSError {
+    /// The message for callers of the native protocol. Every status, batch item and reply field that carries the text
+    /// of an error takes it from here.
+    package var nativeMessage: String {
+        switch reason {
+        case nil: message
+        case .approvalPending(let requests): requests.map(CommandLineAdvice.text(for:)).joined(separator: "; ")
+        case .replacementDropsRedo:
+            "what would be replaced was begun with --redo, and its disables and revocations would be undone: add "
+                + "--redo with --audit, or --hold"
+        case .restoreOptionsDropped(let redo, let hold):
+            "the interrupted restore was begun with \(CommandLineAdvice.restoreFlags(redo: redo, hold: hold)): give "
+                + "that again, or begin anew with --replace"
+        case let reason?: message + CommandLineAdvice.suffix(for: reason)
+        }
+    }
+}
+
+/// What a user of `claviger` does about an error. The services name no flags, because other protocols have none.
+package enum CommandLineAdvice {
+    static let planWording = TopologySteps.Wording(abandonOption: "--abandon", message: { $0.nativeMessage })
+
+    /// What an operator does about a fenced node.
+    package static func forFencedNode(_ node: String, canReturn: Bool) -> String {
+        guard canReturn else { return "this disk cannot come back: stop the node, and set the disk aside" }
+        return "`claviger doctor` says whether its stores are still needed; `claviger node rejoin \(node) "
+            + "--keep-stores` takes it back and removes only replicas whose placement works without them"
+    }
+
+    fileprivate static func text(for request: KMSError.PendingApproval) -> String {
+        let id = Hexadecimal.encode(request.id)
+        return "request \(id) has \(request.approvals) of \(request.required) approvals: approvers run "
+            + "`claviger approval approve \(request.placement) \(id) --key FILE`, then repeat this call"
+    }
+
+    fileprivate static func restoreFlags(redo: Bool, hold: Bool) -> String {
+        ((redo ? ["--redo"] : []) + (hold ? ["--hold"] : [])).joined(separator: " and ")
+    }
+
+    /// The text that follows the message, with its punctuation. It is empty for a reason without advice.
+    fileprivate static func suffix(for reason: KMSError.Reason) -> String {
+        switch reason {
+        case .accessDenied(let principal, let action, let scope):
+            let command = scope.map { "policy explain \($0)" } ?? "cluster policy explain"
+            return "; an administrator sees why with `claviger \(command) --principal \(principal) --action "
+                + "\(action.rawValue)`"
+        case .operatorsOnly(let stage?): return suffix(for: stage)
+        case .refused(let refusal), .placementNotOpen(let refusal): return suffix(for: refusal)
+        case .usageUnknown: return ": see `claviger doctor`, or repeat with --even-if-used"
+        case .subjectIsAuthority: return "; see `claviger ca trust --remove`"
+        case .nodeFenced(let node, let canReturn): return ": " + forFencedNode(node, canReturn: canReturn)
+        case .diskUnknown: return " with --endpoint and --only"
+        case .auditRetained(let placement, let age):
+            return ": wait, or have `claviger audit prune \(placement) --older-than \(AuditRetention.text(age))` "
+                + "approved first"
+        case .placementNotEmpty:
+            return ": add what it lacks with --key or --tenant. That keeps a key that was made anew under an old name; "
+                + "if clients made such keys after a loss, stop them, set the placement's holders up empty once more, "
+                + "and restore then"
+        case .restoreRunning(let placement): return ", or end it by `claviger restore \(placement) --abandon`"
+        case .restoreUnfinished(let refusal, let canReplace):
+            return suffix(for: refusal) + (canReplace ? "; to restore this backup instead, add --replace" : "")
+        case .survivorExists(let placement, isBackupAhead: true):
+            return "; to prefer it, run `claviger placement recover \(placement) --hold`, then repeat this command "
+                + "with --replace"
+        case .backupRevokesCaller: return "; " + skipRevocation
+        case .backupRevokesQuorum: return ", or " + skipRevocation
+        case .directoryWithoutQuorum: return ": run `claviger placement recover --directory` first"
+        case .recoverySourceNotFenced: return ": leave --from-fenced out"
+        case .laterHistoryExists(let node):
+            return ", and take this node back with `claviger node rejoin \(node) --keep-stores`"
+        case .epochKeyLost: return "; or recover with --hold, and see which keys open"
+        default: return ""
+        }
+    }
+
+    private static let skipRevocation = "if that was taken back later, repeat the command with --skip-revocation"
+
+    private static func suffix(for refusal: Refusal) -> String {
+        refusal.reason.flatMap { refusalTemplates[$0] }.map(refusal.filling) ?? ""
+    }
+
+    /// `{0}` stands for the first argument of the refusal.
+    private static let refusalTemplates: [Refusal.Reason: String] = [
+        .importedKeyCannotRotate: ": give it new material with `claviger key import {0} --new-version`",
+        .versionRecentlyUsed:
+            ": see `claviger key usage {1}`, and repeat with --even-if-used to destroy it all the same",
+        .placementHasApprovers: ": run `claviger approval configure {0} --off` first",
+        .pruneWithoutApprovers: ": shorten that by `claviger placement configure {0} --audit-retention TIME`",
+        .placementAwaitsRedo: ": run `claviger placement open {0} --redo --audit FILE`",
+        .placementBeingDiscarded: ": if that has stopped, run `claviger restore {0} --abandon`",
+        .restoreHasNewKeys: ": open it, and add what is missing by `claviger restore --tenant`",
+    ]
+}
