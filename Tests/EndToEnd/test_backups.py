@@ -133,7 +133,7 @@ def test_shares_may_be_write_only_but_not_lost(nodes: Federation, bucket: Bucket
 def test_a_schedule_that_cannot_succeed_ends_and_the_nodes_know_its_interval(nodes: Federation) -> None:
     locations = ["--to", "typo/backups", "--shares", "typo/shares"]
     ended = nodes.claviger("backup", "schedule", "eu", *locations, "--every", "7h", check=False)
-    assert ended.code == 1 and "nobody vouches" in ended.stderr
+    assert ended.code == 1 and "an operator must declare it" in ended.stderr
     assert nodes.json("backup", "status", "eu")["interval"] == "7h"
 
 

@@ -37,7 +37,8 @@ def test_a_version_needs_an_imported_key_its_algorithm_and_both_rights(site: Key
     name = site.imported(os.urandom(32), "aes-256")
     assert "generated here" in site.refusal(site.import_line(site.create("aes-256"), secret, "--new-version"))
     assert "keyNotFound" in site.refusal(site.import_line(site.name(), secret, "--new-version --algorithm aes-256"))
-    assert "are of aes-256" in site.refusal(site.import_line(name, secret, "--new-version --algorithm hmac-sha256"))
+    other_algorithm = site.import_line(name, secret, "--new-version --algorithm hmac-sha256")
+    assert "must have the algorithm aes-256" in site.refusal(other_algorithm)
     assert "generationConflict" in site.refusal(site.import_line(name, secret, "--new-version --generation 7"))
     assert site.attempt(site.import_line(name, secret, "--new-version --exportable")).code == 2
     line = site.import_line(name, secret, "--new-version --algorithm aes-256")

@@ -106,5 +106,5 @@ def test_an_unsigned_receipt_is_refused_with_the_way_to_a_signed_one(destroyed: 
 def test_a_signed_receipt_needs_the_right_to_describe_its_key(destroyed: Destroyed) -> None:
     destroyed.site.issue("stranger")
     assert "permissionDenied" in destroyed.site.refusal("key receipt eu/acme/legacy --format json --identity stranger")
-    assert "has no receipt" in destroyed.site.refusal("key receipt eu/acme/inbound --out none")
+    assert "has no destruction receipt" in destroyed.site.refusal("key receipt eu/acme/inbound --out none")
     assert not (destroyed.site.folder / "none").exists()

@@ -30,7 +30,7 @@ package final class FairScheduler: Sendable {
     /// A slow disk widens the windows by one item for so many nanoseconds of a sync, which a light tenant waits anyway.
     private static let syncTimePerItem: Int64 = 250_000
     private static let maximumClaims = 65_536
-    private static let refusal = KMSError(.overloaded, "too many calls of this tenant wait at this node")
+    private static let refusal = KMSError(.overloaded, "too many calls of this tenant are waiting at this node")
 
     private let factor: @Sendable () -> Int
     private let state: Mutex<State>

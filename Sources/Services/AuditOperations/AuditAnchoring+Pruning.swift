@@ -13,7 +13,8 @@ extension AuditAnchoring {
         let held = runtimes
         guard !held.isEmpty, held.count == core.placements.all.count else {
             throw KMSError(
-                reason: .auditHeadMissing, "node \(core.node) prunes only behind a head in each of its placements")
+                reason: .auditHeadMissing,
+                "node \(core.node) cannot prune yet: each of its placements must first store an audit head")
         }
         if let keeper = try await keeper(of: file, endingAt: end, in: context) { return PruneResult(keeper: keeper) }
         try await catchUp()
@@ -45,7 +46,7 @@ extension AuditAnchoring {
         }
         try await scan.advance(through: last, in: archive)
         if let fault = scan.placements.values.compactMap(\.fault).first {
-            throw KMSError(.corruption, "a damaged audit file is not pruned: \(fault)")
+            throw KMSError(.corruption, "the audit file is damaged, so it is not pruned: \(fault)")
         }
         return scan.placements.filter { !unknown.contains($0.key) }.mapValues(\.position)
     }

@@ -44,7 +44,8 @@ extension AuditAnchoring {
             try await core.quorumRead(of: runtime, in: context)
             // A backup's approvers are the last rows to come.
             if let refusal = runtime.view.placement?.restoreRefusal {
-                throw KMSError(reason: .placementNotOpen(refusal), "nothing is pruned now: \(refusal.message)")
+                throw KMSError(
+                    reason: .placementNotOpen(refusal), "audit files cannot be pruned now: \(refusal.message)")
             }
         }
         if let keeper = AuditKeeper.strictest(at: core), keeper.keptFrom <= end { return keeper }
@@ -52,8 +53,9 @@ extension AuditAnchoring {
             guard let report = await GroupReport.ask(about: group, from: core) else {
                 throw KMSError(
                     reason: .auditRetentionUnknown,
-                    "the oldest audit file of node \(core.node) has records of placement \(group.placement), which "
-                        + "has no majority to tell its minimum audit retention: start its holders, and prune again")
+                    "the oldest audit file of node \(core.node) has records of placement \(group.placement), "
+                        + "which has no majority, so its minimum audit retention is unknown: start its holders, and "
+                        + "retry")
             }
             // A holder of 0.2 does not say whether there are approvers.
             let retention = report.auditRetention ?? AuditRetention(minimum: AuditRetention.withApprovers)

@@ -124,10 +124,11 @@ struct AuditAnchoring: Sendable {
         let name = runtime.name.rawValue
         try await proposePending(runtime)
         guard var head = series[name]?.next, let progress = scan.placements[name] else {
-            throw KMSError(.unsupported, "placement \(name) takes no audit heads yet: see `claviger cluster upgrade`")
+            throw KMSError(
+                .unsupported, "placement \(name) does not accept audit heads yet: run `claviger federation upgrade`")
         }
         if let fault = progress.fault {
-            throw KMSError(.corruption, "the audit log of node \(core.node) gets no more heads: \(fault)")
+            throw KMSError(.corruption, "node \(core.node) has stopped signing heads for its audit log: \(fault)")
         }
         guard progress.waitingSince != nil || head.end.sequence < closed || head.number == 1 || start != nil else {
             return

@@ -94,8 +94,8 @@ extension AuditService {
         let name = keeper.placement
         return KMSError(
             reason: .auditRetained(by: name, age: age),
-            "the oldest audit file of node \(core.node) has records of placement \(name), which keeps them for "
-                + "\(AuditRetention.text(keeper.minimum)) also at former holders")
+            "the oldest audit file of node \(core.node) has records of placement \(name), which retains them for "
+                + "\(AuditRetention.text(keeper.minimum)), even at former holders")
     }
 
     // MARK: Approval
@@ -138,8 +138,8 @@ extension AuditService {
             let minimum = AuditRetention.text(runtime.view.auditRetention.minimum)
             throw KMSError(
                 reason: .upgradeRequired,
-                "placement \(runtime.name) has approvers, and so a minimum audit retention of \(minimum). They can "
-                    + "approve an earlier prune once `claviger cluster upgrade` has raised the feature level")
+                "placement \(runtime.name) has approvers, so it has a minimum audit retention of \(minimum). They "
+                    + "can approve an earlier prune once `claviger federation upgrade` has raised the feature level")
         }
     }
 

@@ -66,7 +66,7 @@ extension AuditService {
     ) async throws(KMSError) -> (visible: AuditVisibility?, isPartial: Bool) {
         let context = call.context
         guard query.after >= 0, query.through >= 0 else {
-            throw KMSError(.invalidRequest, "the numbers of records are not negative")
+            throw KMSError(.invalidRequest, "a record number cannot be negative")
         }
         guard !query.placement.isEmpty else {
             try await core.admitToFederation(call: &call)
@@ -75,7 +75,7 @@ extension AuditService {
         let name = try PlacementName(query.placement)
         let runtime = try await core.enter(.placement(name), call: &call)
         guard let placement = runtime.view.placement?.placement, runtime.view.damage == nil else {
-            throw KMSError(.stale, "node \(core.node) does not know the policies of placement \(name) now")
+            throw KMSError(.stale, "node \(core.node) cannot confirm the policies of placement \(name) now")
         }
         let targets = Self.targets(tenants: query.filter.tenants, keys: query.filter.keyNames, at: runtime)
         for target in targets {
@@ -86,7 +86,7 @@ extension AuditService {
             call.record.decision = .deny
             call.record.effect = "to \(query.jurisdictions.joined(separator: ","))"
             let allowed = placement.allowedJurisdictions.joined(separator: ", ")
-            throw KMSError(.sovereigntyViolation, "records of placement \(name) stay under \(allowed)")
+            throw KMSError(.sovereigntyViolation, "records of placement \(name) must stay under \(allowed)")
         }
         let visibility = core.access.visibility(of: runtime, by: .readAudit, to: context.principal)
         if visibility.isComplete { return (nil, false) }

@@ -106,7 +106,9 @@ package final class ReportService: Sendable {
             call.record.effect +=
                 signed.map { "from byte \(offset), SHA-256 \(Hexadecimal.encode($0.digest))" } ?? "waiting"
             guard let signed else { return nil }
-            guard offset < signed.bytes.count else { throw KMSError(.invalidRequest, "the report ends before that") }
+            guard offset < signed.bytes.count else {
+                throw KMSError(.invalidRequest, "the offset is past the end of the report")
+            }
             let bytes = signed.bytes[Int(offset)...].prefix(Self.pageSize)
             call.record.bytesOut = UInt64(bytes.count)
             if bytes.endIndex == signed.bytes.count { self.jobs.withLock { $0[id]?.isRead = true } }
@@ -191,7 +193,10 @@ package final class ReportService: Sendable {
             let present = jobs.filter { $0.value.placement == job.placement }
             if present.count >= Self.maximumJobs {
                 guard let read = present.filter(\.value.isRead).min(by: { $0.value.lastAsked < $1.value.lastAsked })
-                else { throw KMSError(.overloaded, "\(Self.maximumJobs) reports of this placement are under way") }
+                else {
+                    throw KMSError(
+                        .overloaded, "\(Self.maximumJobs) reports of this placement are in progress: retry later")
+                }
                 jobs[read.key] = nil
             }
             jobs[id] = job
@@ -214,7 +219,7 @@ package final class ReportService: Sendable {
         try jobs.withLock { jobs throws(KMSError) in
             guard let job = jobs[id], job.placement == placement, job.principal == principal else {
                 throw KMSError(
-                    reason: .notFound(.report), "node \(node) has no such report, or no longer: ask for a new one")
+                    reason: .notFound(.report), "node \(node) has no such report, or it has expired: request a new one")
             }
             jobs[id]?.lastAsked = .now
             if case .failure = job.result { jobs[id]?.isRead = true }

@@ -184,7 +184,7 @@ package final class EpochKeyDistributor: Sendable {
         try check(region: peer.region, mayHold: runtime)
         guard let holder = runtime.view.holders.first(where: { $0.replica == peer.replica.rawValue }),
             holder.region == peer.region
-        else { throw KMSError(.sovereigntyViolation, "\(peer.name) is no holder of placement \(runtime.name)") }
+        else { throw KMSError(.sovereigntyViolation, "\(peer.name) is not a holder of placement \(runtime.name)") }
         return holder
     }
 
@@ -234,7 +234,7 @@ package final class EpochKeyDistributor: Sendable {
         _ = try check(peer, mayHold: runtime)
         try await untilAnnounced(number, at: runtime)
         guard let holder = runtime.view.holders.first(where: { $0.replica == own }) else {
-            throw KMSError(.sovereigntyViolation, "this node is no holder of placement \(name)")
+            throw KMSError(.sovereigntyViolation, "this node is not a holder of placement \(name)")
         }
         let secret = try delivery(number, of: name, from: peer.replica.rawValue, to: holder).open(message, keys: keys)
         return try store(secret, as: number, at: runtime).digest
@@ -259,7 +259,7 @@ package final class EpochKeyDistributor: Sendable {
     /// This node's key of an epoch, for another holder.
     private func sealed(_ epoch: EpochNumber, of name: PlacementName, to holder: Holder) throws -> [UInt8] {
         guard let secret = key(of: epoch, in: name) else {
-            throw KMSError(.sealed, "epoch key \(epoch) is not here")
+            throw KMSError(.sealed, "this node does not have epoch key \(epoch)")
         }
         return try delivery(epoch, of: name, from: own, to: holder).seal(secret.bytes)
     }

@@ -17,8 +17,8 @@ extension FederationService {
             guard !self.isReachable(present) else {
                 throw KMSError(
                     reason: .nodeStillRunning,
-                    "node \(name) is connected with the disk that the federation knows; "
-                        + "only one that lost it can rejoin"
+                    "node \(name) is connected and still has its registered disk; only a node that has lost its "
+                        + "disk can rejoin"
                 )
             }
             let store = keepingStores ? try self.fencedStore(of: present) : nil
@@ -48,12 +48,12 @@ extension FederationService {
     private func fencedStore(of node: DirectoryNode) throws(KMSError) -> [UInt8] {
         guard node.incarnation > 1, !node.hasJoined else {
             throw KMSError(
-                reason: .nodeNotFenced, "node \(node.name) is not fenced: start it, and it goes on with its stores")
+                reason: .nodeNotFenced, "node \(node.name) is not fenced: start it, and it continues with its stores")
         }
         guard let store = core.cluster.peerDisks.formerStores(of: node).last else {
             throw KMSError(
                 reason: .diskUnknown,
-                "node \(core.node) has never met the disk of \(node.name): ask an older node"
+                "node \(core.node) has never been connected to the former disk of \(node.name): ask an older node"
             )
         }
         return store

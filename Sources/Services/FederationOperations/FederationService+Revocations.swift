@@ -23,7 +23,7 @@ package struct RevocationReach: Sendable {
                 reason: .wouldLockOut, "this would lock you out; revoke it with another operator certificate")
         }
         guard !isAuthority else {
-            throw KMSError(reason: .subjectIsAuthority, "this is an authority")
+            throw KMSError(reason: .subjectIsAuthority, "the subject is a certificate authority")
         }
     }
 }
@@ -125,8 +125,8 @@ extension FederationService {
         guard left.count > voters.count / 2 else {
             throw KMSError(
                 reason: .wouldLoseQuorum,
-                "this would leave \(left.count) of the directory's \(voters.count) voters, too few to undo it; "
-                    + "bring others back or change the voters first")
+                "this would leave \(left.count) of the directory's \(voters.count) voters, too few to undo the "
+                    + "revocation: bring other voters back, or change the voters first")
         }
     }
 }

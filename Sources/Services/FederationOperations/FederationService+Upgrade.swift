@@ -69,7 +69,7 @@ extension FederationService {
         guard survey.silent.isEmpty else {
             throw KMSError(
                 reason: .nodeUnreachable,
-                "every node has to say what its program knows, and these do not answer: "
+                "the upgrade requires the feature level of every node, and these do not answer: "
                     + survey.silent.joined(separator: ", "))
         }
         let older = survey.programs.filter { $0.highestLevel < FeatureLevel.highest }.map(\.node)

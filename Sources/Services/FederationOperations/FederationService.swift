@@ -120,7 +120,7 @@ package final class FederationService: Sendable {
 
     /// Every client needs the cluster's id, regions, nodes and placements: whoever has a certificate may read them.
     package func authenticate(_ context: RequestContext) throws(KMSError) {
-        guard !context.principal.isEmpty else { throw KMSError(.unauthenticated, "a client certificate is needed") }
+        guard !context.principal.isEmpty else { throw KMSError(.unauthenticated, "a client certificate is required") }
     }
 
     /// What nodes and groups are doing is open to the same callers, unless a policy of the directory forbids it.
@@ -164,7 +164,7 @@ package final class FederationService: Sendable {
 
     private func requireSelf(_ node: String) throws(KMSError) {
         guard node == core.node else {
-            throw KMSError(.invalidRequest, "ask node \(node) itself; this is \(core.node)")
+            throw KMSError(.invalidRequest, "send this call to node \(node) itself; this is node \(core.node)")
         }
     }
 

@@ -34,7 +34,8 @@ final class Sessions<Value: Sendable>: Sendable {
         }
         guard let found else {
             throw KMSError(
-                reason: .notFound(.session), "the node knows nothing of this work any more: repeat the command")
+                reason: .notFound(.session),
+                "the node no longer has the session of this backup or restore: retry the command")
         }
         return found
     }

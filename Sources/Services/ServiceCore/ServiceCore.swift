@@ -93,7 +93,7 @@ package final class ServiceCore: Sendable {
         let hasLeft = groups.contains { $0.departure(of: cluster.replica.node) != nil }
         guard !hasLeft else {
             throw KMSError(
-                reason: .movedTo(endpoints: endpoints(of: name)), "node \(node) holds placement \(name) no longer")
+                reason: .movedTo(endpoints: endpoints(of: name)), "node \(node) no longer holds placement \(name)")
         }
         throw KMSError(
             reason: .servedAt(endpoints: endpoints(of: name)),

@@ -165,7 +165,7 @@ def test_a_node_that_has_left_a_placement_keeps_its_records(start_federation, tm
     there = f"audit prune other --node {NORTH} --older-than 0m"
     site.claviger(there)
     wait_for("the file is closed", lambda: len(site.audit_files(NORTH)) > 1)
-    assert "has records of placement eu, which keeps them for 30d" in site.refusal(there)
+    assert "has records of placement eu, which retains them for 30d" in site.refusal(there)
     assert site.audit_files(NORTH)[0] == first
 
     site.with_approval(PRUNE)

@@ -201,7 +201,7 @@ def test_a_new_version_waits_for_a_holder_that_is_away(federation: Federation, t
     result = site.attempt(site.import_line(name, secret, "--new-version"))
     assert result.code == 0 and "version 2 is pending" in result.stderr
     assert site.claviger(f"mac {name}", MESSAGE) == before
-    assert "still waits" in site.refusal(site.import_line(name, os.urandom(32), "--new-version"))
+    assert "is still waiting" in site.refusal(site.import_line(name, os.urandom(32), "--new-version"))
     federation.start(away)
     expected = hmac.digest(secret, MESSAGE, "sha256")
     wait_for("version 2 protects", lambda: site.claviger(f"mac {name}", MESSAGE) == expected)
@@ -227,6 +227,6 @@ def test_nodes_of_0_2_are_not_taken_to_heed_new_options(
     nodes = list(federation.endpoints())
     federation.kill(*nodes)
     federation.start(*nodes)
-    assert "cluster upgrade" in site.refusal(new_version)
+    assert "federation upgrade" in site.refusal(new_version)
     site.claviger("cluster upgrade")
     wait_for("the placement takes a new version", lambda: site.attempt(new_version).code == 0)

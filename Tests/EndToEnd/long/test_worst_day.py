@@ -36,7 +36,7 @@ claviger() {
     esac
     for try in $(seq 60); do
         command claviger "$@" 2> said && { cat said >&2; return; }
-        grep -q 'try again\\|has its majority' said || break
+        grep -q 'retry in\\|has its majority' said || break
         sleep 1
     done
     cat said >&2

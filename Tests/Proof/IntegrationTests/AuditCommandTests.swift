@@ -148,7 +148,7 @@ struct AuditCommandTests {
             try FileManager.default.removeItem(atPath: directory)
             try FileManager.default.moveItem(atPath: directory + ".old", toPath: directory)
         }
-        let text = try await auditor.run("verify eu --keys @/keys", code: 1, says: "gets no more heads")
+        let text = try await auditor.run("verify eu --keys @/keys", code: 1, says: "stopped signing heads")
         #expect(text.split(separator: "\n").filter { $0.contains("FAILED") }.map { $0.prefix(8) } == ["eu-north"])
     }
 }

@@ -77,9 +77,9 @@ struct BackupTests {
     }
 
     private func nameCustodiansAndPlace(_ shell: OperatorShell) async throws {
-        try await shell.run(create, code: 1, says: "name custodians")
+        try await shell.run(create, code: 1, says: "has no custodians")
         try await shell.run("\(custodians) --required 2")
-        try await shell.run(create, code: 1, says: "nobody vouches")
+        try await shell.run(create, code: 1, says: "an operator must declare it")
         try await shell.run("claviger backup destination eu vault --jurisdiction US", code: 1, says: "allows EU only")
         try await shell.run("claviger placement configure eu --backup-retention 0d")
         for region in ["us-east", "eu-north"] {
@@ -190,7 +190,7 @@ struct BackupTests {
                 let (backups, shares) = (server.location("plain/eu"), server.location("versioned/shares"))
                 let create = "claviger backup create eu --to '\(backups)' --shares '\(shares)'"
                 for place in [backups, shares] {
-                    try await shell.run(create, code: 1, says: "nobody vouches")
+                    try await shell.run(create, code: 1, says: "an operator must declare it")
                     try await shell.run("claviger backup destination eu '\(place)' --jurisdiction EU")
                 }
                 try await shell.run(create)

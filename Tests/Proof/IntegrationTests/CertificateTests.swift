@@ -65,7 +65,7 @@ struct CertificateTests {
             try await site.run("ca revoke --key \(key) --dir @ --identity @/identities/kms-eu", refused: "manageNodes")
             try await site.run("ca revoke --uri \(admin) --dir @", refused: "lock you out")
             try await site.run("ca revoke --cert @/identities/admin/cert.pem --dir @", refused: "lock you out")
-            try await site.run("ca revoke --cert @/ca/ca.pem --dir @", refused: "an authority")
+            try await site.run("ca revoke --cert @/ca/ca.pem --dir @", refused: "a certificate authority")
             #expect(try await client.setRevoked(true, subject: key, reason: "laptop"))
             try await Task.sleep(for: .seconds(1))
             #expect(await !codes(open).contains(.ok))
@@ -101,7 +101,7 @@ struct CertificateTests {
                 let subject = "\(admin)\(number)"
                 try await site.run(
                     "ca revoke --uri \(subject) --dir @ --only --endpoint \(endpoint)",
-                    refused: canRevoke ? nil : "cluster upgrade")
+                    refused: canRevoke ? nil : "federation upgrade")
                 guard canRevoke else { continue }
                 try await eventually("\(subject) is on the list") {
                     try await site.run("ca revoked --dir @").contains(subject)
@@ -189,7 +189,7 @@ struct CertificateTests {
         for name in ["eu", "us"] { try await site.run("ca issue --ca @/\(name) --uri \(admin) --out @/\(name)-admin") }
         for line in ["key show \(TestFederation.key)", "key list eu/acme"] {
             try await site.run("\(line) --dir @ --identity @/eu-admin")
-            try await site.run("\(line) --dir @ --identity @/us-admin", refused: "do not count in placement eu")
+            try await site.run("\(line) --dir @ --identity @/us-admin", refused: "not accepted in placement eu")
         }
         try await site.run("ca issue --ca @/eu --uri spiffe://claviger.local/workload/w --out @/w")
         try await site.run("ca revoked --dir @ --identity @/w")

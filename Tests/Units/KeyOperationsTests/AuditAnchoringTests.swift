@@ -163,7 +163,7 @@ extension Operations {
                 let error = await #expect(throws: KMSError.self) {
                     try await holder.service.prune(before: .max, in: holder.context)
                 }
-                #expect(error?.message.contains("claviger cluster upgrade") == true, "\(error as Any)")
+                #expect(error?.message.contains("claviger federation upgrade") == true, "\(error as Any)")
                 let lie = try await holder.service.prune(before: .max, olderThan: .max, in: holder.context)
                 #expect(lie.removed == nil && lie.keeper?.minimum == 30 * Milliseconds.day)
 

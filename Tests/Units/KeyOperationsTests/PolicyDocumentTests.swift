@@ -123,7 +123,7 @@ struct PolicyDocumentTests {
         (statement(("id: a, ", "")), "'id' is missing"), (statement(("effect: allow, ", "")), "'effect' is missing"),
         (statement(("effect: allow", "effect: maybe")), "'maybe' is not known; known here: allow, forbid"),
         (statement(("id: a", "id: \"A b\"")), "an id is 1-63"),
-        (statement(("[use]", "[encript]")), "no action; did you mean 'encrypt'?"),
+        (statement(("[use]", "[encript]")), "not an action; did you mean 'encrypt'?"),
         (statement(("[use]", "[]")), "at least one action"),
         (statement(("[use]", "use")), "actions: expected a list, as [a, b]"),
         (statement(("[\"spiffe://e.org/w\"]", "[]")), "principals are needed"),
@@ -209,14 +209,14 @@ struct PolicyDocumentTests {
         var policy = try PolicyDocument.parse(Self.statement(("[use]", "[admin, manageNodes]")), name: "shop")
         policy.version = 1
         let warning =
-            "statement a speaks of manageNodes, which is about no key: only a policy of the federation decides it"
+            "statement a names manageNodes, which is not an action on keys: only a policy of the federation decides it"
         #expect(PolicyDocument.warnings(about: policy, of: "eu") == [warning])
         #expect(PolicyDocument.warnings(about: policy, of: "").isEmpty)
         let keys = try PolicyDocument.parse(Self.statement(("[use]", "[use]")), name: "shop")
         #expect(PolicyDocument.warnings(about: keys, of: "eu").isEmpty)
         #expect(
             PolicyDocument.warnings(about: keys, of: "") == [
-                "statement a speaks of use, which is about keys: only a policy of their placement decides it"
+                "statement a names use, which is an action on keys: only a policy of their placement decides it"
             ])
 
         var watch = PolicyWatch()

@@ -6,7 +6,8 @@ package struct NamePattern: Hashable, Sendable, CustomStringConvertible {
     package init(parsing text: String) throws(KMSError) {
         let legal = Array("abcdefghijklmnopqrstuvwxyz0123456789-._*".utf8)
         guard (1...128).contains(text.utf8.count), text.utf8.allSatisfy({ legal.contains($0) }) else {
-            throw KMSError(.invalidRequest, "a name pattern is 1-128 of a-z, 0-9, '-', '.', '_' and '*'")
+            throw KMSError(
+                .invalidRequest, "a name pattern has 1 to 128 characters from a-z, 0-9, '-', '.', '_' and '*'")
         }
         self.text = text
     }

@@ -19,12 +19,12 @@ extension PolicyStatement {
 
     private var defectsInFederation: [StatementDefect] {
         guard keys == .any, conditions.isEmpty else {
-            let predicate = "asks for keys or a context, and actions on the federation have neither: it never applies"
+            let predicate = "selects keys or a context, but actions on the federation have neither, so it never applies"
             return [defect(predicate, isOfNamedAction: !namedActions.isEmpty)]
         }
         return actions.filter { !$0.actions.contains(where: \.isAskedOfFederation) }.map { action in
             defect(
-                "speaks of \(action.rawValue), which is about keys: only a policy of their placement decides it",
+                "names \(action.rawValue), which is an action on keys: only a policy of their placement decides it",
                 isOfNamedAction: Action(rawValue: action.rawValue) != nil)
         }
     }
@@ -36,7 +36,7 @@ extension PolicyStatement {
             return [defect(predicate, isOfNamedAction: !named.isEmpty)]
         }
         var found = named.filter { $0.scope == .federation }.map {
-            defect("speaks of \($0.rawValue), which is about no key: only a policy of the federation decides it")
+            defect("names \($0.rawValue), which is not an action on keys: only a policy of the federation decides it")
         }
         let own = named.filter { $0.scope != .federation }
         let whole = own.filter(selectorMisses)

@@ -8,16 +8,17 @@ enum RefusalWording {
         .versionRecentlyUsed: "version {0} was used in the last 7 days",
         .approvalPending: "request {0} has {1} of {2} approvals",
         .keyNotImported:
-            "the key {0} was generated here, so it takes no imported version: run `claviger key rotate {0}`",
+            "the key {0} was generated here, so it accepts no imported version: run `claviger key rotate {0}`",
         .versionStillPending:
-            "version {0} of the key {1} still waits for a holder: retry when `claviger key show {1}` has it as active",
+            "version {0} of the key {1} is still waiting for a holder: retry when `claviger key show {1}` shows "
+            + "it as active",
         .malformedFingerprint: "the fingerprint of imported material has 32 bytes",
         .placementHasApprovers: "placement {0} has approvers, who must agree to its removal",
         .pruneWithoutApprovers:
             "placement {0} has no approvers who could allow a prune inside its minimum audit retention",
         .auditRetentionOutOfRange: "the minimum audit retention is 0 to 36500 days",
         .restoreTakenOver:
-            "another restore of this placement has begun meanwhile: let it finish, or repeat the command",
+            "another restore of this placement has begun: let it finish, or retry the command",
         .restoreInAnotherStage:
             "the restore is not in the stage for this step: `claviger doctor` names the next command",
         .placementAwaitsRedo: "placement {0} is closed until its lost disables and revocations are repeated",
@@ -26,20 +27,52 @@ enum RefusalWording {
         `claviger placement open {0}`
         """,
         .placementBeingDiscarded: "the restore of placement {0} is being abandoned",
-        .restoreHasNewKeys: "placement {0} has keys that were made since it was restored, so it cannot be given up",
+        .restoreHasNewKeys:
+            "placement {0} has keys that were made since it was restored, so the restore cannot be abandoned",
         .recoveryAheadOfBackup: """
         placement {0} was recovered from a node, and only a backup that is not behind that node may replace \
         it
         """,
         .partialRestoreNotBegun:
-            "this restore of a key or tenant has expired, or another has begun: repeat the command",
+            "this restore of a key or tenant has expired, or another has begun: retry the command",
         .directoryHasPolicies: "the federation has policies already, so those of the backup are not installed",
         .malformedClaim: "the claim of a group is malformed",
-        .claimantFenced: "this node is fenced, or holds placement {0} no longer: ask another holder",
+        .claimantFenced: "this node is fenced, or no longer holds placement {0}: ask another holder",
         .groupClaimed: """
-        node {1} has begun to restore or recover placement {0}: let it finish, or repeat the command at that \
-        node
+        node {1} has begun to restore or recover placement {0}: let it finish, or retry the command at that node
         """,
+
+        // Released sentences in the terms that the manual uses
+        .upgradeNotFinished:
+            "finish the upgrade first: when every node runs the new program, run `claviger federation upgrade`",
+        .importKeyNotConfined: "a wrapping key for imports cannot itself be imported or exportable",
+        .invalidExpiry: "only an imported key can have an expiry date, and the date must be in the future",
+        .laterVersionIsPrimary: "the later version {1} is already the primary version of the key {0}",
+        .tenantKeyOutgoing: "tenant key {0} is being retired",
+        .grantExpired: "a grant requires an expiry date in the future",
+        .wrongGrantIssuer: "the issuer of a grant must be the caller",
+        .policyOutsidePlacement: "a policy of placement {0} cannot select another placement",
+        .limitOutsidePlacement: "the key does not belong to placement {0}",
+        .approversOfAnotherGroup: "the approvers are for another federation or group",
+        .malformedApproverKey: "the key of {0} is not an uncompressed P-256 point",
+        .malformedCustodianKey: "the key of {0} is not an X-Wing public key",
+        .tooFewEligibleApprovers: """
+        this change requires the approval of every approver, and nobody approves their own request: a caller who \
+        is not an approver must request it
+        """,
+        .custodiansOrEpochsChanged: "the custodians or epochs changed during the call: retry",
+        .anotherRestoreUnfinished: "backup {0} is partly restored here: retry that restore",
+        .epochChangedDuringRestore: "the epoch has turned over: retry the restore",
+        .federationNotStarted: "the federation has not been started yet",
+        .anotherFederationStarted: "another federation was started here",
+        .federationIDLength: "a federation ID has 16 bytes",
+        .tooManyRegions: "a federation has at most {0} regions",
+        .tooManyNodes: "a federation has at most {0} nodes",
+        .tooManyPlacements: "a federation has at most {0} placements",
+        .tooManyGroups: "a federation has at most {0} groups",
+        .unknownReplica: "replica {0} is not a node of this federation, or is a fenced incarnation",
+        .revocationsChanged: "another caller changed the list of revocations at the same time: retry",
+        .tooManyRevocations: "the list of revocations has {0} entries: remove those whose certificates have expired",
     ]
 }
 

@@ -10,11 +10,11 @@ extension KMSError {
         case nil: message
         case .approvalPending(let requests): requests.map(CommandLineAdvice.text(for:)).joined(separator: "; ")
         case .replacementDropsRedo:
-            "what would be replaced was begun with --redo, and its disables and revocations would be undone: add "
-                + "--redo with --audit, or --hold"
+            "the restore to be replaced was begun with --redo, and replacing it would undo its disables and "
+                + "revocations: add --redo with --audit, or --hold"
         case .restoreOptionsDropped(let redo, let hold):
-            "the interrupted restore was begun with \(CommandLineAdvice.restoreFlags(redo: redo, hold: hold)): give "
-                + "that again, or begin anew with --replace"
+            "the interrupted restore was begun with \(CommandLineAdvice.restoreFlags(redo: redo, hold: hold)): "
+                + "pass the same flags again, or start over with --replace"
         case let reason?: message + CommandLineAdvice.suffix(for: reason)
         }
     }
@@ -26,15 +26,15 @@ package enum CommandLineAdvice {
 
     /// What an operator does about a fenced node.
     package static func forFencedNode(_ node: String, canReturn: Bool) -> String {
-        guard canReturn else { return "this disk cannot come back: stop the node, and set the disk aside" }
+        guard canReturn else { return "this disk cannot rejoin the federation: stop the node, and set the disk aside" }
         return "`claviger doctor` says whether its stores are still needed; `claviger node rejoin \(node) "
             + "--keep-stores` takes it back and removes only replicas whose placement works without them"
     }
 
     fileprivate static func text(for request: KMSError.PendingApproval) -> String {
         let id = Hexadecimal.encode(request.id)
-        return "request \(id) has \(request.approvals) of \(request.required) approvals: approvers run "
-            + "`claviger approval approve \(request.placement) \(id) --key FILE`, then repeat this call"
+        return "request \(id) has \(request.approvals) of \(request.required) approvals: approvers run `claviger "
+            + "approval approve \(request.placement) \(id) --key FILE`, then retry this call"
     }
 
     fileprivate static func restoreFlags(redo: Bool, hold: Bool) -> String {
@@ -45,12 +45,12 @@ package enum CommandLineAdvice {
     fileprivate static func suffix(for reason: KMSError.Reason) -> String {
         switch reason {
         case .accessDenied(let principal, let action, let scope):
-            let command = scope.map { "policy explain \($0)" } ?? "cluster policy explain"
-            return "; an administrator sees why with `claviger \(command) --principal \(principal) --action "
+            let command = scope.map { "policy explain \($0)" } ?? "federation policy explain"
+            return "; an administrator can see why with `claviger \(command) --principal \(principal) --action "
                 + "\(action.rawValue)`"
         case .operatorsOnly(let stage?): return suffix(for: stage)
         case .refused(let refusal), .placementNotOpen(let refusal): return suffix(for: refusal)
-        case .usageUnknown: return ": see `claviger doctor`, or repeat with --even-if-used"
+        case .usageUnknown: return ": see `claviger doctor`, or retry with --even-if-used"
         case .subjectIsAuthority: return "; see `claviger ca trust --remove`"
         case .nodeFenced(let node, let canReturn): return ": " + forFencedNode(node, canReturn: canReturn)
         case .diskUnknown: return " with --endpoint and --only"
@@ -58,19 +58,19 @@ package enum CommandLineAdvice {
             return ": wait, or have `claviger audit prune \(placement) --older-than \(AuditRetention.text(age))` "
                 + "approved first"
         case .placementNotEmpty:
-            return ": add what it lacks with --key or --tenant. That keeps a key that was made anew under an old name; "
-                + "if clients made such keys after a loss, stop them, set the placement's holders up empty once more, "
-                + "and restore then"
-        case .restoreRunning(let placement): return ", or end it by `claviger restore \(placement) --abandon`"
+            return ": add the missing keys with --key or --tenant. Such a restore keeps a key that was created again "
+                + "under an old name. If clients created such keys after a loss, stop the clients, set up the "
+                + "placement's holders empty again, and then restore"
+        case .restoreRunning(let placement): return ", or abandon it with `claviger restore \(placement) --abandon`"
         case .restoreUnfinished(let refusal, let canReplace):
             return suffix(for: refusal) + (canReplace ? "; to restore this backup instead, add --replace" : "")
         case .survivorExists(let placement, isBackupAhead: true):
-            return "; to prefer it, run `claviger placement recover \(placement) --hold`, then repeat this command "
+            return "; to prefer it, run `claviger placement recover \(placement) --hold`, then retry this command "
                 + "with --replace"
         case .backupRevokesCaller: return "; " + skipRevocation
         case .backupRevokesQuorum: return ", or " + skipRevocation
         case .directoryWithoutQuorum: return ": run `claviger placement recover --directory` first"
-        case .recoverySourceNotFenced: return ": leave --from-fenced out"
+        case .recoverySourceNotFenced: return ": omit --from-fenced"
         case .laterHistoryExists(let node):
             return ", and take this node back with `claviger node rejoin \(node) --keep-stores`"
         case .epochKeyLost: return "; or recover with --hold, and see which keys open"
@@ -78,7 +78,8 @@ package enum CommandLineAdvice {
         }
     }
 
-    private static let skipRevocation = "if that was taken back later, repeat the command with --skip-revocation"
+    private static let skipRevocation =
+        "if the revocation was withdrawn later, retry the command with --skip-revocation"
 
     private static func suffix(for refusal: Refusal) -> String {
         refusal.reason.flatMap { refusalTemplates[$0] }.map(refusal.filling) ?? ""
@@ -88,11 +89,12 @@ package enum CommandLineAdvice {
     private static let refusalTemplates: [Refusal.Reason: String] = [
         .importedKeyCannotRotate: ": give it new material with `claviger key import {0} --new-version`",
         .versionRecentlyUsed:
-            ": see `claviger key usage {1}`, and repeat with --even-if-used to destroy it all the same",
+            ": see `claviger key usage {1}`, and retry with --even-if-used to destroy it anyway",
         .placementHasApprovers: ": run `claviger approval configure {0} --off` first",
-        .pruneWithoutApprovers: ": shorten that by `claviger placement configure {0} --audit-retention TIME`",
+        .pruneWithoutApprovers:
+            ": shorten the retention with `claviger placement configure {0} --audit-retention TIME`",
         .placementAwaitsRedo: ": run `claviger placement open {0} --redo --audit FILE`",
         .placementBeingDiscarded: ": if that has stopped, run `claviger restore {0} --abandon`",
-        .restoreHasNewKeys: ": open it, and add what is missing by `claviger restore --tenant`",
+        .restoreHasNewKeys: ": open it, and add the missing keys with `claviger restore --tenant`",
     ]
 }

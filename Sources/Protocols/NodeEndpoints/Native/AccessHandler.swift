@@ -88,7 +88,7 @@ package struct AccessHandler: NativeHandler {
     ) async throws(KMSError) -> Claviger_V1_GrantsResponse {
         let after = KeyID(Array(request.pageToken))
         guard after != nil || request.pageToken.isEmpty else {
-            throw KMSError(.invalidRequest, "the page token is not one that ListGrants gave")
+            throw KMSError(.invalidRequest, "the page token is not one that ListGrants returned")
         }
         let page = try await grants.grants(on: request.key, issuer: request.issuer, after: after, in: context)
         var reply = Claviger_V1_GrantsResponse()

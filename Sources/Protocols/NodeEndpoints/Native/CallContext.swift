@@ -15,7 +15,9 @@ extension UnaryCall {
     /// The caller as the use cases know it. The caller's own id for the call goes into the audit record, and no
     /// decision depends on it. Throws `unauthenticated` for a connection without an identity.
     func context(token: some Sequence<UInt8> = [UInt8]()) throws(KMSError) -> RequestContext {
-        guard let principal = peer.identity else { throw KMSError(.unauthenticated, "a client certificate is needed") }
+        guard let principal = peer.identity else {
+            throw KMSError(.unauthenticated, "a client certificate is required")
+        }
         let now = NIODeadline.now()
         let remaining = deadline.map { max(.milliseconds(0), $0 - now) } ?? .seconds(10)
         let trail = CallTrail.current

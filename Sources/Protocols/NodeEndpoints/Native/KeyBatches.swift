@@ -27,7 +27,9 @@ final class KeyBatches: Sendable {
             throw KMSError(.invalidRequest, "a batch has 1 to \(Claviger_V1_CreateKeysRequest.mostItems) items")
         }
         let owner = ConcurrencyLimit.Owner.principal(context.principal)
-        guard limit.begin(for: owner) else { throw KMSError(.overloaded, "too many batches of keys are under way") }
+        guard limit.begin(for: owner) else {
+            throw KMSError(.overloaded, "too many batches of keys are in progress: retry later")
+        }
         defer { limit.end(for: owner) }
         let results = await service.createKeys(request.items.map(Self.request), in: context)
         let isUnserved = results.allSatisfy { $0.failure.map { Self.failuresOfNode.contains($0.code) } ?? false }

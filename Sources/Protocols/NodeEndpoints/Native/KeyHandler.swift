@@ -134,7 +134,7 @@ package struct KeyHandler: NativeHandler {
         guard ofFederation == name.isEmpty else {
             throw KMSError(
                 .invalidRequest,
-                ofFederation ? "'\(name)' is not the federation" : "a placement or key is needed, and its name is empty"
+                ofFederation ? "'\(name)' is not the federation" : "the name of a placement or key is required"
             )
         }
     }

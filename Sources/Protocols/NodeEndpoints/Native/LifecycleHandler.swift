@@ -72,7 +72,7 @@ package struct LifecycleHandler: NativeHandler {
         let request: Claviger_V1_KeyStateRequest = try decode(call)
         // Whoever gives DestroyKey a number of days does not mean now.
         guard method == .scheduleDestruction || !request.hasDays else {
-            throw KMSError(.invalidRequest, "only ScheduleDestruction takes days")
+            throw KMSError(.invalidRequest, "only ScheduleDestruction accepts days")
         }
         let days = request.hasDays ? Int64(request.days) : Destruction.defaultWaitingDays
         guard Destruction.waitingDays.contains(days) else {
@@ -146,7 +146,7 @@ package struct LifecycleHandler: NativeHandler {
         let wanted = request.rotation
         let policy = RotationPolicy(age: wanted.ageMs, uses: wanted.uses, bytes: wanted.bytes)
         guard !wanted.inherited || policy == RotationPolicy() else {
-            throw KMSError(.invalidRequest, "a key that inherits its bounds has none of its own")
+            throw KMSError(.invalidRequest, "a key that inherits its rotation bounds cannot also have its own")
         }
         let written = try await service.setRotation(
             wanted.inherited ? nil : policy, of: request.name, idempotencyKey: Array(request.idempotencyKey),

@@ -158,7 +158,7 @@ package struct OperationsHandler: NativeHandler {
         -> any Message
     {
         guard let algorithm = try Algorithm(request.algorithm, as: "algorithm") else {
-            throw KMSError(.invalidRequest, "a key pair needs its algorithm")
+            throw KMSError(.invalidRequest, "a key pair requires an algorithm")
         }
         return try await service.dataKeyPair(
             algorithm, withPlaintext: !request.withoutPlaintext, key: use.key, in: use.context

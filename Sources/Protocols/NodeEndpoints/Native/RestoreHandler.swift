@@ -75,7 +75,7 @@ package struct RestoreHandler: NativeHandler {
         _ request: Claviger_V1_StartRestoreRequest, reach: @escaping RevocationReachOf, in context: RequestContext
     ) async throws(KMSError) -> StartedRestore {
         guard request.tenant.isEmpty, request.key.isEmpty, request.changes.isEmpty else {
-            throw KMSError(.invalidRequest, "only StartPartialRestore takes a tenant, a key or changes")
+            throw KMSError(.invalidRequest, "only StartPartialRestore accepts a tenant, a key or changes")
         }
         var options = RestoreOptions(request.rehearsal ? .rehearsal : .real, reach: reach)
         options.skippedRevocations = request.skipRevocations
@@ -90,7 +90,7 @@ package struct RestoreHandler: NativeHandler {
         _ request: Claviger_V1_StartRestoreRequest, in context: RequestContext
     ) async throws(KMSError) -> StartedRestore {
         guard !request.redo, !request.hold, !request.replace else {
-            throw KMSError(.invalidRequest, "only StartRestore takes redo, hold and replace")
+            throw KMSError(.invalidRequest, "only StartRestore accepts redo, hold and replace")
         }
         return try await restores.beginPartial(
             Array(request.manifest), shares: request.shares.map(Array.init), tenant: request.tenant, key: request.key,

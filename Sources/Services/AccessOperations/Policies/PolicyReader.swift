@@ -50,8 +50,8 @@ struct PolicyReader {
             let groups = ActionGroup.allCases.map(\.rawValue)
             let near = KnownWords.nearest(to: word, among: groups + Action.allCases.map(\.rawValue))
             throw value.error(
-                "'\(Excerpt.of(word))' is no action; \(near.map { "did you mean '\($0)'? " } ?? "")known here: "
-                    + "\(groups.joined(separator: ", ")), and the single actions in docs/guides/policies.md")
+                "'\(Excerpt.of(word))' is not an action; \(near.map { "did you mean '\($0)'? " } ?? "")known "
+                    + "here: \(groups.joined(separator: ", ")), and the single actions in docs/guides/policies.md")
         }
     }
 

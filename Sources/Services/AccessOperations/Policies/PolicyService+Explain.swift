@@ -58,7 +58,9 @@ extension PolicyService {
     /// Refuses a question that stands for no call.
     private static func requireCall(of action: Action, on target: AccessTarget, hasTags: Bool) throws(KMSError) {
         guard !hasTags || action == .createKey || action == .importKey else {
-            throw KMSError(.invalidRequest, "only createKey and importKey bring tags; other calls go by the key's own")
+            throw KMSError(
+                .invalidRequest,
+                "only createKey and importKey accept tags; other calls are decided by the tags that the key has")
         }
         guard target.placement != nil else { return }
         if action.scope == .key, target.key == nil {

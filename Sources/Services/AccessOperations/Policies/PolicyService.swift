@@ -160,8 +160,8 @@ package struct PolicyService: Sendable {
         else {
             throw KMSError(
                 reason: .wouldLockOut,
-                "nobody could change policies here any more: a statement forbids putPolicy (it is part of admin) to "
-                    + "every operator and to everybody else who is allowed it")
+                "nobody could change policies here any more: a statement forbids putPolicy (part of admin) to "
+                    + "every operator and to every other principal who has that right")
         }
     }
 

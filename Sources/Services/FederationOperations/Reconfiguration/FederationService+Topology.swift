@@ -95,7 +95,8 @@ extension FederationService {
         guard plan.obstacles.isEmpty else {
             throw KMSError(
                 reason: .topologyRefused,
-                "nothing was changed, for this cannot be made so: \(plan.obstacles.joined(separator: "; "))")
+                "nothing was changed, because these changes are not possible: "
+                    + "\(plan.obstacles.joined(separator: "; "))")
         }
         var rest = plan
         let end = ContinuousClock.now + min(.seconds(1), context.remaining / 2)
@@ -106,7 +107,8 @@ extension FederationService {
             case .close(let group): _ = await GroupReport.ask(about: group, closing: true, from: core)
             case .wait:
                 guard plan.caller.repeats || rest.steps.allSatisfy({ $0.action == .wait }) else {
-                    throw KMSError(reason: .topologyIncomplete, "not all is done yet: \(step.text), and apply again")
+                    throw KMSError(
+                        reason: .topologyIncomplete, "the change is not complete yet: \(step.text), then apply again")
                 }
                 return rest
             }

@@ -11,7 +11,7 @@ extension TopologySteps {
     ) throws(KMSError) {
         try self.init(seen, for: caller)
         guard cluster.cluster == topology.clusterID else {
-            throw KMSError(.invalidRequest, "the topology is of another cluster (\(topology.clusterName))")
+            throw KMSError(.invalidRequest, "the topology belongs to another federation (\(topology.clusterName))")
         }
         let operators = compare(operators: topology.operators.map(\.uri))
         let isCallerKept = topology.operators.contains { $0.uri == caller.principal }
@@ -42,7 +42,7 @@ extension TopologySteps {
                 throw KMSError(.invalidRequest, "the federation's policies forbid \(action.rawValue) to all of them")
             }
         } catch {
-            refuse("operators", old, new, error.message)
+            refuse("operators", old, new, Self.obstacle(error))
             return nil
         }
         return change("operators", old, new) ? .setOperators(wanted) : nil

@@ -128,11 +128,16 @@ package struct TopologySteps: Sendable {
         guard !further.isEmpty else { return }
         throw KMSError(
             reason: .removalNotAllowed,
-            "nothing was changed, because the topology would \(further.joined(separator: ", ")), which the caller has "
-                + "not allowed: compare it by `claviger topology plan`")
+            "nothing was changed, because the topology would \(further.joined(separator: ", ")), which the caller "
+                + "has not allowed: review it with `claviger topology plan`")
     }
 
     // MARK: Writing down
+
+    /// The error as a line of a plan gives it. Audit records quote these lines, so they keep the released words.
+    static func obstacle(_ error: KMSError) -> String {
+        error.reason == .upgradeRequired ? Refusal(.upgradeNotFinished).releasedSentence : error.message
+    }
 
     static func list(_ texts: [String]) -> String { "[\(texts.joined(separator: ", "))]" }
 
@@ -170,7 +175,7 @@ package struct TopologySteps: Sendable {
             try FeatureLevel.require(FeatureLevel.reconfiguration, inForce: cluster.featureLevel)
             guard caller.repeats else { throw KMSError(.unsupported, "this takes `claviger` of version 0.2 or later") }
         } catch {
-            refuse(difference, error.message)
+            refuse(difference, Self.obstacle(error))
             return false
         }
         lines.append("\(sign) \(difference)")

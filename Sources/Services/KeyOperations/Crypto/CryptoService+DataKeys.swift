@@ -66,7 +66,7 @@ extension CryptoService {
             call.record.describe(target)
             try core.authorize(target, call: &call)
             guard (1...65_536).contains(length) else {
-                throw KMSError(.invalidRequest, "1 to 65536 random bytes are given at a time")
+                throw KMSError(.invalidRequest, "one call returns 1 to 65536 random bytes")
             }
             try core.throttle(tenant: target.tenant, key: nil, now: now, call: &call)
             return call.output(try mapCryptoErrors { try SystemRandom().bytes(length) })

@@ -151,7 +151,9 @@ extension CryptoService {
             let isVersionCertain = use == .protect || key.version != 0 || admitted.key.versions.count == 1
             guard isVersionCertain else {
                 throw KMSError(
-                    .invalidRequest, "the key was rotated: name the version, as a wrong one gives a wrong secret")
+                    .invalidRequest,
+                    "the key was rotated: name the version, because another version would give a different "
+                        + "secret")
             }
             let (version, output) = try await uses.compute(
                 key, of: admitted, to: use, bytes: bytes, call: &call, primitive)

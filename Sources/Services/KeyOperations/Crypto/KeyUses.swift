@@ -88,7 +88,7 @@ final class KeyUses: Sendable {
         let key = try core.authorizedKey(address, context: entries, retriesIfAbsent: true, call: &call)
         if let needed = call.action.unmetRequirement(of: key) {
             let kind = "\(key.algorithm.rawValue) with purpose \(key.purpose.rawValue)"
-            throw KMSError(reason: .wrongPurpose, "\(call.action.rawValue) needs \(needed); \(key.name) is \(kind)")
+            throw KMSError(reason: .wrongPurpose, "\(call.action.rawValue) requires \(needed); \(key.name) is \(kind)")
         }
         try core.throttle(tenant: key.tenant, key: key.name, now: now, call: &call)
         return AdmittedKey(key: key, runtime: runtime, context: bound, now: now)
@@ -109,7 +109,7 @@ final class KeyUses: Sendable {
             let mayBeUsableElsewhere = number > key.primary && (use == .protect ? key.isEnabled : version == nil)
             if mayBeUsableElsewhere, call.context.confirmation != .confirmed {
                 call.retryAfterQuorumRead(of: key.placement)
-                throw KMSError(.stale, "this node does not know version \(number) of the key as in use yet")
+                throw KMSError(.stale, "this node has not seen version \(number) of the key become active yet")
             }
             let verb = use == .protect ? "protect data" : call.action == .decrypt ? "open data" : "be used"
             let why = obstacle?.message ?? ""

@@ -47,7 +47,8 @@ struct KeyListScope {
     init(parsing text: String) throws(KMSError) {
         let parts = text.split(separator: "/", maxSplits: 2, omittingEmptySubsequences: false).map(String.init)
         guard let first = parts.first, let placement = try? PlacementName(first) else {
-            throw KMSError(.invalidRequest, "a list begins with the name of a placement, for example eu/")
+            throw KMSError(
+                .invalidRequest, "the prefix of a list must begin with the name of a placement, for example eu/")
         }
         self.placement = placement
         let wanted = parts.count > 1 ? parts[1] : ""

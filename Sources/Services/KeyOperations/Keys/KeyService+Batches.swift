@@ -100,7 +100,7 @@ extension KeyService {
         let name = try KeyName(parsing: request.name)
         guard name.placement == placement ?? name.placement else {
             item.call.record.placement = name.placement.rawValue
-            throw KMSError(.invalidRequest, "the keys of a batch are of one placement")
+            throw KMSError(.invalidRequest, "all keys of a batch must belong to one placement")
         }
         placement = name.placement
         let runtime = try await core.admit(to: .newKey(name, tags: request.tags), call: &item.call)

@@ -129,7 +129,8 @@ package struct LifecycleService: Sendable {
         let void = DestructionReceipt(Destruction(unusableSince: 0), epoch: nil, holders: [], formerHolders: [])
         guard let progress = runtime.view.receipt(for: version) ?? (version.returned == nil ? nil : void) else {
             let status = key.status(of: version, at: core.wallClock())
-            throw KMSError(reason: .notDestroyed, "version \(number) is \(status.text), and so has no receipt")
+            throw KMSError(
+                reason: .notDestroyed, "version \(number) is \(status.text), so it has no destruction receipt")
         }
         return VersionReceipt(of: version, in: key, progress: progress, lifecycle: runtime.view.lifecycle)
     }
@@ -172,7 +173,7 @@ package struct LifecycleService: Sendable {
         guard changes, !survey.silent.isEmpty else { return }
         throw KMSError(
             reason: .usageUnknown,
-            "\(survey.silent.joined(separator: ", ")) did not say whether the key was used, or the clocks differ")
+            "\(survey.silent.joined(separator: ", ")) did not report whether the key was used, or the clocks differ")
     }
 
     private func write(

@@ -66,7 +66,8 @@ package struct ImportService: Sendable {
             calls[0].record.rules = rules + calls[0].record.rules.filter { !rules.contains($0) }
             try seen.checkTakesImportedVersion(featureLevel: runtime.view.featureLevel)
             guard algorithm == nil || algorithm == seen.algorithm else {
-                throw KMSError(.invalidRequest, "all versions of \(seen.name) are of \(seen.algorithm.rawValue)")
+                throw KMSError(
+                    .invalidRequest, "all versions of \(seen.name) must have the algorithm \(seen.algorithm.rawValue)")
             }
             let material = try await material(
                 of: given.bytes, under: given.wrappingKey, for: seen.name, as: seen.specification, call: &calls[1])
@@ -155,7 +156,7 @@ package struct ImportService: Sendable {
         call: inout Call
     ) async throws(KMSError) -> SharedSecret {
         guard try KeyName(parsing: wrapping.name).placement == name.placement else {
-            throw KMSError(.invalidRequest, "the wrapping key must be of placement \(name.placement)")
+            throw KMSError(.invalidRequest, "the wrapping key must belong to placement \(name.placement)")
         }
         call.record.effect = "wrapping key for \(name)"
         let admitted = try await uses.admit(wrapping, call: &call)
@@ -163,7 +164,7 @@ package struct ImportService: Sendable {
             try KeyTransport.unwrap(wrapped, with: $1, of: $0)
         }
         guard let given = opened?.value else {
-            throw KMSError(.ciphertextRejected, "no usable version of the wrapping key opens the material")
+            throw KMSError(.ciphertextRejected, "no usable version of the wrapping key can unwrap the material")
         }
         let type = specification.algorithm.keyType
         let pool: WorkerPool = if case .rsa = type { .primes } else { .operations }

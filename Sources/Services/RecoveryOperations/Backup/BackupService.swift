@@ -129,7 +129,7 @@ package final class BackupService: Sendable {
             }
             // The key is not kept with the session, since it must go with its wipe.
             guard let key = try? core.materials.epochKey(source.epoch, at: source.runtime) else {
-                throw KMSError(.generationConflict, "the epoch has turned over meanwhile: try again")
+                throw KMSError(.generationConflict, "the epoch turned over during the backup: retry the backup")
             }
             let chunk = try BackupCipher(epochKey: key).seal(source.plaintext(number))
             call.record.effect = "chunk \(number)"
@@ -179,7 +179,8 @@ package final class BackupService: Sendable {
         guard !image.backupSettings.custodians.isEmpty else {
             throw KMSError(
                 reason: .noCustodians,
-                "nobody could open a backup of \(runtime.name): name custodians with `claviger backup custodians`")
+                "placement \(runtime.name) has no custodians, so nobody could open a backup: name them with "
+                    + "`claviger backup custodians`")
         }
         let epochs = image.epochs.filter { $0.state == .active && $0.isNeeded }
         guard !epochs.isEmpty else { throw KMSError(.sealed, "placement \(runtime.name) has no active epoch key yet") }
@@ -194,7 +195,7 @@ package final class BackupService: Sendable {
         guard let placement = image.placement?.placement, let region, location.hasPrefix("file://") else {
             throw KMSError(
                 .sovereigntyViolation,
-                "nobody vouches for the jurisdiction of \(location): an operator signs for it with `claviger backup "
+                "the jurisdiction of \(location) is unknown: an operator must declare it with `claviger backup "
                     + "destination`")
         }
         guard placement.permits(region: region) else {

@@ -48,7 +48,9 @@ package final class RecoveryService: Sendable {
             call.record.effect += ", lost: \(plan.lost.joined(separator: ", ")), approved by: \(plan.approvedBy)"
             guard let shownIndex = request.shownIndex else { return plan }
             guard best.node == core.node, best.log.last.index.rawValue == shownIndex else {
-                throw KMSError(.generationConflict, "the survivors have changed meanwhile: repeat the command")
+                throw KMSError(
+                    .generationConflict,
+                    "the surviving replicas have changed since the plan was shown: retry the command")
             }
             guard plan.approvedBy.count >= plan.required else {
                 throw KMSError(
@@ -85,12 +87,12 @@ package final class RecoveryService: Sendable {
             throw KMSError(.stale, "node \(core.node) serves nothing (\(fence))")
         }
         guard .now - started >= Self.patience else {
-            throw KMSError(reason: .recoveryTooEarly, "node \(core.node) was starting a moment ago: try again in 5 s")
+            throw KMSError(reason: .recoveryTooEarly, "node \(core.node) was starting a moment ago: retry in 5 s")
         }
         if let last = core.cluster.diskAcceptance.lastFence, .now - last.at < Self.patience {
             throw KMSError(
                 reason: .laterHistoryExists(thanAt: core.node),
-                "node \(last.peer) runs, and has the later history: go on from there")
+                "node \(last.peer) is running and has the later history: continue from that node")
         }
     }
 
@@ -118,7 +120,7 @@ package final class RecoveryService: Sendable {
         guard !survey.survivors.contains(where: \.log.isLeader), silence >= Self.patience else {
             throw KMSError(
                 reason: .recoveryTooEarly,
-                "\(name) had a quorum or was starting a moment ago: try again in 5 s, unless `claviger cluster "
+                "\(name) had a quorum or was starting a moment ago: retry in 5 s, unless `claviger federation "
                     + "status` shows that somebody has recovered it")
         }
         return survey
@@ -128,7 +130,7 @@ package final class RecoveryService: Sendable {
     private func check(_ request: RecoveryRequest, at runtime: PlacementRuntime?) async throws(KMSError) {
         let closes = request.opening.firstStage != nil
         guard let runtime else {
-            guard !closes else { throw KMSError(.invalidRequest, "the directory serves no keys, so it is not held") }
+            guard !closes else { throw KMSError(.invalidRequest, "the directory serves no keys, so it cannot be held") }
             guard !request.revocations.isEmpty || !request.fencedNode.isEmpty else { return }
             try FeatureLevel.require(
                 FeatureLevel.safeRestores, inForce: federation.directory.cluster?.featureLevel ?? 0)
@@ -226,7 +228,8 @@ package final class RecoveryService: Sendable {
         } catch {
             throw KMSError(
                 reason: .fencingIncomplete,
-                "the directory is recovered, and not every lost node is fenced: run `claviger node rejoin` for "
+                "the directory is recovered, but some lost nodes are not fenced yet: run `claviger node rejoin` "
+                    + "for "
                     + survey.lost.map(\.node).joined(separator: ", "), cause: error)
         }
         try await keepVotes(of: voters, in: context)

@@ -23,7 +23,7 @@ struct SurvivorSurvey {
         let isKept = cluster.publishedStatus(of: group)?.isFenced == true
         guard let status = await cluster.statuses().first(where: { $0.group == group }),
             isKept || status.stopped == nil && status.membership.contains(cluster.replica)
-        else { throw KMSError(.stale, "node \(core.node) has nothing left of \(name)") }
+        else { throw KMSError(.stale, "node \(core.node) has no data of \(name)") }
         let members = status.membership
         var working: [ReplicaID] = []
         for replica in Set(members.replicas).sorted() {
@@ -42,12 +42,13 @@ struct SurvivorSurvey {
             } else if log == nil, let entry, core.cluster.isReturningWithStores(entry) {
                 throw KMSError(
                     reason: .nodeReturning,
-                    "node \(node) is coming back with its stores, which may be ahead: wait for it, or give them up "
-                        + "with `claviger node rejoin \(node)`")
+                    "node \(node) is coming back with its stores, which may be ahead: wait for it, or discard "
+                        + "those stores with `claviger node rejoin \(node)`")
             } else if members.voters.contains(replica) || members.votersOutgoing.contains(replica) {
                 guard present != replica || !cluster.network.isConnected(to: replica) else {
                     throw KMSError(
-                        reason: .nodeStillRunning, "node \(node) runs, and its replica does not answer: stop it first")
+                        reason: .nodeStillRunning,
+                        "node \(node) is running, but its replica does not answer: stop the node first")
                 }
                 lost.append((node, replica))
             } else if log == nil, present == replica {

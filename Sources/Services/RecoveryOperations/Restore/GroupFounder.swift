@@ -57,7 +57,7 @@ struct GroupFounder: Sendable {
     ) async throws(KMSError) {
         while !isReached(runtime) {
             guard context.remaining > .seconds(1), !Task.isCancelled else {
-                throw KMSError(.noLeader, "placement \(runtime.name) does not work with all its holders yet")
+                throw KMSError(.noLeader, "placement \(runtime.name) is not ready on all its holders yet")
             }
             try? await Task.sleep(for: .milliseconds(50))
         }
@@ -94,7 +94,7 @@ struct GroupFounder: Sendable {
 
     private static func busy(_ node: String) -> KMSError {
         KMSError(
-            .generationConflict, "another restore is beginning at node \(node): let it finish, or repeat the command")
+            .generationConflict, "another restore is beginning at node \(node): let it finish, or retry the command")
     }
 
     /// The present incarnations of all nodes that hold the group or held it lately.
@@ -114,8 +114,8 @@ struct GroupFounder: Sendable {
             guard let log = await LogReport.ask(ReplicaID(replica), about: runtime.group, from: core) else {
                 throw KMSError(
                     reason: .nodeUnreachable,
-                    "node \(node) does not say that its replica is empty: start it, and if it has lost its disk run "
-                        + "`claviger node rejoin \(node)`")
+                    "node \(node) has not confirmed that its replica is empty: start the node, and if it has lost "
+                        + "its disk, run `claviger node rejoin \(node)`")
             }
             if log.isFounding, yieldsToFounders { throw Self.busy(node) }
             if log.last != .zero { survivors.append((node, log)) }
@@ -124,8 +124,8 @@ struct GroupFounder: Sendable {
         guard !survivors.contains(where: \.log.isLeader) else {
             throw KMSError(
                 .generationConflict,
-                "placement \(runtime.name) has a leader, which is bringing this node in: another restore may have "
-                    + "begun; see `claviger cluster status`, and repeat the command")
+                "placement \(runtime.name) has a leader, which is adding this node, so another restore may have "
+                    + "begun: check `claviger federation status`, and retry the command")
         }
         throw Self.survivorRefusal(best.node, best.log.position, backup: backup, of: runtime.name)
     }

@@ -49,7 +49,7 @@ actor PartialRestoreJob {
 
     /// Takes the next chunk, or the last one once more. After a failure it goes on with the key that failed.
     func take(_ chunk: [UInt8], as number: Int, in context: RequestContext) async throws -> [RestoredKey] {
-        guard !isBusy else { throw KMSError(.overloaded, "the chunk before is still being restored") }
+        guard !isBusy else { throw KMSError(.overloaded, "the previous chunk is still being restored") }
         if number + 1 == progress.next { return reports.keys }
         guard let source else { throw KMSError(.invalidRequest, "this restore has ended") }
         let items = try source.items(of: chunk, as: number, expected: progress.next).map(\.item)
@@ -61,7 +61,7 @@ actor PartialRestoreJob {
         let isBounded =
             read.key?.versions.count ?? 0 <= Key.mostVersions && read.grants.count <= Grant.most
             && read.tenant?.keys.count ?? 0 <= Self.maximumTenantKeys
-        guard isBounded else { throw BackupError("a key or tenant of the backup is larger than any can be") }
+        guard isBounded else { throw BackupError("a key or tenant of the backup exceeds the maximum size") }
         if reports.chunk != number { reports = (number, []) }
         for (key, grants) in whole.dropFirst(reports.keys.count) {
             let later = changes[key.id] ?? []

@@ -52,7 +52,7 @@ actor RestoreJob {
     /// Takes the next chunk; one that was taken before is passed over.
     func take(_ chunk: [UInt8], as number: Int, in context: RequestContext) async throws {
         if number < next { return }
-        guard !isBusy else { throw KMSError(.overloaded, "the chunk before is still being restored") }
+        guard !isBusy else { throw KMSError(.overloaded, "the previous chunk is still being restored") }
         let items = try source.items(of: chunk, as: number, expected: next)
         isBusy = true
         defer { isBusy = false }
@@ -87,7 +87,8 @@ actor RestoreJob {
         }
         guard next == manifest.chunks.count, count >= manifest.keys else {
             throw KMSError(
-                reason: .restoreIncomplete, "\(next) of \(manifest.chunks.count) chunks have come, with \(count) keys")
+                reason: .restoreIncomplete,
+                "\(next) of \(manifest.chunks.count) chunks have arrived, with \(count) keys")
         }
         try scratch?.group.apply(.backup(.finishRestore))
     }

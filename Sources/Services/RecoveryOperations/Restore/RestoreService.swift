@@ -194,7 +194,7 @@ package final class RestoreService: Sendable {
             } catch let error as BackupError {
                 throw KMSError(.invalidRequest, error.description)
             } catch let error as CodecError {
-                throw KMSError(.invalidRequest, "the backup has what this version does not know: \(error)")
+                throw KMSError(.invalidRequest, "the backup contains data that this version cannot read: \(error)")
             }
         }
     }

@@ -20,13 +20,14 @@ struct RestoreSource: Sendable {
     ) throws {
         let claimed = try BackupManifest(file: file)
         guard claimed.cluster == Hexadecimal.encode(core.clusterID) else {
-            throw BackupError("the backup is of another federation: its keys are bound to cluster \(claimed.cluster)")
+            throw BackupError(
+                "the backup is of another federation: its keys are bound to the federation ID \(claimed.cluster)")
         }
         guard placement.allowedJurisdictions.allSatisfy(claimed.jurisdictions.contains) else {
             throw KMSError(
                 .sovereigntyViolation,
-                "the backup must stay under \(claimed.jurisdictions.joined(separator: ", ")), "
-                    + "and placement \(runtime.name) allows more")
+                "the backup must stay under \(claimed.jurisdictions.joined(separator: ", ")), but placement "
+                    + "\(runtime.name) allows more jurisdictions")
         }
         let keys = try claimed.epochs.map { epoch in
             // Who brings shares wants them tried.

@@ -78,7 +78,7 @@ struct RestoreStart: Sendable {
             guard isEmpty else {
                 throw KMSError(
                     reason: .placementNotEmpty,
-                    "placement \(name) is not empty, and is open")
+                    "placement \(name) is not empty and is already open")
             }
             return .load
         }

@@ -57,7 +57,9 @@ package final class CallRecorder: Sendable {
     }
 
     private static func unavailable(_ error: AuditError) -> KMSError {
-        KMSError(.auditUnavailable, "the audit log cannot be written; nothing is answered without it", cause: error)
+        KMSError(
+            .auditUnavailable, "the audit log cannot be written, and the node answers no call without a record",
+            cause: error)
     }
 
     // MARK: Repeated calls

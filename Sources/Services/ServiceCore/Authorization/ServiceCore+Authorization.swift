@@ -71,8 +71,8 @@ extension ServiceCore {
         throw KMSError(
             .permissionDenied,
             "\(call.context.principal) is refused \(call.record.action): certificates of the authority for "
-                + "\(jurisdiction) do not count in placement \(name), whatever `claviger policy explain` says of the "
-                + "name")
+                + "\(jurisdiction) are not accepted in placement \(name), even if `claviger policy explain` allows "
+                + "the principal")
     }
 
     /// Counts one use against the placement's rate limits. It follows the authorization, so that no stranger can empty
@@ -90,7 +90,7 @@ extension ServiceCore {
         call.record.effect = "refused by \(limit)"
         throw KMSError(
             reason: .rateLimited(refusal.limit.scope, retryAfterMilliseconds: refusal.waitMilliseconds),
-            "\(limit) is reached; try again in \(refusal.waitMilliseconds) ms")
+            "\(limit) is reached; retry in \(refusal.waitMilliseconds) ms")
     }
 }
 

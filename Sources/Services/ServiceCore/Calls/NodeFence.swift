@@ -54,7 +54,7 @@ package final class NodeFence: Sendable {
     /// stops only their own call.
     package func refusal(byLineage lineage: UInt64, incarnation: UInt32) -> KMSError? {
         guard incarnation > cluster.replica.incarnation, directory.state.cluster?.lineage == lineage else { return nil }
-        return KMSError(.stale, "node \(node) runs on a disk that has been given up: see `claviger doctor`")
+        return KMSError(.stale, "node \(node) runs on a disk that the federation has replaced: run `claviger doctor`")
     }
 
     /// Works until cancelled.

@@ -71,9 +71,13 @@ package final class NodeIsolation: Sendable {
             if isFree { refusedUntil.store(end, ordering: .relaxed) } else { release(&state) }
             return true
         }
-        guard isCurrent else { throw KMSError(reason: .isolationEnded, "the isolation was ended while it began") }
+        guard isCurrent else {
+            throw KMSError(reason: .isolationEnded, "the isolation was ended before it took effect")
+        }
         guard isFree else {
-            throw KMSError(reason: .noOtherLeader, "no other node can lead what this one leads; it stays in service")
+            throw KMSError(
+                reason: .noOtherLeader, "no other node can lead the groups that this node leads, so it stays in service"
+            )
         }
     }
 

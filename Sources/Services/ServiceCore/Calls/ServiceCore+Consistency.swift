@@ -45,7 +45,10 @@ extension ServiceCore {
         let isConfirmed = await tryQuorumRead(of: [runtime.name], in: context).confirmation == .confirmed
         let needsCertainty = consistency == .localForChange || consistency == .quorumIfAvailable
         if needsCertainty, !isConfirmed, runtime.view.key(named: name) == nil {
-            throw KMSError(.noLeader, "no quorum confirms now that placement \(runtime.name) has no such key")
+            throw KMSError(
+                .noLeader,
+                "this node does not know the key, and no quorum of placement \(runtime.name) is available to "
+                    + "confirm that it does not exist")
         }
     }
 
@@ -61,7 +64,7 @@ extension ServiceCore {
         do {
             try await cluster.waitApplied(LogIndex(token.index), of: GroupID(token.group), timeout: context.remaining)
         } catch {
-            throw KMSError(.stale, "this node has not caught up with what the caller has seen", cause: error)
+            throw KMSError(.stale, "this node has not caught up with the caller's consistency token", cause: error)
         }
     }
 
@@ -70,7 +73,8 @@ extension ServiceCore {
         do {
             _ = try await cluster.barrier(runtime.group, timeout: context.remaining)
         } catch {
-            throw KMSError(.noLeader, "no quorum confirms the state of placement \(runtime.name) now", cause: error)
+            throw KMSError(
+                .noLeader, "no quorum is available to confirm the state of placement \(runtime.name)", cause: error)
         }
     }
 

@@ -29,7 +29,7 @@ package final class PlacementRuntime: Sendable {
     /// Runs what stores material of the placement, unless the node has let go of it: nothing may follow the wipe.
     package func whileHeld<Value: Sendable>(_ store: () throws -> Value) throws -> Value {
         try isHeld.withLock { isHeld in
-            guard isHeld else { throw KMSError(.stale, "this node holds placement \(name) no longer") }
+            guard isHeld else { throw KMSError(.stale, "this node no longer holds placement \(name)") }
             return try store()
         }
     }

@@ -97,7 +97,7 @@ extension KMSError {
         guard wasProposed else { return KMSError(.noLeader, "the group has no leader now") }
         return KMSError(
             .outcomeUnknown,
-            "the write was proposed, but its outcome is not known: repeat it with the same idempotency key")
+            "the write was proposed, but its outcome is not known: retry it with the same idempotency key")
     }
 
     /// What a caller is told of a failure of consensus. `wasProposed` says that an earlier attempt may be in the log.
@@ -117,7 +117,7 @@ extension KMSError {
             case .noSpace:
                 KMSError(
                     wasProposed ? .outcomeUnknown : .overloaded,
-                    "the disk of this node is nearly full, and it takes no writes", cause: error)
+                    "the disk of this node is nearly full, so the node accepts no writes", cause: error)
             case .storage: KMSError(.overloaded, "the node's disk refuses writes", cause: error)
             }
     }

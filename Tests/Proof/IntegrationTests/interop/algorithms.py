@@ -246,15 +246,15 @@ def imports(algorithm):
         privates = {"ecdsa-p384": ec.generate_private_key(CURVES["p384"])}
         privates["ml-dsa-87"] = mldsa.MLDSA87PrivateKey.generate()
     name, options = new_name(), f"--wrapping-key {wrapping} --algorithm"
-    claviger(f"key import {name} {options} hmac-sha256", flipped(wrapped), "opens the material")
+    claviger(f"key import {name} {options} hmac-sha256", flipped(wrapped), "unwrap the material")
     claviger(f"key import {name} {options} hmac-sha512", wrapped, "has 32 bytes")
     claviger(f"key import {name} {options} hmac-sha256 --expires 2001-01-01", wrapped, "date")
-    claviger(f"key import {new_name('wide')} {options} hmac-sha256", wrapped, "must be of placement")
+    claviger(f"key import {new_name('wide')} {options} hmac-sha256", wrapped, "must belong to placement")
     claviger(f"key import {name} {options} hmac-sha256 --expires 2070-01-01", wrapped)
     shown = fields(f"key show {name}")
     assert shown["imported"] and shown["versions"][0]["expires"] == "2070-01-01T00:00:00Z"
     assert claviger(f"mac {name}", MESSAGE) == hmac.digest(material, MESSAGE, "sha256")
-    claviger(f"encrypt {name}", MESSAGE, "needs an aes-256 key")
+    claviger(f"encrypt {name}", MESSAGE, "requires an aes-256 key")
     for kind, private in privates.items():
         name, pem = new_name(), pkcs8(private, Encoding.PEM)
         path = file(openssl("ec -conv_form compressed", pem) if kind == "ecdsa-p384" else pem)
