@@ -59,7 +59,8 @@ extension GrantService {
         let visibility = core.access.visibility(of: runtime, by: .listGrants, to: context.principal)
         let ids = runtime.view.grantsByKey.compactMap { id, grants -> KeyID? in
             let isAhead = after.map { id > $0 } ?? true
-            return isAhead && grants.contains { issuer.isEmpty || $0.issuer == issuer } ? id : nil
+            let hasIssuer = grants.contains { issuer.isEmpty || $0.issuer == issuer }
+            return isAhead && hasIssuer ? id : nil
         }.sorted()
         var page = GrantPage()
         for (index, id) in ids.enumerated() {

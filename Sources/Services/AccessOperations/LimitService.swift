@@ -17,7 +17,7 @@ package struct LimitService: Sendable {
             try await admit(
                 limit.scope, subject: limit.subject, placement: placement, call: &call)
             call.record.effect =
-                "\(Self.name(limit.scope, limit.subject)): \(limit.rate) a second, burst \(limit.burst)"
+                "\(Self.name(of: limit.scope, subject: limit.subject)): \(limit.rate) a second, burst \(limit.burst)"
             return try await core.proposer.propose(
                 .access(.setLimit(limit)), idempotencyKey: idempotencyKey, call: &call
             ).token
@@ -32,7 +32,7 @@ package struct LimitService: Sendable {
         try await core.serve(.setLimit, in: context) { call in
             try await admit(
                 scope, subject: subject, placement: placement, call: &call)
-            call.record.effect = "\(Self.name(scope, subject)) removed"
+            call.record.effect = "\(Self.name(of: scope, subject: subject)) removed"
             return try await core.proposer.propose(
                 .access(.removeLimit(scope, subject: subject)), idempotencyKey: idempotencyKey, call: &call
             ).token
@@ -64,7 +64,7 @@ package struct LimitService: Sendable {
         try core.authorize(target, call: &call)
     }
 
-    private static func name(_ scope: RateLimit.Scope, _ subject: String) -> String {
+    private static func name(of scope: RateLimit.Scope, subject: String) -> String {
         subject.isEmpty ? "default limit of a \(scope.noun)" : "limit of \(scope.noun) \(subject)"
     }
 }

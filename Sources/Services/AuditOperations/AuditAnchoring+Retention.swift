@@ -9,11 +9,11 @@ import ServiceCore
 /// A placement whose minimum audit retention keeps a node from pruning.
 package struct AuditKeeper: Hashable, Sendable {
     package let placement: PlacementName
-    /// In milliseconds.
+    /// The minimum retention, in milliseconds.
     package let minimum: Int64
     /// The time of the oldest record that must stay, in milliseconds since 1970.
     package let keptFrom: Int64
-    /// False where the node has left the placement.
+    /// Whether this node still holds the placement.
     let isHeld: Bool
 
     init(_ placement: PlacementName, _ retention: AuditRetention, at now: Int64, isHeld: Bool) {
@@ -28,7 +28,7 @@ package struct AuditKeeper: Hashable, Sendable {
 struct AuditFileContents: Sendable {
     let file: AuditArchive.File
     var placements: Set<String> = []
-    /// Those with a head in the file, which the node therefore held.
+    /// The placements with a head in the file. The node must have held them.
     var anchored: Set<String> = []
 }
 

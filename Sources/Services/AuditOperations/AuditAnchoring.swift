@@ -16,7 +16,7 @@ struct AuditAnchoring: Sendable {
         var anchored: AuditAnchor?
         /// The statement to come, but for its time and end.
         var next: HeadStatement
-        /// Written down, and proposed again until the placement has it.
+        /// The head that is signed and recorded. It is proposed again until the placement has it.
         var pending: (anchor: AuditAnchor, head: HeadStatement, waitingSince: Int64?)?
     }
 
@@ -31,7 +31,9 @@ struct AuditAnchoring: Sendable {
     /// The placements whose logs take heads.
     var runtimes: [PlacementRuntime] {
         core.placements.all.filter {
-            $0.view.featureLevel >= FeatureLevel.keyLifecycle && $0.view.holder(replica) != nil && $0.view.damage == nil
+            let acceptsHeads = $0.view.featureLevel >= FeatureLevel.keyLifecycle
+            let isIntactHolder = $0.view.holder(replica) != nil && $0.view.damage == nil
+            return acceptsHeads && isIntactHolder
         }
     }
 
@@ -78,7 +80,7 @@ struct AuditAnchoring: Sendable {
         var fault: String?
         if let stored {
             if let head = HeadStatement(stored) { next = head.successor }
-            if try await !contains(next, oldest) || next.number == 1 {
+            if try await !contains(next, from: oldest) || next.number == 1 {
                 fault = "record \(next.end.sequence), which the latest head covers, is gone or changed"
             }
         } else {
@@ -86,7 +88,7 @@ struct AuditAnchoring: Sendable {
             var head = earlier.max { $0.end.sequence < $1.end.sequence }
             // A restored placement has no anchors, and saved heads count the records that are gone.
             if head == nil, oldest.start.sequence > 0 { head = try await lastKeptHead(of: name, oldest) }
-            if let head, try await contains(head, oldest) {
+            if let head, try await contains(head, from: oldest) {
                 next.start = head.start
                 next.end = head.end
             }
@@ -110,7 +112,7 @@ struct AuditAnchoring: Sendable {
         return nil
     }
 
-    private func contains(_ head: HeadStatement, _ oldest: AuditArchive.File) async throws(KMSError) -> Bool {
+    private func contains(_ head: HeadStatement, from oldest: AuditArchive.File) async throws(KMSError) -> Bool {
         guard head.log == oldest.log else { return false }
         if head.end.head == oldest.start { return true }
         return try await archive.perform { try $0.row(head.end.sequence)?.hash } == head.end.head.hash
@@ -130,9 +132,9 @@ struct AuditAnchoring: Sendable {
         if let fault = progress.fault {
             throw KMSError(.corruption, "node \(core.node) has stopped signing heads for its audit log: \(fault)")
         }
-        guard progress.waitingSince != nil || head.end.sequence < closed || head.number == 1 || start != nil else {
-            return
-        }
+        let hasUncoveredRecords = progress.waitingSince != nil || head.end.sequence < closed
+        let marksStart = head.number == 1 || start != nil
+        guard hasUncoveredRecords || marksStart else { return }
         head.time = core.wallClock()
         head.start = start ?? head.start
         head.end = progress.position

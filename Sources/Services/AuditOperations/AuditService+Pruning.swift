@@ -6,9 +6,9 @@ import Synchronization
 
 /// What came of one attempt to prune.
 package struct PruneResult: Sendable {
-    /// The numbers of the records that went.
+    /// The numbers of the records that were pruned.
     package var removed: ClosedRange<Int64>?
-    /// Set where nothing went, and a placement keeps records that were asked for.
+    /// The placement whose retention prevented the prune, if no record was pruned for that reason.
     package var keeper: AuditKeeper?
 }
 

@@ -6,16 +6,16 @@ import Synchronization
 
 /// Which records of a node's log a caller asks for.
 package struct AuditQuery: Hashable, Sendable {
-    /// Empty for the records that belong to no placement.
+    /// The placement whose records are read. An empty name selects the records that belong to none.
     package var placement = ""
     package var after: Int64 = 0
-    /// Zero for the end of the log.
+    /// The number of the last record to read, or zero for the end of the log.
     package var through: Int64 = 0
     package var newestFirst = false
-    /// Zero for as many as a page takes.
+    /// The maximum number of records, or zero for a full page.
     package var limit = 0
     package var filter = AuditFilter()
-    /// Those of the destination, by the caller's word.
+    /// The jurisdictions of the export's destination, as the caller declares them.
     package var jurisdictions: [String] = []
 
     package init() {}
@@ -140,7 +140,8 @@ extension AuditArchive {
                 bytes += row.bytes.count
             }
             let isFull = query.limit > 0 && page.records.count == query.limit
-            guard isFull || bytes >= Self.pageBytes || index + 1 == Self.maximumRows else { continue }
+            let isAtPageLimit = bytes >= Self.pageBytes || index + 1 == Self.maximumRows
+            guard isFull || isAtPageLimit else { continue }
             page.next = query.newestFirst ? row.sequence - 1 : row.sequence
             page.hasMore = query.newestFirst ? page.next > after : page.next < through
             break
@@ -154,18 +155,18 @@ struct ReadContinuations {
     private var ends: [Int: [Int64]] = [:]
 
     func contains(_ query: AuditQuery, of principal: String) -> Bool {
-        ends[key(query, principal)]?.contains(query.newestFirst ? query.through : query.after) ?? false
+        ends[key(query, of: principal)]?.contains(query.newestFirst ? query.through : query.after) ?? false
     }
 
     mutating func note(_ page: AuditPage, for query: AuditQuery, of principal: String) {
         if ends.count >= 4096 { ends = [:] }
-        let key = key(query, principal)
+        let key = key(query, of: principal)
         // Zero is where reads begin.
         ends[key] = (ends[key, default: []].filter { $0 != page.next } + [page.next]).filter { $0 != 0 }.suffix(16)
     }
 
     /// A hash with this process's own seed, so that long conditions are not kept.
-    private func key(_ query: AuditQuery, _ principal: String) -> Int {
+    private func key(_ query: AuditQuery, of principal: String) -> Int {
         var query = query
         var hasher = Hasher()
         query.after = 0

@@ -31,7 +31,7 @@ package final class AuditService: Sendable {
     let continuations = Mutex(ReadContinuations())
     /// The placement that this node has left and that last kept a file from the schedule, with when it was asked.
     let formerKeeper = Mutex<(keeper: AuditKeeper, askedAt: ContinuousClock.Instant)?>(nil)
-    /// Nil while somebody works with it.
+    /// The state of the anchoring. It is nil while a task has taken it out.
     private let anchoring: Mutex<AuditAnchoring?>
     private let waitingSince = Mutex<Int64?>(nil)
 
@@ -101,7 +101,7 @@ package final class AuditService: Sendable {
         return first
     }
 
-    /// One at a time: two statements with the same predecessor would be a fork.
+    /// Lets one task at a time anchor, because two statements with the same predecessor would be a fork.
     func withAnchoring<Value>(
         _ body: (inout AuditAnchoring) async throws(KMSError) -> Value
     ) async throws(KMSError) -> Value {

@@ -23,12 +23,12 @@ package final class ExportProgress: Sendable {
     /// The most identities that are kept for a placement. One more replaces the one that was silent longest.
     private static let maximumReaders = 16
 
-    /// By placement, then by principal.
+    /// The readers by placement, and then by principal.
     private let readers = Mutex<[String: [String: Reader]]>([:])
 
     package init() {}
 
-    /// Those of a placement; an empty name stands for the records of no placement.
+    /// The readers of a placement. An empty name stands for the records of no placement.
     package func readers(of placement: String) -> [Reader] {
         readers.withLock { Array($0[placement, default: [:]].values) }
     }

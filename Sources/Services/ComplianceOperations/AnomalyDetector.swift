@@ -87,7 +87,7 @@ package final class AnomalyDetector: Sendable {
 
     private static var now: Int64 { Int64(monotonicNow() / 1_000_000) }
 
-    /// All that the audit's commit thread does.
+    /// Queues the records for scoring. The audit log's commit thread does no other work for the detector.
     private func enqueue(_ batch: [AuditRecord]) {
         let isFirst = backlog.withLock { backlog in
             guard backlog.records < Self.maximumRecords else {

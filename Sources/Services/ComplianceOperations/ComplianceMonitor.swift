@@ -91,12 +91,12 @@ package final class ComplianceMonitor: Sendable {
             let findings = found[check] > 0 ? found : watch.walk.complete
             if findings[check] > 0 { failing.insert(check) }
             // What one pass alone sees is a step of a change, as while a placement is founded.
-            if watch.failing.contains(check) { publish(check, findings, of: runtime.name) }
+            if watch.failing.contains(check) { publish(check, findings: findings, of: runtime.name) }
         }
         watch.failing = failing
     }
 
-    private func publish(_ check: Check, _ findings: Findings, of placement: PlacementName) {
+    private func publish(_ check: Check, findings: Findings, of placement: PlacementName) {
         let count = findings[check]
         let wasFailing = published.withLock { published in
             defer { published[placement, default: [:]][check] = count > 0 ? count : nil }
@@ -109,7 +109,7 @@ package final class ComplianceMonitor: Sendable {
     private struct KeyWalk {
         var cursor: KeyName?
         var partial = Findings()
-        /// Of the last walk that reached the end.
+        /// The findings of the last walk that reached the last key.
         var complete = Findings()
     }
 

@@ -14,7 +14,7 @@ import YAMLGuard
 /// A part of a signed report.
 package struct ReportPage: Sendable {
     package let bytes: ArraySlice<UInt8>
-    /// Of the whole report.
+    /// The size of the whole report, in bytes.
     package let size: Int
     package let findingCount: Int
 }
@@ -76,7 +76,7 @@ package final class ReportService: Sendable {
             let image = runtime.view.image()
             let source = try self.source(image, at: runtime, for: context.principal)
             let id = try core.randomBytes(16)
-            try self.admit(id, Job(placement: runtime.name, principal: context.principal))
+            try self.admit(id, job: Job(placement: runtime.name, principal: context.principal))
             call.record.effect = "report \(Hexadecimal.encode(id)): \(kind.rawValue) at index \(source.logIndex)"
             self.queue.async {
                 self.make(id, as: format) {
@@ -98,10 +98,10 @@ package final class ReportService: Sendable {
         try await core.serve(.createReport, in: context) { call in
             let runtime = try await core.admitToPlacement(placement, call: &call)
             let end = ContinuousClock.now + min(.seconds(1), context.remaining / 2)
-            while .now < end, try self.result(of: id, runtime.name, context.principal) == nil {
+            while .now < end, try self.result(of: id, in: runtime.name, for: context.principal) == nil {
                 try await Task.sleep(for: .milliseconds(20))
             }
-            let signed = try self.result(of: id, runtime.name, context.principal)
+            let signed = try self.result(of: id, in: runtime.name, for: context.principal)
             call.record.effect = "report \(Hexadecimal.encode(id)): "
             call.record.effect +=
                 signed.map { "from byte \(offset), SHA-256 \(Hexadecimal.encode($0.digest))" } ?? "waiting"
@@ -154,7 +154,7 @@ package final class ReportService: Sendable {
         }
     }
 
-    /// All but the keys, whose list takes time.
+    /// Gathers the facts of a report, except for the keys, which take long to list.
     private func source(
         _ image: KeyImage, at runtime: PlacementRuntime, for principal: String
     ) throws(KMSError) -> ReportSource {
@@ -187,8 +187,8 @@ package final class ReportService: Sendable {
         return source
     }
 
-    /// Each placement has its own room, so that none keeps another from its reports.
-    private func admit(_ id: [UInt8], _ job: Job) throws(KMSError) {
+    /// Each placement has a limit of its own, so that it cannot block the reports of another.
+    private func admit(_ id: [UInt8], job: Job) throws(KMSError) {
         try jobs.withLock { jobs throws(KMSError) in
             let present = jobs.filter { $0.value.placement == job.placement }
             if present.count >= Self.maximumJobs {
@@ -214,8 +214,9 @@ package final class ReportService: Sendable {
         jobs.withLock { $0[id]?.result = result }
     }
 
-    /// Nil while it is being made. Only who asked for a report may read it.
-    private func result(of id: [UInt8], _ placement: PlacementName, _ principal: String) throws(KMSError) -> Signed? {
+    /// The signed report, or nil while it is being made. Only the principal who requested it may read it.
+    private func result(of id: [UInt8], in placement: PlacementName, for principal: String) throws(KMSError) -> Signed?
+    {
         try jobs.withLock { jobs throws(KMSError) in
             guard let job = jobs[id], job.placement == placement, job.principal == principal else {
                 throw KMSError(

@@ -14,7 +14,7 @@ package final class FederationService: Sendable {
     let network: any PeerNetwork
     private let hints: LeaderHints
     private let startDrain: @Sendable () -> Void
-    /// This node's own.
+    /// The isolation of this node for drills.
     package let isolation: NodeIsolation
 
     package init(
@@ -92,7 +92,11 @@ package final class FederationService: Sendable {
         let voters = conditions.first { $0.id == group.id }?.members.filter(\.isVoter).map(\.node) ?? []
         let former = group.previous.compactMap { state.node(ReplicaID($0).node) }.filter(\.hasJoined).map(\.name)
         let wanted = group.replicas.compactMap { state.node(replica: $0)?.name }
-        return former + wanted.filter { group.isSettled || voters.contains($0) && !former.contains($0) }
+        let joined = wanted.filter { name in
+            let isNewVoter = voters.contains(name) && !former.contains(name)
+            return group.isSettled || isNewVoter
+        }
+        return former + joined
     }
 
     /// The incarnation of this node's disk.
@@ -200,12 +204,12 @@ package struct GroupCondition: Hashable, Sendable {
     package struct Member: Hashable, Sendable {
         package var node: String
         package var isVoter: Bool
-        /// Only the leader knows it; else zero.
+        /// The last index that the member is known to have. Only the leader knows it, and other nodes report zero.
         package var match: UInt64
     }
 
     package var id: UInt64
-    /// Empty for the directory.
+    /// The name of the placement, which is empty for the directory.
     package var placement: String
     package var leader: String
     package var term: UInt64
@@ -214,7 +218,7 @@ package struct GroupCondition: Hashable, Sendable {
     package var members: [Member]
     package var freshnessMilliseconds: UInt64?
     package var stopped: String?
-    /// Zero where it is not known.
+    /// The feature level of the group, or zero if this node does not know it.
     package var featureLevel: UInt32
     package var isFenced = false
     /// Where the log of this replica ends.

@@ -123,7 +123,8 @@ package struct NodeFacts: Sendable {
 
 extension NodeFacts.Standing {
     /// Whether the node is fenced and can come back with its disk. One that was removed cannot, nor can a disk from
-    /// before the federation was set up anew. Nodes give these two reasons in words that never change.
+    /// before the federation was set up anew. Nodes give these two reasons in words that never change, because
+    /// a node of release 0.2 sends no other sign of them.
     package var mayReturnWithStores: Bool {
         guard case .fenced(let reason) = self else { return false }
         let words = reason.split(separator: " ")

@@ -55,9 +55,10 @@ extension PolicyService {
         return .placement(runtime)
     }
 
-    /// Refuses a question that stands for no call.
+    /// Refuses a combination of action, target and tags that no real call can have.
     private static func requireCall(of action: Action, on target: AccessTarget, hasTags: Bool) throws(KMSError) {
-        guard !hasTags || action == .createKey || action == .importKey else {
+        let acceptsTags = action == .createKey || action == .importKey
+        guard !hasTags || acceptsTags else {
             throw KMSError(
                 .invalidRequest,
                 "only createKey and importKey accept tags; other calls are decided by the tags that the key has")

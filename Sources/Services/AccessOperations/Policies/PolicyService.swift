@@ -11,7 +11,7 @@ enum PolicyOwner {
     case placement(PlacementRuntime)
     case directory(DirectoryView)
 
-    /// Nil for the directory.
+    /// The placement that owns the policies, or nil if the directory does.
     var runtime: PlacementRuntime? { if case .placement(let runtime) = self { runtime } else { nil } }
 
     var policies: CompiledPolicies {

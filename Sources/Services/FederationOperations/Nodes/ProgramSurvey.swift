@@ -15,11 +15,11 @@ package struct ProgramSurvey: Sendable {
     /// One node's program.
     package struct Program: Hashable, Sendable {
         package var node: String
-        /// Zero while the node does not answer.
+        /// The highest feature level that the program knows, or zero while the node does not answer.
         package var highestLevel: UInt32
     }
 
-    /// By number of the node.
+    /// The programs, ordered by their nodes' numbers.
     package private(set) var programs: [Program] = []
 
     package init(programs: [Program]) { self.programs = programs }

@@ -29,7 +29,7 @@ package struct LogReport: Hashable, Sendable {
         HistoryPosition(generation: generation, term: last.term.rawValue, index: last.index.rawValue)
     }
 
-    /// Nil where the replica does not answer, is not there, or has stopped.
+    /// Asks a replica for its report. Returns nil if it does not answer, does not exist, or has stopped.
     package static func ask(_ replica: ReplicaID, about group: GroupID, from core: ServiceCore) async -> LogReport? {
         let cluster = core.cluster
         if replica == cluster.replica { return await own(group, at: core) }

@@ -42,10 +42,10 @@ extension TopologySteps {
                 throw KMSError(.invalidRequest, "the federation's policies forbid \(action.rawValue) to all of them")
             }
         } catch {
-            refuse("operators", old, new, Self.obstacle(error))
+            refuse("operators", from: old, to: new, because: Self.obstacle(error))
             return nil
         }
-        return change("operators", old, new) ? .setOperators(wanted) : nil
+        return change("operators", from: old, to: new) ? .setOperators(wanted) : nil
     }
 
     private mutating func compare(_ region: FederationTopology.Region) {
@@ -57,10 +57,10 @@ extension TopologySteps {
         }
         if present.jurisdictions != wanted.jurisdictions {
             refuse(
-                "\(path).jurisdictions", Self.list(present.jurisdictions), Self.list(region.jurisdictions),
-                "a region's jurisdictions never change")
+                "\(path).jurisdictions", from: Self.list(present.jurisdictions), to: Self.list(region.jurisdictions),
+                because: "a region's jurisdictions never change")
         }
-        guard change("\(path).cloud", present.cloud, region.cloud) else { return }
+        guard change("\(path).cloud", from: present.cloud, to: region.cloud) else { return }
         add(.prepare, "change region \(region.name)", .propose(.putRegion(wanted)))
     }
 
@@ -74,7 +74,8 @@ extension TopologySteps {
             announced.append(entry)
             if let other = state.node(node.number) {
                 let owner = other.isRemoved ? "the removed node \(other.name)" : "node \(other.name)"
-                refuse("\(path).number: \(node.number)", "it belongs to \(owner), and no number is given twice")
+                refuse(
+                    "\(path).number: \(node.number)", because: "it belongs to \(owner), and no number is given twice")
             } else if seen.members.numbers.contains(node.number) {
                 lines.append("+ node \(node.name) (joins when it starts)")
             } else if reconfigure("+", "node \(node.name) in \(node.region) at \(wanted.peer)") {
@@ -82,8 +83,8 @@ extension TopologySteps {
             }
             return
         }
-        refuse("\(path).number", "\(present.number)", "\(node.number)", "a node keeps its number")
-        refuse("\(path).region", present.region, node.region, "a node keeps its region")
+        refuse("\(path).number", from: "\(present.number)", to: "\(node.number)", because: "a node keeps its number")
+        refuse("\(path).region", from: present.region, to: node.region, because: "a node keeps its region")
         let assigned = present.override?.assigned ?? present.endpoints
         for (kind, old, new) in [("peer", assigned.peer, wanted.peer), ("API", assigned.api, wanted.api)]
         where old != new && reconfigure("~", "\(path) \(kind) endpoint: \(old) -> \(new)") {
@@ -115,7 +116,8 @@ extension TopologySteps {
         guard known > wanted.count / 2 else {
             return refuse(
                 "directory.voters: [\(names(voters))] -> [\(names(wanted))]",
-                "new nodes that are a majority could found a second federation: let them join first, then vote")
+                because: "new nodes that are a majority could found a second federation: let them join first, then vote"
+            )
         }
         setVoters(wanted)
     }
@@ -128,9 +130,11 @@ extension TopologySteps {
         let path = "placements.\(placement.name)"
         var wanted = try Self.placement(placement)
         if state.canReconfigure { wanted.regions = placement.regions.sorted() }
-        for problem in wanted.problemsInItself() { refuse(path, problem.message) }
+        for problem in wanted.problemsInItself() { refuse(path, because: problem.message) }
         let group = state.groups(of: wanted.name).first
-        guard group?.replicas.isEmpty != true else { return refuse(path, "it is being removed: finish that first") }
+        guard group?.replicas.isEmpty != true else {
+            return refuse(path, because: "it is being removed: finish that first")
+        }
         let holders = topology.replicas(of: placement, keeping: group?.nodes.map(name) ?? [])
         let nodes = holders.map(\.number)
         let isMoved = Set(nodes) != Set(group?.nodes ?? [])
@@ -143,13 +147,13 @@ extension TopologySteps {
         if let group {
             let regions = holders.compactMap { topology.region(named: $0.region) }
             if isMoved, !regions.contains(where: { $0.liesWithin(placement.servePlaintextAt) }) {
-                refuse("\(path) replicas at: [\(names(nodes))]", "none of them may serve plaintext")
+                refuse("\(path) replicas at: [\(names(nodes))]", because: "none of them may serve plaintext")
             }
             return move(group, to: nodes)
         }
         let text = "group of placement \(placement.name) on \(holders.map(\.name).joined(separator: ", "))"
         lines.append("+ \(text)")
-        if let reason = placement.policy.flatMap(policyProblem) { refuse("\(path).policy", reason) }
+        if let reason = placement.policy.flatMap(policyProblem) { refuse("\(path).policy", because: reason) }
         awaitNodes(absent)
         add(phase, "create the \(text)", .createGroup(wanted.name, replicas: nodes.map(replica)))
     }
@@ -162,16 +166,21 @@ extension TopologySteps {
         }
         let path = "placements.\(wanted.name)"
         refuse(
-            "\(path).jurisdictions", Self.list(present.allowedJurisdictions), Self.list(wanted.allowedJurisdictions),
-            "a placement's jurisdictions never change")
+            "\(path).jurisdictions", from: Self.list(present.allowedJurisdictions),
+            to: Self.list(wanted.allowedJurisdictions),
+            because: "a placement's jurisdictions never change")
         let duration = { (milliseconds: Int64) in DurationText.describe(.milliseconds(milliseconds)) }
         let changes = [
-            change("\(path).replicas", "\(present.replicas)", "\(wanted.replicas)"),
-            change("\(path).regions", Self.list(present.regions), Self.list(wanted.regions)),
-            change("\(path).leaderPreference", Self.list(present.leaderPreference), Self.list(wanted.leaderPreference)),
-            change("\(path).survive", present.survive.rawValue, wanted.survive.rawValue),
-            change("\(path).maxStaleness", duration(present.maxStaleness), duration(wanted.maxStaleness)),
-            change("\(path).servePlaintextAt", Self.list(present.servePlaintextAt), Self.list(wanted.servePlaintextAt)),
+            change("\(path).replicas", from: "\(present.replicas)", to: "\(wanted.replicas)"),
+            change("\(path).regions", from: Self.list(present.regions), to: Self.list(wanted.regions)),
+            change(
+                "\(path).leaderPreference", from: Self.list(present.leaderPreference),
+                to: Self.list(wanted.leaderPreference)),
+            change("\(path).survive", from: present.survive.rawValue, to: wanted.survive.rawValue),
+            change("\(path).maxStaleness", from: duration(present.maxStaleness), to: duration(wanted.maxStaleness)),
+            change(
+                "\(path).servePlaintextAt", from: Self.list(present.servePlaintextAt),
+                to: Self.list(wanted.servePlaintextAt)),
         ]
         return changes.contains(true)
     }

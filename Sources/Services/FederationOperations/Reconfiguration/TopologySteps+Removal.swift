@@ -54,7 +54,9 @@ extension TopologySteps {
             let surplus = others.last(where: seen.unreachable.contains) ?? others.last
             setVoters(others.filter { $0 != surplus })
         } else {
-            refuse("directory.voters: \(node.name)", "its vote needs a node that has none, in a region without a voter")
+            refuse(
+                "directory.voters: \(node.name)",
+                because: "its vote needs a node that has none, in a region without a voter")
         }
     }
 
@@ -69,15 +71,19 @@ extension TopologySteps {
         let isServed = others.contains { servesPlaintext(state.node($0)?.region) }
         let limit = placement.survive == .region ? PlacementLimits.replicasInOneRegion(of: placement.replicas) : .max
         let suitable = candidates.filter { candidate in
-            state.region(named: candidate.region).map(placement.permits(region:)) == true
-                && (placement.regions.isEmpty || placement.regions.contains(candidate.region))
-                && count(others, in: candidate.region) < limit && (isServed || servesPlaintext(candidate.region))
+            let isPermitted = state.region(named: candidate.region).map(placement.permits(region:)) == true
+            let isInChosenRegion = placement.regions.isEmpty || placement.regions.contains(candidate.region)
+            let hasRoomInRegion = count(others, in: candidate.region) < limit
+            let keepsPlaintextServed = isServed || servesPlaintext(candidate.region)
+            return isPermitted && isInChosenRegion && hasRoomInRegion && keepsPlaintextServed
         }
         guard let heir = best(of: suitable, for: node, beside: others) else {
             let places = placement.regions.isEmpty ? placement.allowedJurisdictions : placement.regions
             return refuse(
                 "placements.\(placement.name) replica at \(node.name)",
-                "it needs a node in \(Self.list(places)) that has none, so that the placement survives the loss of a "
+                because:
+                    "it needs a node in \(Self.list(places)) that has none, so that the placement "
+                    + "survives the loss of a "
                     + placement.survive.rawValue)
         }
         move(group, to: others + [heir])

@@ -48,7 +48,7 @@ package struct TopologySteps: Sendable {
         package var members: Members
         /// Numbers of the nodes that are not connected.
         package var unreachable: [UInt16] = []
-        /// By group, for those of `groupsToAsk` that answered.
+        /// The reports of the groups in `groupsToAsk` that answered, by group.
         package var reports: [UInt64: GroupReport] = [:]
 
         package init(state: DirectoryState, members: Members) {
@@ -93,7 +93,7 @@ package struct TopologySteps: Sendable {
 
     /// Every difference with both values; those that cannot be made so begin with `!` and end with the reason.
     package internal(set) var lines: [String] = []
-    /// The latter alone. While there is one, nothing may be changed.
+    /// The differences that cannot be applied. While there is one, nothing may be changed.
     package private(set) var obstacles: [String] = []
     package internal(set) var steps: [Step] = []
     /// What of the differences cannot be undone. Callers name these texts to allow them, so they stay as they are.
@@ -155,16 +155,16 @@ package struct TopologySteps: Sendable {
         steps.insert(step, at: steps.lastIndex { $0.phase <= phase }.map { $0 + 1 } ?? 0)
     }
 
-    mutating func refuse(_ difference: String, _ reason: String) {
+    mutating func refuse(_ difference: String, because reason: String) {
         lines.append("! \(difference); \(reason)")
         obstacles.append("\(difference); \(reason)")
     }
 
-    mutating func refuse(_ path: String, _ old: String, _ new: String, _ reason: String) {
-        if old != new { refuse("\(path): \(old) -> \(new)", reason) }
+    mutating func refuse(_ path: String, from old: String, to new: String, because reason: String) {
+        if old != new { refuse("\(path): \(old) -> \(new)", because: reason) }
     }
 
-    mutating func change(_ path: String, _ old: String, _ new: String) -> Bool {
+    mutating func change(_ path: String, from old: String, to new: String) -> Bool {
         if old != new { lines.append("~ \(path): \(old) -> \(new)") }
         return old != new
     }
@@ -175,7 +175,7 @@ package struct TopologySteps: Sendable {
             try FeatureLevel.require(FeatureLevel.reconfiguration, inForce: cluster.featureLevel)
             guard caller.repeats else { throw KMSError(.unsupported, "this takes `claviger` of version 0.2 or later") }
         } catch {
-            refuse(difference, Self.obstacle(error))
+            refuse(difference, because: Self.obstacle(error))
             return false
         }
         lines.append("\(sign) \(difference)")
@@ -246,10 +246,10 @@ package struct TopologySteps: Sendable {
         let group = state.groups(of: placement).first
         if let group, !group.replicas.isEmpty, let report = report(of: group) {
             let difference = "placements.\(placement): missing in the file"
-            guard !report.hasKeys else { return refuse(difference, "it has keys, which would be lost") }
+            guard !report.hasKeys else { return refuse(difference, because: "it has keys, which would be lost") }
             guard !report.hasApprovers else {
                 let error = KMSError(Refusal(.placementHasApprovers, .placement(placement)))
-                return refuse(difference, caller.wording.message(error))
+                return refuse(difference, because: caller.wording.message(error))
             }
         }
         guard reconfigure("-", "placement \(placement)") else { return }
@@ -285,9 +285,9 @@ package struct TopologySteps: Sendable {
             let option = "\(caller.wording.abandonOption) \(name)"
             if let node = nodes.first(where: { $0.name == name }) {
                 guard !seen.unreachable.contains(node.number) else { continue }
-                refuse(option, "the node answers, so it can wipe its replicas")
+                refuse(option, because: "the node answers, so it can wipe its replicas")
             } else if state.node(named: name) != nil || !state.nodes.contains(where: { $0.name == name }) {
-                refuse(option, "no node of this name is being removed")
+                refuse(option, because: "no node of this name is being removed")
             }
         }
     }

@@ -3,7 +3,7 @@ package import KeyModel
 /// What is to be encrypted, and bound to what.
 package struct EncryptRequest: Sendable {
     package var key: String
-    /// Zero for the version in use.
+    /// The key version, or zero for the primary one.
     package var version: UInt32
     package var plaintext: [UInt8]
     package var context: [(key: String, value: String)]
@@ -52,7 +52,7 @@ package struct DecryptReply: Sendable {
 /// The key that a call uses, as in crypto_service.proto.
 package struct KeyReference: Sendable {
     package var name: String
-    /// Zero where the caller names none.
+    /// The key version, or zero if the caller names none.
     package var version: UInt32
     package var allowsCompromised: Bool
     package var context: [(key: String, value: String)]
@@ -76,11 +76,11 @@ package struct KeyOutput: Sendable {
 
 /// A new secret, and the ciphertext from which a version recovers it.
 package struct GeneratedSecret: Sendable {
-    /// Empty if it was not asked for.
+    /// The plaintext, which is empty if the caller did not request it.
     package var plaintext: [UInt8]
     package var ciphertext: [UInt8]
     package var version: UInt32
-    /// Of a key pair.
+    /// The public half of a key pair, which is empty for a symmetric key.
     package var publicKey: [UInt8] = []
 }
 

@@ -71,7 +71,8 @@ package struct CryptoService: Sendable {
         call: inout Call
     ) throws(KMSError) -> EncryptReply {
         let ciphertext = try mapCryptoErrors {
-            try lane.cipher.encrypt(plaintext, key: version.secret, associatedData: associatedData(admitted, version))
+            try lane.cipher.encrypt(
+                plaintext, key: version.secret, associatedData: associatedData(for: admitted, version: version))
         }
         call.record.bytesOut = UInt64(ciphertext.count)
         uses.noteUse(of: version, in: admitted.key, bytes: plaintext.count, call: &call)
@@ -94,7 +95,8 @@ package struct CryptoService: Sendable {
         }
         let plaintext = try mapCryptoErrors {
             try lane.cipher.decrypt(
-                request.ciphertext, key: version.secret, associatedData: associatedData(admitted, version))
+                request.ciphertext, key: version.secret, associatedData: associatedData(for: admitted, version: version)
+            )
         }
         call.record.bytesOut = UInt64(plaintext.count)
         uses.noteUse(of: version, in: admitted.key, bytes: plaintext.count, call: &call)
@@ -109,7 +111,7 @@ package struct CryptoService: Sendable {
         return (.ciphertext(placement, id, version: header.version), header.version)
     }
 
-    private func associatedData(_ admitted: AdmittedKey, _ version: OpenVersion) throws(CryptoError) -> AssociatedData {
+    private func associatedData(for admitted: AdmittedKey, version: OpenVersion) throws(CryptoError) -> AssociatedData {
         try AssociatedData(
             cluster: core.clusterID, placement: admitted.key.placement.rawValue, tenant: admitted.key.tenant.rawValue,
             keyID: admitted.key.id.bytes, version: version.number.rawValue, context: admitted.context)

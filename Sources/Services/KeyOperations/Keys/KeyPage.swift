@@ -6,19 +6,20 @@ package struct KeyPage: Sendable {
     package private(set) var keys: [Key] = []
     package private(set) var next: String?
 
-    /// Keys that are read at once: whoever encrypts waits for the view meanwhile.
-    private static let mostAtOnce = 500
+    /// The number of keys that are read under one lock of the view. Encrypt calls wait for that lock.
+    private static let keysPerRead = 500
 
-    /// The visible keys whose full names begin with `prefix`, from where a page before ended. Looks at `most` keys.
+    /// The visible keys whose full names begin with `prefix`, from where the previous page ended. It examines at most
+    /// `maximumKeys` keys.
     package init(
-        of view: KeyView, prefix: String, after token: String?, limit: Int, lookingAt most: Int = 10_000,
+        of view: KeyView, prefix: String, after token: String?, limit: Int, lookingAt maximumKeys: Int = 10_000,
         isVisible: (KeyEntry) -> Bool
     ) throws(KMSError) {
         var last = token.flatMap { KeyID(hexadecimal: $0) }.flatMap { view.key($0) }?.key.name
         if last == nil { last = try token.map { text throws(KMSError) in try KeyName(parsing: text) } }
-        var left = most
+        var left = maximumKeys
         while left > 0 {
-            let wanted = min(left, Self.mostAtOnce)
+            let wanted = min(left, Self.keysPerRead)
             let entries = view.keys(withPrefix: prefix, after: last, limit: wanted)
             for (place, entry) in entries.enumerated() where isVisible(entry) {
                 keys.append(entry.key)
@@ -39,7 +40,7 @@ package struct KeyPage: Sendable {
 /// `eu/bank-audit` too, unless a star says that names may go on: `eu/bank*`. The last part is where names begin.
 struct KeyListScope {
     let placement: PlacementName
-    /// Nil for several.
+    /// The tenant is nil if the prefix matches several.
     let tenant: TenantName?
     /// What the full names begin with.
     let prefix: String

@@ -4,7 +4,7 @@ import KeyReplication
 /// Who can open the backups of a placement, and which shares are out.
 package struct BackupStatus: Sendable {
     package let settings: BackupSettings
-    /// Those that somebody has not confirmed as wiped, the oldest first.
+    /// The escrows that a custodian has not confirmed as wiped, the oldest first.
     package let escrows: [EpochEscrow]
     /// The newest whole backup, if it was recorded by its place in the placement's present history.
     package let newest: NewestBackup?
@@ -34,7 +34,8 @@ package struct BackupStatus: Sendable {
         guard let newest, let newestEpoch else {
             return escrow.lastBackupAt >= settings.lastBackupAt
         }
-        return newest.epochKeys.contains(escrow.checkValue) || (!escrow.isRestored && escrow.epoch > newestEpoch)
+        let isNewerThanBackup = !escrow.isRestored && escrow.epoch > newestEpoch
+        return newest.epochKeys.contains(escrow.checkValue) || isNewerThanBackup
     }
 }
 

@@ -4,15 +4,15 @@ import Raft
 
 /// What a caller asks of a recovery.
 package struct RecoveryRequest: Sendable {
-    /// Empty for the directory.
+    /// The name of the placement, which is empty for the directory.
     package var placement: String
     /// The last index that the caller was shown; nil to make the plan only.
     package var shownIndex: UInt64?
     package var approvals: [ApprovalVote] = []
     package var opening = Restoration.Opening()
-    /// Of the directory: subjects that are revoked again.
+    /// The subjects that a recovery of the directory revokes again.
     package var revocations: [String] = []
-    /// Of the directory: the fenced node that is to go on; empty for none.
+    /// The fenced node from which the directory is recovered, or an empty name.
     package var fencedNode = ""
 
     package init(placement: String) { self.placement = placement }

@@ -96,7 +96,7 @@ package final class RecoveryService: Sendable {
         }
     }
 
-    /// Nil for the directory.
+    /// Authorizes the call, and returns its placement, or nil for the directory.
     private func authorized(
         _ request: RecoveryRequest, call: inout Call
     ) throws(KMSError) -> PlacementRuntime? {
