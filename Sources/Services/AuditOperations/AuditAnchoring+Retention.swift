@@ -9,11 +9,11 @@ import ServiceCore
 /// A placement whose minimum audit retention keeps a node from pruning.
 package struct AuditKeeper: Hashable, Sendable {
     package let placement: PlacementName
-    /// In milliseconds.
+    /// The minimum retention, in milliseconds.
     package let minimum: Int64
     /// The time of the oldest record that must stay, in milliseconds since 1970.
     package let keptFrom: Int64
-    /// False where the node has left the placement.
+    /// Whether this node still holds the placement.
     let isHeld: Bool
 
     init(_ placement: PlacementName, _ retention: AuditRetention, at now: Int64, isHeld: Bool) {
@@ -28,7 +28,7 @@ package struct AuditKeeper: Hashable, Sendable {
 struct AuditFileContents: Sendable {
     let file: AuditArchive.File
     var placements: Set<String> = []
-    /// Those with a head in the file, which the node therefore held.
+    /// The placements with a head in the file. The node must have held them.
     var anchored: Set<String> = []
 }
 
@@ -44,16 +44,18 @@ extension AuditAnchoring {
             try await core.quorumRead(of: runtime, in: context)
             // A backup's approvers are the last rows to come.
             if let refusal = runtime.view.placement?.restoreRefusal {
-                throw KMSError(.invalidKeyState, "nothing is pruned now: \(refusal.message)")
+                throw KMSError(
+                    reason: .placementNotOpen(refusal), "audit files cannot be pruned now: \(refusal.message)")
             }
         }
         if let keeper = AuditKeeper.strictest(at: core), keeper.keptFrom <= end { return keeper }
         for group in try await formerGroups(in: file) {
             guard let report = await GroupReport.ask(about: group, from: core) else {
                 throw KMSError(
-                    .invalidKeyState,
-                    "the oldest audit file of node \(core.node) has records of placement \(group.placement), which "
-                        + "has no majority to tell its minimum audit retention: start its holders, and prune again")
+                    reason: .auditRetentionUnknown,
+                    "the oldest audit file of node \(core.node) has records of placement \(group.placement), "
+                        + "which has no majority, so its minimum audit retention is unknown: start its holders, and "
+                        + "retry")
             }
             // A holder of 0.2 does not say whether there are approvers.
             let retention = report.auditRetention ?? AuditRetention(minimum: AuditRetention.withApprovers)

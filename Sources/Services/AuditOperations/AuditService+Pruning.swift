@@ -6,9 +6,9 @@ import Synchronization
 
 /// What came of one attempt to prune.
 package struct PruneResult: Sendable {
-    /// The numbers of the records that went.
+    /// The numbers of the records that were pruned.
     package var removed: ClosedRange<Int64>?
-    /// Set where nothing went, and a placement keeps records that were asked for.
+    /// The placement whose retention prevented the prune, if no record was pruned for that reason.
     package var keeper: AuditKeeper?
 }
 
@@ -93,10 +93,9 @@ extension AuditService {
     private func refusal(by keeper: AuditKeeper, olderThan age: Int64) -> KMSError {
         let name = keeper.placement
         return KMSError(
-            .invalidKeyState,
-            "the oldest audit file of node \(core.node) has records of placement \(name), which keeps them for "
-                + "\(AuditRetention.text(keeper.minimum)) also at former holders: wait, or have `claviger audit prune "
-                + "\(name) --older-than \(AuditRetention.text(age))` approved first")
+            reason: .auditRetained(by: name, age: age),
+            "the oldest audit file of node \(core.node) has records of placement \(name), which retains them for "
+                + "\(AuditRetention.text(keeper.minimum)), even at former holders")
     }
 
     // MARK: Approval
@@ -115,16 +114,20 @@ extension AuditService {
         for runtime in waiting { try Self.checkApprovable(runtime) }
         // Only closed files go, and the approval will not reach one that is closed later.
         _ = try await closeFile(begunBefore: cutoff)
-        var pending: [String] = []
+        var messages: [String] = []
+        var pending: [KMSError.PendingApproval] = []
         for runtime in waiting {
             do throws(KMSError) {
                 try await askApprovers(of: runtime, before: cutoff, olderThan: age, in: context)
             } catch {
-                guard error.code == .approvalRequired else { throw error }
-                pending.append(error.message)
+                guard case .approvalPending(let requests) = error.reason else { throw error }
+                messages.append(error.message)
+                pending += requests
             }
         }
-        guard pending.isEmpty else { throw KMSError(.approvalRequired, pending.joined(separator: "; ")) }
+        guard pending.isEmpty else {
+            throw KMSError(reason: .approvalPending(pending), messages.joined(separator: "; "))
+        }
     }
 
     private static func checkApprovable(_ runtime: PlacementRuntime) throws(KMSError) {
@@ -134,9 +137,9 @@ extension AuditService {
         guard runtime.view.featureLevel >= FeatureLevel.guardedEvidence else {
             let minimum = AuditRetention.text(runtime.view.auditRetention.minimum)
             throw KMSError(
-                .invalidKeyState,
-                "placement \(runtime.name) has approvers, and so a minimum audit retention of \(minimum). They can "
-                    + "approve an earlier prune once `claviger cluster upgrade` has raised the feature level")
+                reason: .upgradeRequired,
+                "placement \(runtime.name) has approvers, so it has a minimum audit retention of \(minimum). They "
+                    + "can approve an earlier prune once `claviger federation upgrade` has raised the feature level")
         }
     }
 

@@ -6,16 +6,16 @@ import Synchronization
 
 /// Which records of a node's log a caller asks for.
 package struct AuditQuery: Hashable, Sendable {
-    /// Empty for the records that belong to no placement.
+    /// The placement whose records are read. An empty name selects the records that belong to none.
     package var placement = ""
     package var after: Int64 = 0
-    /// Zero for the end of the log.
+    /// The number of the last record to read, or zero for the end of the log.
     package var through: Int64 = 0
     package var newestFirst = false
-    /// Zero for as many as a page takes.
+    /// The maximum number of records, or zero for a full page.
     package var limit = 0
     package var filter = AuditFilter()
-    /// Those of the destination, by the caller's word.
+    /// The jurisdictions of the export's destination, as the caller declares them.
     package var jurisdictions: [String] = []
 
     package init() {}
@@ -66,7 +66,7 @@ extension AuditService {
     ) async throws(KMSError) -> (visible: AuditVisibility?, isPartial: Bool) {
         let context = call.context
         guard query.after >= 0, query.through >= 0 else {
-            throw KMSError(.invalidRequest, "the numbers of records are not negative")
+            throw KMSError(.invalidRequest, "a record number cannot be negative")
         }
         guard !query.placement.isEmpty else {
             try await core.admitToFederation(call: &call)
@@ -75,7 +75,7 @@ extension AuditService {
         let name = try PlacementName(query.placement)
         let runtime = try await core.enter(.placement(name), call: &call)
         guard let placement = runtime.view.placement?.placement, runtime.view.damage == nil else {
-            throw KMSError(.stale, "node \(core.node) does not know the policies of placement \(name) now")
+            throw KMSError(.stale, "node \(core.node) cannot confirm the policies of placement \(name) now")
         }
         let targets = Self.targets(tenants: query.filter.tenants, keys: query.filter.keyNames, at: runtime)
         for target in targets {
@@ -86,7 +86,7 @@ extension AuditService {
             call.record.decision = .deny
             call.record.effect = "to \(query.jurisdictions.joined(separator: ","))"
             let allowed = placement.allowedJurisdictions.joined(separator: ", ")
-            throw KMSError(.sovereigntyViolation, "records of placement \(name) stay under \(allowed)")
+            throw KMSError(.sovereigntyViolation, "records of placement \(name) must stay under \(allowed)")
         }
         let visibility = core.access.visibility(of: runtime, by: .readAudit, to: context.principal)
         if visibility.isComplete { return (nil, false) }
@@ -140,7 +140,8 @@ extension AuditArchive {
                 bytes += row.bytes.count
             }
             let isFull = query.limit > 0 && page.records.count == query.limit
-            guard isFull || bytes >= Self.pageBytes || index + 1 == Self.maximumRows else { continue }
+            let isAtPageLimit = bytes >= Self.pageBytes || index + 1 == Self.maximumRows
+            guard isFull || isAtPageLimit else { continue }
             page.next = query.newestFirst ? row.sequence - 1 : row.sequence
             page.hasMore = query.newestFirst ? page.next > after : page.next < through
             break
@@ -154,18 +155,18 @@ struct ReadContinuations {
     private var ends: [Int: [Int64]] = [:]
 
     func contains(_ query: AuditQuery, of principal: String) -> Bool {
-        ends[key(query, principal)]?.contains(query.newestFirst ? query.through : query.after) ?? false
+        ends[key(query, of: principal)]?.contains(query.newestFirst ? query.through : query.after) ?? false
     }
 
     mutating func note(_ page: AuditPage, for query: AuditQuery, of principal: String) {
         if ends.count >= 4096 { ends = [:] }
-        let key = key(query, principal)
+        let key = key(query, of: principal)
         // Zero is where reads begin.
         ends[key] = (ends[key, default: []].filter { $0 != page.next } + [page.next]).filter { $0 != 0 }.suffix(16)
     }
 
     /// A hash with this process's own seed, so that long conditions are not kept.
-    private func key(_ query: AuditQuery, _ principal: String) -> Int {
+    private func key(_ query: AuditQuery, of principal: String) -> Int {
         var query = query
         var hasher = Hasher()
         query.after = 0

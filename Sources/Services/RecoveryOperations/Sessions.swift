@@ -33,7 +33,9 @@ final class Sessions<Value: Sendable>: Sendable {
             return entries[id]?.value
         }
         guard let found else {
-            throw KMSError(.keyNotFound, "the node knows nothing of this work any more: repeat the command")
+            throw KMSError(
+                reason: .notFound(.session),
+                "the node no longer has the session of this backup or restore: retry the command")
         }
         return found
     }

@@ -1,74 +1,87 @@
 /// The sentences that callers get for refusals. No state machine reads them, so they may be reworded at any time.
+/// They name no command-line flag: a protocol adds its own advice.
 enum RefusalWording {
     /// The sentences of reasons that have no released one, and those that replace a released one. `{0}` stands for the
     /// first argument.
     static let templates: [Refusal.Reason: String] = [
-        .importedKeyCannotRotate:
-            "the key {0} is imported: give it new material with `claviger key import {0} --new-version`",
+        .importedKeyCannotRotate: "the key {0} is imported",
+        .versionRecentlyUsed: "version {0} was used in the last 7 days",
+        .approvalPending: "request {0} has {1} of {2} approvals",
         .keyNotImported:
-            "the key {0} was generated here, so it takes no imported version: run `claviger key rotate {0}`",
+            "the key {0} was generated here, so it accepts no imported version: run `claviger key rotate {0}`",
         .versionStillPending:
-            "version {0} of the key {1} still waits for a holder: retry when `claviger key show {1}` has it as active",
+            "version {0} of the key {1} is still waiting for a holder: retry when `claviger key show {1}` shows "
+            + "it as active",
         .malformedFingerprint: "the fingerprint of imported material has 32 bytes",
-        .placementHasApprovers: """
-        placement {0} has approvers, who must agree to its removal: run `claviger approval configure {0} --off` \
-        first
-        """,
-        .pruneWithoutApprovers: """
-        placement {0} has no approvers who could allow a prune inside its minimum audit retention: shorten that \
-        by `claviger placement configure {0} --audit-retention TIME`
-        """,
+        .placementHasApprovers: "placement {0} has approvers, who must agree to its removal",
+        .pruneWithoutApprovers:
+            "placement {0} has no approvers who could allow a prune inside its minimum audit retention",
         .auditRetentionOutOfRange: "the minimum audit retention is 0 to 36500 days",
         .restoreTakenOver:
-            "another restore of this placement has begun meanwhile: let it finish, or repeat the command",
+            "another restore of this placement has begun: let it finish, or retry the command",
         .restoreInAnotherStage:
             "the restore is not in the stage for this step: `claviger doctor` names the next command",
-        .placementAwaitsRedo: """
-        placement {0} is closed until its lost disables and revocations are repeated: run `claviger \
-        placement open {0} --redo --audit FILE`
-        """,
+        .placementAwaitsRedo: "placement {0} is closed until its lost disables and revocations are repeated",
         .placementHeld: """
         placement {0} is held after a restore or recovery, and serves operators only: an operator runs \
         `claviger placement open {0}`
         """,
-        .placementBeingDiscarded: """
-        the restore of placement {0} is being abandoned: if that has stopped, run `claviger restore {0} \
-        --abandon`
-        """,
-        .restoreHasNewKeys: """
-        placement {0} has keys that were made since it was restored, so it cannot be given up: open it, and \
-        add what is missing by `claviger restore --tenant`
-        """,
+        .placementBeingDiscarded: "the restore of placement {0} is being abandoned",
+        .restoreHasNewKeys:
+            "placement {0} has keys that were made since it was restored, so the restore cannot be abandoned",
         .recoveryAheadOfBackup: """
         placement {0} was recovered from a node, and only a backup that is not behind that node may replace \
         it
         """,
         .partialRestoreNotBegun:
-            "this restore of a key or tenant has expired, or another has begun: repeat the command",
+            "this restore of a key or tenant has expired, or another has begun: retry the command",
         .directoryHasPolicies: "the federation has policies already, so those of the backup are not installed",
         .malformedClaim: "the claim of a group is malformed",
-        .claimantFenced: "this node is fenced, or holds placement {0} no longer: ask another holder",
+        .claimantFenced: "this node is fenced, or no longer holds placement {0}: ask another holder",
         .groupClaimed: """
-        node {1} has begun to restore or recover placement {0}: let it finish, or repeat the command at that \
-        node
+        node {1} has begun to restore or recover placement {0}: let it finish, or retry the command at that node
         """,
+
+        // Released sentences in the terms that the manual uses
+        .upgradeNotFinished:
+            "finish the upgrade first: when every node runs the new program, run `claviger federation upgrade`",
+        .importKeyNotConfined: "a wrapping key for imports cannot itself be imported or exportable",
+        .invalidExpiry: "only an imported key can have an expiry date, and the date must be in the future",
+        .laterVersionIsPrimary: "the later version {1} is already the primary version of the key {0}",
+        .tenantKeyOutgoing: "tenant key {0} is being retired",
+        .grantExpired: "a grant requires an expiry date in the future",
+        .wrongGrantIssuer: "the issuer of a grant must be the caller",
+        .policyOutsidePlacement: "a policy of placement {0} cannot select another placement",
+        .limitOutsidePlacement: "the key does not belong to placement {0}",
+        .approversOfAnotherGroup: "the approvers are for another federation or group",
+        .malformedApproverKey: "the key of {0} is not an uncompressed P-256 point",
+        .malformedCustodianKey: "the key of {0} is not an X-Wing public key",
+        .tooFewEligibleApprovers: """
+        this change requires the approval of every approver, and nobody approves their own request: a caller who \
+        is not an approver must request it
+        """,
+        .custodiansOrEpochsChanged: "the custodians or epochs changed during the call: retry",
+        .anotherRestoreUnfinished: "backup {0} is partly restored here: retry that restore",
+        .epochChangedDuringRestore: "the epoch has turned over: retry the restore",
+        .federationNotStarted: "the federation has not been started yet",
+        .anotherFederationStarted: "another federation was started here",
+        .federationIDLength: "a federation ID has 16 bytes",
+        .tooManyRegions: "a federation has at most {0} regions",
+        .tooManyNodes: "a federation has at most {0} nodes",
+        .tooManyPlacements: "a federation has at most {0} placements",
+        .tooManyGroups: "a federation has at most {0} groups",
+        .unknownReplica: "replica {0} is not a node of this federation, or is a fenced incarnation",
+        .revocationsChanged: "another caller changed the list of revocations at the same time: retry",
+        .tooManyRevocations: "the list of revocations has {0} entries: remove those whose certificates have expired",
     ]
 }
 
 extension Refusal {
     /// The sentence for the caller. It must never reach a replicated row.
     package var message: String { sentence { RefusalWording.templates[$0] ?? ReleasedSentences.templates[$0] } }
-}
 
-extension KMSError {
-    /// The error that the caller gets for a refusal.
-    package init(_ refusal: Refusal) { self.init(refusal.code, refusal.message) }
-
-    /// The error that the caller gets for a refused command. A stored sentence is repeated as it is.
-    package init(_ rejection: Rejection) {
-        switch rejection {
-        case .coded(let refusal): self.init(refusal)
-        case .worded(let code, let sentence): self.init(code, sentence)
-        }
+    /// The template with the arguments of this refusal in place of `{0}` to `{9}`.
+    package func filling(_ template: String) -> String {
+        sentence { $0 == reason ? template : RefusalWording.templates[$0] ?? ReleasedSentences.templates[$0] }
     }
 }

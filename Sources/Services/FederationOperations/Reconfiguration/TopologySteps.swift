@@ -48,12 +48,29 @@ package struct TopologySteps: Sendable {
         package var members: Members
         /// Numbers of the nodes that are not connected.
         package var unreachable: [UInt16] = []
-        /// By group, for those of `groupsToAsk` that answered.
+        /// The reports of the groups in `groupsToAsk` that answered, by group.
         package var reports: [UInt64: GroupReport] = [:]
 
         package init(state: DirectoryState, members: Members) {
             self.state = state
             self.members = members
+        }
+    }
+
+    /// How a plan speaks of what the caller can do. The protocol supplies it, because only the protocol knows what its
+    /// options are called. The audit record quotes the plan as the caller saw it.
+    package struct Wording: Sendable {
+        /// The wording for a protocol without advice of its own.
+        package static let plain = Wording(abandonOption: "abandon", message: { $0.message })
+
+        /// The name of the option with which a caller abandons a node.
+        package var abandonOption: String
+        /// The text of an error, with the protocol's advice.
+        package var message: @Sendable (KMSError) -> String
+
+        package init(abandonOption: String, message: @escaping @Sendable (KMSError) -> String) {
+            self.abandonOption = abandonOption
+            self.message = message
         }
     }
 
@@ -64,17 +81,19 @@ package struct TopologySteps: Sendable {
         package var repeats: Bool
         /// Nodes whose wipes are not waited for.
         package var abandoned: [String]
+        package var wording: Wording
 
-        package init(principal: String, repeats: Bool, abandoned: [String] = []) {
+        package init(principal: String, repeats: Bool, abandoned: [String] = [], wording: Wording = .plain) {
             self.principal = principal
             self.repeats = repeats
             self.abandoned = abandoned
+            self.wording = wording
         }
     }
 
     /// Every difference with both values; those that cannot be made so begin with `!` and end with the reason.
     package internal(set) var lines: [String] = []
-    /// The latter alone. While there is one, nothing may be changed.
+    /// The differences that cannot be applied. While there is one, nothing may be changed.
     package private(set) var obstacles: [String] = []
     package internal(set) var steps: [Step] = []
     /// What of the differences cannot be undone. Callers name these texts to allow them, so they stay as they are.
@@ -108,12 +127,17 @@ package struct TopologySteps: Sendable {
         let further = removals.filter { !allowed.contains($0) }
         guard !further.isEmpty else { return }
         throw KMSError(
-            .invalidKeyState,
-            "nothing was changed, because the topology would \(further.joined(separator: ", ")), which the caller has "
-                + "not allowed: compare it by `claviger topology plan`")
+            reason: .removalNotAllowed,
+            "nothing was changed, because the topology would \(further.joined(separator: ", ")), which the caller "
+                + "has not allowed: review it with `claviger topology plan`")
     }
 
     // MARK: Writing down
+
+    /// The error as a line of a plan gives it. Audit records quote these lines, so they keep the released words.
+    static func obstacle(_ error: KMSError) -> String {
+        error.reason == .upgradeRequired ? Refusal(.upgradeNotFinished).releasedSentence : error.message
+    }
 
     static func list(_ texts: [String]) -> String { "[\(texts.joined(separator: ", "))]" }
 
@@ -131,16 +155,16 @@ package struct TopologySteps: Sendable {
         steps.insert(step, at: steps.lastIndex { $0.phase <= phase }.map { $0 + 1 } ?? 0)
     }
 
-    mutating func refuse(_ difference: String, _ reason: String) {
+    mutating func refuse(_ difference: String, because reason: String) {
         lines.append("! \(difference); \(reason)")
         obstacles.append("\(difference); \(reason)")
     }
 
-    mutating func refuse(_ path: String, _ old: String, _ new: String, _ reason: String) {
-        if old != new { refuse("\(path): \(old) -> \(new)", reason) }
+    mutating func refuse(_ path: String, from old: String, to new: String, because reason: String) {
+        if old != new { refuse("\(path): \(old) -> \(new)", because: reason) }
     }
 
-    mutating func change(_ path: String, _ old: String, _ new: String) -> Bool {
+    mutating func change(_ path: String, from old: String, to new: String) -> Bool {
         if old != new { lines.append("~ \(path): \(old) -> \(new)") }
         return old != new
     }
@@ -151,7 +175,7 @@ package struct TopologySteps: Sendable {
             try FeatureLevel.require(FeatureLevel.reconfiguration, inForce: cluster.featureLevel)
             guard caller.repeats else { throw KMSError(.unsupported, "this takes `claviger` of version 0.2 or later") }
         } catch {
-            refuse(difference, error.message)
+            refuse(difference, because: Self.obstacle(error))
             return false
         }
         lines.append("\(sign) \(difference)")
@@ -211,7 +235,8 @@ package struct TopologySteps: Sendable {
                 add(.wipe, text, .propose(.abandonNode(number: node.number)))
                 if !removals.contains("abandon node \(node.name)") { removals.append("abandon node \(node.name)") }
             } else {
-                let hint = seen.unreachable.contains(node.number) ? " (it does not answer; see --abandon)" : ""
+                let isSilent = seen.unreachable.contains(node.number)
+                let hint = isSilent ? " (it does not answer; see \(caller.wording.abandonOption))" : ""
                 add(.wipe, "placement \(group.placement): wipe the replica at \(node.name)\(hint)")
             }
         }
@@ -221,9 +246,10 @@ package struct TopologySteps: Sendable {
         let group = state.groups(of: placement).first
         if let group, !group.replicas.isEmpty, let report = report(of: group) {
             let difference = "placements.\(placement): missing in the file"
-            guard !report.hasKeys else { return refuse(difference, "it has keys, which would be lost") }
+            guard !report.hasKeys else { return refuse(difference, because: "it has keys, which would be lost") }
             guard !report.hasApprovers else {
-                return refuse(difference, Refusal(.placementHasApprovers, .placement(placement)).message)
+                let error = KMSError(Refusal(.placementHasApprovers, .placement(placement)))
+                return refuse(difference, because: caller.wording.message(error))
             }
         }
         guard reconfigure("-", "placement \(placement)") else { return }
@@ -256,11 +282,12 @@ package struct TopologySteps: Sendable {
             add(.finish, "remove node \(node.name)", .propose(.removeNode(number: node.number)))
         }
         for name in caller.abandoned {
+            let option = "\(caller.wording.abandonOption) \(name)"
             if let node = nodes.first(where: { $0.name == name }) {
                 guard !seen.unreachable.contains(node.number) else { continue }
-                refuse("--abandon \(name)", "the node answers, so it can wipe its replicas")
+                refuse(option, because: "the node answers, so it can wipe its replicas")
             } else if state.node(named: name) != nil || !state.nodes.contains(where: { $0.name == name }) {
-                refuse("--abandon \(name)", "no node of this name is being removed")
+                refuse(option, because: "no node of this name is being removed")
             }
         }
     }

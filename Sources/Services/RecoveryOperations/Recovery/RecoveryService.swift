@@ -39,7 +39,7 @@ package final class RecoveryService: Sendable {
             let best = plan.survivors[0]
             if let runtime, best.node == core.node, let problem = missingEpochKey(at: runtime, survey) {
                 guard request.opening.holds else {
-                    throw KMSError(.sealed, "\(problem); or recover with --hold, and see which keys open")
+                    throw KMSError(reason: .epochKeyLost, problem)
                 }
                 plan.warnings.append(problem)
             }
@@ -48,11 +48,14 @@ package final class RecoveryService: Sendable {
             call.record.effect += ", lost: \(plan.lost.joined(separator: ", ")), approved by: \(plan.approvedBy)"
             guard let shownIndex = request.shownIndex else { return plan }
             guard best.node == core.node, best.log.last.index.rawValue == shownIndex else {
-                throw KMSError(.generationConflict, "the survivors have changed meanwhile: repeat the command")
+                throw KMSError(
+                    .generationConflict,
+                    "the surviving replicas have changed since the plan was shown: retry the command")
             }
             guard plan.approvedBy.count >= plan.required else {
                 throw KMSError(
-                    .approvalRequired, "the recovery has \(plan.approvedBy.count) of \(plan.required) approvals")
+                    reason: .recoveryApprovalPending(approvals: plan.approvedBy.count, required: Int(plan.required)),
+                    "the recovery has \(plan.approvedBy.count) of \(plan.required) approvals")
             }
             // Nothing shows a recovery that began without its record.
             _ = try await core.audit.append([call.record])
@@ -76,7 +79,7 @@ package final class RecoveryService: Sendable {
         }
         guard let fence = core.cluster.fence else {
             guard request.fencedNode.isEmpty else {
-                throw KMSError(.invalidKeyState, "node \(core.node) is not fenced: leave --from-fenced out")
+                throw KMSError(reason: .recoverySourceNotFenced, "node \(core.node) is not fenced")
             }
             return
         }
@@ -84,17 +87,16 @@ package final class RecoveryService: Sendable {
             throw KMSError(.stale, "node \(core.node) serves nothing (\(fence))")
         }
         guard .now - started >= Self.patience else {
-            throw KMSError(.invalidKeyState, "node \(core.node) was starting a moment ago: try again in 5 s")
+            throw KMSError(reason: .recoveryTooEarly, "node \(core.node) was starting a moment ago: retry in 5 s")
         }
         if let last = core.cluster.diskAcceptance.lastFence, .now - last.at < Self.patience {
             throw KMSError(
-                .invalidKeyState,
-                "node \(last.peer) runs, and has the later history: go on from there, and take this node back with "
-                    + "`claviger node rejoin \(core.node) --keep-stores`")
+                reason: .laterHistoryExists(thanAt: core.node),
+                "node \(last.peer) is running and has the later history: continue from that node")
         }
     }
 
-    /// Nil for the directory.
+    /// Authorizes the call, and returns its placement, or nil for the directory.
     private func authorized(
         _ request: RecoveryRequest, call: inout Call
     ) throws(KMSError) -> PlacementRuntime? {
@@ -112,13 +114,13 @@ package final class RecoveryService: Sendable {
     private func survey(_ group: GroupID, named name: String) async throws(KMSError) -> SurvivorSurvey {
         let survey = try await SurvivorSurvey(of: group, named: name, at: core)
         guard !survey.hasMajority, !survey.survivors.isEmpty else {
-            throw KMSError(.invalidKeyState, "\(name) has its majority, and needs no recovery")
+            throw KMSError(reason: .recoveryNotNeeded, "\(name) has its majority, and needs no recovery")
         }
         let silence = core.cluster.freshness(of: group) ?? .now - started
         guard !survey.survivors.contains(where: \.log.isLeader), silence >= Self.patience else {
             throw KMSError(
-                .invalidKeyState,
-                "\(name) had a quorum or was starting a moment ago: try again in 5 s, unless `claviger cluster "
+                reason: .recoveryTooEarly,
+                "\(name) had a quorum or was starting a moment ago: retry in 5 s, unless `claviger federation "
                     + "status` shows that somebody has recovered it")
         }
         return survey
@@ -128,7 +130,7 @@ package final class RecoveryService: Sendable {
     private func check(_ request: RecoveryRequest, at runtime: PlacementRuntime?) async throws(KMSError) {
         let closes = request.opening.firstStage != nil
         guard let runtime else {
-            guard !closes else { throw KMSError(.invalidRequest, "the directory serves no keys, so it is not held") }
+            guard !closes else { throw KMSError(.invalidRequest, "the directory serves no keys, so it cannot be held") }
             guard !request.revocations.isEmpty || !request.fencedNode.isEmpty else { return }
             try FeatureLevel.require(
                 FeatureLevel.safeRestores, inForce: federation.directory.cluster?.featureLevel ?? 0)
@@ -225,8 +227,9 @@ package final class RecoveryService: Sendable {
             if !hasClaims { try await fenceOneByOne(survey, in: context) }
         } catch {
             throw KMSError(
-                .invalidKeyState,
-                "the directory is recovered, and not every lost node is fenced: run `claviger node rejoin` for "
+                reason: .fencingIncomplete,
+                "the directory is recovered, but some lost nodes are not fenced yet: run `claviger node rejoin` "
+                    + "for "
                     + survey.lost.map(\.node).joined(separator: ", "), cause: error)
         }
         try await keepVotes(of: voters, in: context)

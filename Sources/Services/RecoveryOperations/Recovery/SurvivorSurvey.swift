@@ -23,7 +23,7 @@ struct SurvivorSurvey {
         let isKept = cluster.publishedStatus(of: group)?.isFenced == true
         guard let status = await cluster.statuses().first(where: { $0.group == group }),
             isKept || status.stopped == nil && status.membership.contains(cluster.replica)
-        else { throw KMSError(.stale, "node \(core.node) has nothing left of \(name)") }
+        else { throw KMSError(.stale, "node \(core.node) has no data of \(name)") }
         let members = status.membership
         var working: [ReplicaID] = []
         for replica in Set(members.replicas).sorted() {
@@ -37,16 +37,18 @@ struct SurvivorSurvey {
                 if !survivors.contains(where: { $0.node == node }) { survivors.append((node, log)) }
                 if !log.isFenced { working.append(replica) }
             } else if let log, log.isLeader {
-                throw KMSError(.invalidKeyState, "\(name) has a leader at node \(node), and needs no recovery")
+                throw KMSError(
+                    reason: .recoveryNotNeeded, "\(name) has a leader at node \(node), and needs no recovery")
             } else if log == nil, let entry, core.cluster.isReturningWithStores(entry) {
                 throw KMSError(
-                    .invalidKeyState,
-                    "node \(node) is coming back with its stores, which may be ahead: wait for it, or give them up "
-                        + "with `claviger node rejoin \(node)`")
+                    reason: .nodeReturning,
+                    "node \(node) is coming back with its stores, which may be ahead: wait for it, or discard "
+                        + "those stores with `claviger node rejoin \(node)`")
             } else if members.voters.contains(replica) || members.votersOutgoing.contains(replica) {
                 guard present != replica || !cluster.network.isConnected(to: replica) else {
                     throw KMSError(
-                        .invalidKeyState, "node \(node) runs, and its replica does not answer: stop it first")
+                        reason: .nodeStillRunning,
+                        "node \(node) is running, but its replica does not answer: stop the node first")
                 }
                 lost.append((node, replica))
             } else if log == nil, present == replica {
