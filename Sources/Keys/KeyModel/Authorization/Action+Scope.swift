@@ -15,26 +15,6 @@ extension Action {
         case federation
     }
 
-    /// The scope of the action's calls.
-    package var scope: Scope {
-        switch self {
-        case .encrypt, .decrypt, .sign, .verify, .generateMac, .verifyMac, .deriveSharedSecret, .encapsulate,
-            .decapsulate, .getPublicKey, .generateDataKey, .generateDataKeyWithoutPlaintext, .generateDataKeyPair,
-            .generateDataKeyPairWithoutPlaintext, .reEncryptFrom, .reEncryptTo, .asymmetricEncrypt, .asymmetricDecrypt,
-            .createKey, .importKey, .exportKey, .rotateKey, .disableKey, .enableKey, .tagKey, .deactivateKey,
-            .compromiseKey, .setKeyFloor, .getKeyUsage, .scheduleDestruction, .cancelDestruction, .destroyKey,
-            .createGrant, .revokeGrant:
-            .key
-        case .describeKey, .generateRandom: .named
-        case .listKeys, .listGrants, .listLimits, .readAudit, .createReport: .filtered
-        case .setRotation, .setLimit, .explainPolicy, .restoreBackup, .pruneAudit: .covering
-        case .putPolicy, .getPolicy, .manageEpochs, .describeEpochs, .setApprovers, .approve, .listApprovals,
-            .manageBackups, .createBackup, .describeBackups, .recoverPlacement:
-            .placement
-        case .applyTopology, .readCluster, .manageNodes, .transferLeadership: .federation
-        }
-    }
-
     /// Whether the federation's own policies decide some calls of the action.
     package var isAskedOfFederation: Bool {
         let shared: [Action] = [.putPolicy, .getPolicy, .explainPolicy, .readAudit, .pruneAudit, .recoverPlacement]

@@ -1,12 +1,9 @@
-/// Everything that can be asked. The raw values stand in policies; the list is closed.
+/// Everything that can be asked. The raw values stand in policies. `Action.Definition` has the rest of each action.
 package enum Action: String, Hashable, Sendable, CaseIterable {
     case encrypt, decrypt
     case createKey, describeKey, listKeys, rotateKey, disableKey, enableKey, tagKey
     case putPolicy, getPolicy, explainPolicy
-    /// Of the whole cluster: no key is concerned.
     case applyTopology, readCluster, manageNodes, transferLeadership
-
-    /// From feature level `keyLifecycle` on, as what follows.
     case sign, verify, generateMac, verifyMac, deriveSharedSecret, encapsulate, decapsulate, getPublicKey
     case generateDataKey, generateDataKeyWithoutPlaintext, generateDataKeyPair, generateDataKeyPairWithoutPlaintext
     case generateRandom, reEncryptFrom, reEncryptTo, asymmetricEncrypt, asymmetricDecrypt, importKey, exportKey
@@ -18,25 +15,6 @@ package enum Action: String, Hashable, Sendable, CaseIterable {
 
     /// What a grant can name: the uses of a key.
     static let grantable = ActionGroup.use.actions.filter { $0 != .generateRandom } + [.describeKey]
-
-    /// What is forbidden together with this action, because it would be a way around that.
-    var equivalents: [Action] {
-        switch self {
-        case .encrypt:
-            [
-                .generateDataKey, .generateDataKeyWithoutPlaintext, .generateDataKeyPair,
-                .generateDataKeyPairWithoutPlaintext, .reEncryptTo, .asymmetricEncrypt,
-            ]
-        case .decrypt: [.reEncryptFrom, .asymmetricDecrypt, .exportKey]
-        case .createKey: [.importKey]
-        case .rotateKey: [.setRotation]
-        case .disableKey: [.deactivateKey, .compromiseKey, .setKeyFloor, .scheduleDestruction, .destroyKey]
-        case .describeKey: [.getKeyUsage]
-        case .putPolicy: [.createGrant, .revokeGrant, .setLimit, .setApprovers, .manageBackups, .restoreBackup]
-        case .getPolicy: [.listGrants, .listApprovals]
-        default: []
-        }
-    }
 }
 
 /// Names for sets of actions. Managing does not include using: an administrator of keys is no user of them unless
@@ -46,32 +24,23 @@ package enum ActionGroup: String, Hashable, Sendable, CaseIterable {
 
     package var actions: [Action] {
         switch self {
-        case .use:
-            [
-                .encrypt, .decrypt, .sign, .verify, .generateMac, .verifyMac, .deriveSharedSecret, .encapsulate,
-                .decapsulate, .getPublicKey, .generateDataKey, .generateDataKeyWithoutPlaintext, .generateDataKeyPair,
-                .generateDataKeyPairWithoutPlaintext, .generateRandom, .reEncryptFrom, .reEncryptTo, .asymmetricEncrypt,
-                .asymmetricDecrypt,
-            ]
-        case .manage:
-            [
-                .createKey, .rotateKey, .disableKey, .enableKey, .tagKey, .importKey, .deactivateKey,
-                .setKeyFloor, .setRotation, .cancelDestruction,
-            ]
-        case .admin:
-            [
-                .putPolicy, .applyTopology, .manageNodes, .transferLeadership, .manageEpochs, .createGrant,
-                .revokeGrant, .setLimit, .setApprovers, .approve, .manageBackups, .createBackup, .restoreBackup,
-                .recoverPlacement, .readAudit, .pruneAudit, .createReport,
-            ]
-        case .read:
-            [
-                .describeKey, .listKeys, .getPolicy, .explainPolicy, .readCluster, .getPublicKey, .getKeyUsage,
-                .describeEpochs, .listGrants, .listLimits, .listApprovals, .describeBackups,
-            ]
-        case .destroy: [.compromiseKey, .scheduleDestruction, .cancelDestruction, .destroyKey]
+        case .use: Self.useActions
+        case .manage: Self.manageActions
+        case .admin: Self.adminActions
+        case .read: Self.readActions
+        case .destroy: Self.destroyActions
         }
     }
+
+    /// The feature level from which a policy may name the group.
+    var featureLevel: UInt32 { self == .destroy ? FeatureLevel.keyLifecycle : FeatureLevel.first }
+
+    // Calls ask for the members of a group, so each list is made once.
+    private static let useActions = Action.members(of: .use)
+    private static let manageActions = Action.members(of: .manage)
+    private static let adminActions = Action.members(of: .admin)
+    private static let readActions = Action.members(of: .read)
+    private static let destroyActions = Action.members(of: .destroy)
 }
 
 /// What a statement says under `actions`.
@@ -79,9 +48,18 @@ package enum ActionSelector: Hashable, Sendable {
     case action(Action)
     case group(ActionGroup)
 
-    /// The words that programs know below feature level `keyLifecycle`.
-    static let original: [ActionSelector] =
-        Action.allCases.prefix { $0 != .sign }.map(action) + [ActionGroup.use, .manage, .admin, .read].map(group)
+    /// How many words the programs of a feature level know.
+    static func wordCount(atLevel level: UInt32) -> Int {
+        Action.allCases.count { $0.featureLevel <= level } + ActionGroup.allCases.count { $0.featureLevel <= level }
+    }
+
+    /// The feature level from which a policy may contain the word.
+    var featureLevel: UInt32 {
+        switch self {
+        case .action(let action): action.featureLevel
+        case .group(let group): group.featureLevel
+        }
+    }
 
     /// Reads the word for an action or a group. Throws `invalidRequest` with the words there are.
     package init(parsing word: String) throws(KMSError) {

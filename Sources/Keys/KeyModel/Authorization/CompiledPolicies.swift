@@ -114,11 +114,3 @@ package final class CompiledPolicies: Sendable {
         }
     }
 }
-
-extension Action {
-    /// Where the action stands in `allCases`.
-    fileprivate var position: Int {
-        // SAFETY: a case without a payload is stored as its position, in one byte. Comparing cases compares texts.
-        Int(unsafeBitCast(self, to: UInt8.self))
-    }
-}

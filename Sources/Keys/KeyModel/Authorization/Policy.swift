@@ -27,7 +27,10 @@ package struct Policy: Hashable, Sendable {
         self.changedAt = changedAt
     }
 
-    package var problem: Refusal? {
+    package var problem: Refusal? { problem(atLevel: FeatureLevel.highest) }
+
+    /// Why every program of this feature level refuses the policy, or nil.
+    func problem(atLevel level: UInt32) -> Refusal? {
         guard NameRules.isName(name) else { return Refusal(.malformedPolicyName) }
         guard (1...Self.mostStatements).contains(statements.count) else {
             return Refusal(.statementCount, .name(name), .count(Self.mostStatements))
@@ -36,7 +39,7 @@ package struct Policy: Hashable, Sendable {
             return Refusal(.policyDocumentTooLong, .name(name), .count(Self.mostDocumentBytes))
         }
         for (position, statement) in statements.enumerated() {
-            if let problem = statement.problem {
+            if let problem = statement.problem(atLevel: level) {
                 return Refusal(.invalidStatement, .name(name), .count(position + 1), .detail(problem))
             }
             if statements[..<position].contains(where: { NameRules.same($0.id, statement.id) }) {
@@ -49,11 +52,12 @@ package struct Policy: Hashable, Sendable {
     /// Throws unless every program of this level reads and judges the policy alike. Older ones halt on a word that they
     /// do not know, and refuse a list that is longer than their vocabulary.
     func validateActions(at level: UInt32) throws(Refusal) {
-        let known = ActionSelector.original
-        if statements.allSatisfy({ $0.actions.count <= known.count && $0.actions.allSatisfy(known.contains) }) {
-            return
+        let firstWordCount = ActionSelector.wordCount(atLevel: FeatureLevel.first)
+        for statement in statements {
+            var needed = statement.actions.map(\.featureLevel).max() ?? FeatureLevel.first
+            if statement.actions.count > firstWordCount { needed = max(needed, FeatureLevel.keyLifecycle) }
+            if needed > FeatureLevel.first { try FeatureLevel.validate(needed, inForce: level) }
         }
-        try FeatureLevel.validate(FeatureLevel.keyLifecycle, inForce: level)
     }
 }
 
@@ -98,12 +102,16 @@ package struct PolicyStatement: Hashable, Sendable {
         return named + named.flatMap(\.equivalents)
     }
 
-    package var problem: Refusal? {
+    package var problem: Refusal? { problem(atLevel: FeatureLevel.highest) }
+
+    /// Why every program of this feature level refuses the statement, or nil.
+    func problem(atLevel level: UInt32) -> Refusal? {
         guard NameRules.isName(id) else { return Refusal(.malformedStatementID) }
         guard (1...Self.mostPrincipals).contains(principals.count) else {
             return Refusal(.principalCount, .count(Self.mostPrincipals))
         }
-        guard (1...Action.allCases.count + ActionGroup.allCases.count).contains(actions.count) else {
+        guard !actions.isEmpty, actions.count <= ActionSelector.wordCount(atLevel: max(level, FeatureLevel.first))
+        else {
             return Refusal(.actionCount)
         }
         guard keys.tags.count <= KeySelector.mostTags, conditions.count <= Self.mostConditions else {

@@ -44,7 +44,7 @@ extension DirectoryStateMachine {
     ) throws(Refusal) -> DirectoryOutcome {
         try FeatureLevel.validate(FeatureLevel.guardedCommands, inForce: record.featureLevel)
         try policy.validateActions(at: record.featureLevel)
-        if let problem = policy.problem { throw problem }
+        if let problem = policy.problem(atLevel: record.featureLevel) { throw problem }
         let present = table.policy(named: policy.name)
         // A repetition finds what it wanted, one version on from the one that its writer saw.
         if let present, present.statements == policy.statements, present.document == policy.document,

@@ -12,7 +12,7 @@ extension KeyStateMachine {
     ) throws(Refusal) -> Policy {
         let record = try placement(of: &table)
         try policy.validateActions(at: table.featureLevel())
-        if let problem = policy.problem { throw problem }
+        if let problem = policy.problem(atLevel: table.featureLevel()) { throw problem }
         for statement in policy.statements {
             if let named = statement.keys.placement, named != record.placement.name {
                 throw Refusal(.policyOutsidePlacement, .placement(record.placement.name))
