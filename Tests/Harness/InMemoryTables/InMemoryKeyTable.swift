@@ -23,6 +23,12 @@ package struct InMemoryKeyTable: KeyTable, Equatable, Sendable {
     private var limitRows = SortedRows<RowBytes, RateLimit>()
     private var records = SortedRows<RowBytes, IdempotencyRecord>()
     private var recordOrder = SortedRows<UInt64, RowBytes>()
+    private var resourceRows = SortedRows<ResourceID, Resource>()
+    private var lastResourceGeneration: UInt64 = 0
+    private var uploadRows: [ResourceUpload] = []
+    /// The parts of published and of unpublished bodies.
+    package private(set) var parts: [ResourcePart] = []
+    package var resourceCatalog = ResourceCatalog.shipped
 
     package init() {}
 
@@ -65,7 +71,37 @@ package struct InMemoryKeyTable: KeyTable, Equatable, Sendable {
         grantRows = SortedRows()
         limitRows = SortedRows()
         policyRows = SortedRows()
+        resourceRows = SortedRows()
+        uploadRows = []
+        parts = []
         return true
+    }
+
+    /// In the order of their ids.
+    package var resources: [Resource] { resourceRows.rows }
+    package func resource(_ id: ResourceID) -> Resource? { resourceRows[id] }
+    package mutating func put(_ resource: Resource) { resourceRows[resource.id] = resource }
+    package mutating func removeResource(_ id: ResourceID) { resourceRows[id] = nil }
+    package func resourceGeneration() -> UInt64 { lastResourceGeneration }
+    package mutating func setResourceGeneration(_ generation: UInt64) { lastResourceGeneration = generation }
+    package func resourceCount(of kind: ResourceKindNumber) -> Int { resources.count { $0.id.kind == kind } }
+    package func resourceTotals(of tenant: TenantName?) -> ResourceTotals {
+        resources.filter { tenant == nil || $0.id.tenant == tenant }.reduce(.zero) { $0 + ResourceTotals(of: $1) }
+    }
+    package func dataKeyCount(under number: TenantKeyNumber, of tenant: TenantName) -> Int {
+        resources.count { $0.id.tenant == tenant && $0.tenantKey == number }
+    }
+    package func uploads() -> [ResourceUpload] { uploadRows }
+    package mutating func put(_ upload: ResourceUpload) {
+        remove(upload)
+        uploadRows.append(upload)
+    }
+    package mutating func remove(_ upload: ResourceUpload) {
+        uploadRows.removeAll { $0.id == upload.id && $0.body == upload.body }
+    }
+    package mutating func put(_ part: ResourcePart) { parts.append(part) }
+    package mutating func removeParts(of id: ResourceID, body: StoredBody, count: UInt32) {
+        parts.removeAll { $0.id == id && $0.body == body && $0.number < count }
     }
 
     package func lifecycle() -> LifecycleRecord { lifecycleRow }

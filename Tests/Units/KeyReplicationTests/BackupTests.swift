@@ -20,7 +20,7 @@ struct BackupTests {
 
     private func items(of fixture: ReplicaFixture) throws -> [BackupItem] {
         let image = fixture.replica.view.image()
-        return try BackupChunks.runs(of: image, issued: image).flatMap(BackupChunks.encode)
+        return try BackupChunks.encode(BackupRuns(of: image, issued: image).allItems())
             .flatMap(BackupChunks.decode).map(\.item)
     }
 

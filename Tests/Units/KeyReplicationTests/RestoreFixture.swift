@@ -1,4 +1,5 @@
 import Cluster
+import InMemoryTables
 import KeyModel
 import KeyReplication
 import Raft
@@ -31,13 +32,15 @@ final class RestoreFixture {
             ]))
 
     let rows = Rows()
-    private(set) var replica = KeyReplica()
+    private(set) var replica: KeyReplica
     private var index: UInt64 = 0
     /// Milliseconds since 1970.
     var time: Int64 = 1000
     var principal = "spiffe://d/operator/ann"
+    var idempotency: Idempotency?
 
-    init(level: UInt32 = FeatureLevel.safeRestores) throws {
+    init(level: UInt32 = FeatureLevel.safeRestores, catalog: ResourceCatalog = .withSamples) throws {
+        replica = KeyReplica(view: KeyView(resourceCatalog: catalog))
         try accept(Array(ReplicaFixture.bodies.prefix(7)) + [.raiseFeatureLevel(level)])
     }
 
@@ -72,7 +75,8 @@ final class RestoreFixture {
     /// Applies the commands in one commit, and returns the reason of each refusal.
     func apply(_ bodies: [KeyCommand.Body], expected: UInt64 = 0) throws -> [Refusal.Reason?] {
         var transaction = TableTransaction(rows)
-        let header = CommandHeader(proposedAt: time, principal: principal, expectedGeneration: expected)
+        let header = CommandHeader(
+            proposedAt: time, principal: principal, idempotency: idempotency, expectedGeneration: expected)
         let reasons: [Refusal.Reason?] = try bodies.map { body in
             index += 1
             let result = replica.apply(
@@ -113,13 +117,13 @@ final class RestoreFixture {
 
     /// Goes on with a replica that knows only the rows.
     func restart() {
-        replica = KeyReplica()
+        replica = KeyReplica(view: KeyView(resourceCatalog: view.resourceCatalog))
         replica.didLoad(rows, at: position)
     }
 
     /// Checks that the view which has followed the commits is the one that the rows give.
     func expectViewOfRows(sourceLocation: SourceLocation = #_sourceLocation) {
-        let loaded = KeyView()
+        let loaded = KeyView(resourceCatalog: view.resourceCatalog)
         loaded.load(rows, at: position)
         let followed = view.image()
         let fresh = loaded.image()
@@ -127,7 +131,8 @@ final class RestoreFixture {
             followed.keys == fresh.keys, followed.tenants == fresh.tenants, followed.usage == fresh.usage,
             followed.grants == fresh.grants, followed.limits.all == fresh.limits.all,
             followed.policies.policies == fresh.policies.policies, followed.placement == fresh.placement,
-            followed.epochs == fresh.epochs, view.damage == nil,
+            followed.epochs == fresh.epochs, followed.resources == fresh.resources, view.uploads == loaded.uploads,
+            view.damage == nil,
         ]
         #expect(!areEqual.contains(false), "\(areEqual)", sourceLocation: sourceLocation)
     }

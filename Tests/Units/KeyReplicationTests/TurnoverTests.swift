@@ -18,6 +18,9 @@ import Testing
             guard key.id != damaged else { throw KMSError(.corruption, "damaged") }
             return WrappedKeyMaterial(bytes: .init(repeating: 1, count: 1024), wrapping: .tenantKey(number))
         }
+        func rewrapDataKey(of: Resource, under number: TenantKeyNumber) -> WrappedKeyMaterial {
+            ReplicaFixture.wrap(.tenantKey(number))
+        }
     }
 
     private let group = ReplicaFixture()

@@ -30,6 +30,7 @@ extension ApprovalGate {
             try KeyStateMachine.check(change, self, in: &table)
             return try describe(change, in: &table)
         case .backup(let change): return try describe(change, in: &table)
+        case .resources(let changes): return try describe(changes, in: &table)
         case .initialize, .admitHolder, .removeHolder, .updatePlacement, .beginEpoch, .recordReceipt, .activateEpoch,
             .retireEpoch, .putTenantKey, .createKey, .rotateKey, .activateVersion, .disableKey, .enableKey,
             .raiseFeatureLevel, .assignReplicas, .close, .maintenance:
@@ -144,7 +145,10 @@ extension ApprovalGate {
             return ["attest that \(custodian) has no share of epoch key \(Hexadecimal.encode(checkValue))"]
         case .beginRestore(let backup) where table.placement()?.restoring != backup:
             return ["restore backup \(Self.quoted(backup)), with its policies and approvers"]
-        case .restoration(let step): return Self.describe(step, of: try KeyStateMachine.placement(of: &table))
+        case .restoration(let step):
+            let lines = Self.describe(step, of: try KeyStateMachine.placement(of: &table))
+            guard case .beginPartial(let partial) = step else { return lines }
+            return (lines ?? []) + Self.describeResources(of: partial, in: &table)
         default: return nil
         }
     }
@@ -216,7 +220,7 @@ extension ApprovalGate {
     private static func pair(_ key: String, _ value: String) -> String { "\(quoted(key))=\(quoted(value))" }
 
     /// Escapes all but printable ASCII, so that a value cannot pass for another value or line.
-    private static func quoted(_ text: String) -> String {
+    static func quoted(_ text: String) -> String {
         let bytes = text.utf8.flatMap { byte in
             let isPlain = (0x20...0x7e).contains(byte) && byte != UInt8(ascii: "\"") && byte != UInt8(ascii: "\\")
             return isPlain ? [byte] : Array("\\x\(Hexadecimal.encode([byte]))".utf8)

@@ -38,4 +38,16 @@ package enum BackupItem: Hashable, Sendable {
     case limit(RateLimit)
     case policy(Policy)
     case approvers(ApproverSet)
+    /// From feature level `resources` on, as what follows. The parts of a stored body precede their resource.
+    case resourcePart(ResourcePart)
+    case resource(Resource)
+
+    /// The resource that the item belongs to, or nil.
+    package var resourceID: ResourceID? {
+        switch self {
+        case .resourcePart(let part): part.id
+        case .resource(let resource): resource.id
+        default: nil
+        }
+    }
 }

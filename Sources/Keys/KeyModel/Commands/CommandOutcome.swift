@@ -6,6 +6,8 @@ package indirect enum CommandOutcome: Hashable, Sendable {
     case updated(Key)
     case accepted
     case epoch(Epoch)
+    /// Changes to resources were applied. All puts of an entry get one generation; it is zero without a put.
+    case resources(generation: UInt64)
     case rejected(Rejection)
 
     /// The error for the caller, or nil.
@@ -17,7 +19,7 @@ package indirect enum CommandOutcome: Hashable, Sendable {
     package var key: Key? {
         switch self {
         case .created(let key), .updated(let key): key
-        case .accepted, .epoch, .rejected: nil
+        case .accepted, .epoch, .resources, .rejected: nil
         }
     }
 }

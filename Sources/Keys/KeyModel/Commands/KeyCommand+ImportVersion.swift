@@ -26,10 +26,15 @@ extension KeyCommand {
 
     /// The command without what differs each time that the same material is wrapped, so that one approval fits all.
     var withoutWrap: KeyCommand {
-        guard case .importVersion(var version) = body else { return self }
-        version.expected = 0
-        version.wrapped = WrappedKeyMaterial(bytes: [], wrapping: .tenantKey(.first))
-        var command = KeyCommand(.importVersion(version), header: header)
+        var command = self
+        switch body {
+        case .importVersion(var version):
+            version.expected = 0
+            version.wrapped = WrappedKeyMaterial(bytes: [], wrapping: .tenantKey(.first))
+            command.body = .importVersion(version)
+        case .resources(let changes): command.body = .resources(changes.map(\.withoutWrap))
+        default: return self
+        }
         command.header.expectedGeneration = 0
         return command
     }

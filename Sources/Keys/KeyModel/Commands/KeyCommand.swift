@@ -39,7 +39,8 @@ package struct KeyCommand: Hashable, Sendable {
         /// Who is to hold the group, with the regions as they are known now. From feature level `reconfiguration` on,
         /// as what follows.
         case assignReplicas(ReplicaAssignment, regions: [Region])
-        /// Ends a placement that has no key and, from feature level `guardedEvidence` on, no approvers.
+        /// Ends a placement that has no key, no resource that blocks its removal and, from feature level
+        /// `guardedEvidence` on, no approvers.
         case close
 
         /// From feature level `keyLifecycle` on, as what follows.
@@ -50,6 +51,8 @@ package struct KeyCommand: Hashable, Sendable {
 
         /// From feature level `importedVersions` on.
         case importVersion(ImportVersion)
+        /// Applies all of the changes or none. From feature level `resources` on.
+        case resources([ResourceChange])
     }
 
     /// A tenant's key, wrapped under an epoch.

@@ -59,6 +59,9 @@ package enum MaintenanceCommand: Hashable, Sendable {
     case confirmDeparture(replica: UInt64)
     case recordUsage([KeyUsage])
     case anchorAudit(AuditAnchor)
+    /// Deletes those of the resources whose deadline is reached, and abandoned uploads. From feature level `resources`
+    /// on.
+    case expireResources([ResourceID])
 }
 
 /// One step of moving keys out from under an old epoch.
@@ -76,5 +79,7 @@ package enum Rewrap: Hashable, Sendable {
 
     case tenantKey(KeyCommand.PutTenantKey)
     case versions(KeyID, [Version])
+    /// The same data key under the tenant's newest key. From feature level `resources` on.
+    case dataKey(ResourceID, from: WrappedKeyMaterial, to: WrappedKeyMaterial)
     case dropTenantKey(TenantName, TenantKeyNumber)
 }

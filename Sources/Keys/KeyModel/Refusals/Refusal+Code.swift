@@ -5,6 +5,16 @@ extension Refusal.Reason {
         switch self {
         case .malformedFingerprint: .invalidRequest
         case .keyNotImported, .versionStillPending: .invalidKeyState
+        case .unknownResourceKind: .unsupported
+        case .malformedResourceName, .malformedResource, .resourceBodyTooLarge, .resourceEntrySize,
+            .resourceChangedTwice:
+            .invalidRequest
+        case .resourceChanged: .generationConflict
+        case .resourcePartsMissing: .stale
+        case .tooManyResources, .resourceQuotaExceeded, .tooManyUploads: .quotaExceeded
+        case .nameTakenByResource: .alreadyExists
+        case .placementHasResources: .invalidKeyState
+        case .restoredResourceInvalid: .corruption
         case .timeBefore1970, .malformedCaller, .idempotencyKeyLength, .requestDigestLength, .idempotencyKeyReused,
             .unexpectedGeneration, .featureLevelFalls, .malformedKeyPart, .keyNameTooLong, .malformedKeyName,
             .malformedPlacementName, .malformedTenantName, .malformedPrincipal, .malformedPrincipalSegment,

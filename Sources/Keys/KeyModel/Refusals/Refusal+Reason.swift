@@ -328,5 +328,21 @@ extension Refusal {
         case malformedClaim = 1917
         case claimantFenced = 1918
         case groupClaimed = 1919
+
+        // Resources
+        case unknownResourceKind = 2000
+        case malformedResourceName = 2001
+        case malformedResource = 2002
+        case resourceBodyTooLarge = 2003
+        case resourceEntrySize = 2004
+        case resourceChangedTwice = 2005
+        case resourceChanged = 2006
+        case resourcePartsMissing = 2007
+        case tooManyResources = 2008
+        case resourceQuotaExceeded = 2009
+        case tooManyUploads = 2010
+        case nameTakenByResource = 2011
+        case placementHasResources = 2012
+        case restoredResourceInvalid = 2013
     }
 }

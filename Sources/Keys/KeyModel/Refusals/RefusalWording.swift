@@ -41,6 +41,20 @@ enum RefusalWording {
         .groupClaimed: """
         node {1} has begun to restore or recover placement {0}: let it finish, or retry the command at that node
         """,
+        .unknownResourceKind: "this version does not know resources of kind {0}: upgrade the nodes",
+        .malformedResourceName: "the name of a resource must have 1 to {0} bytes and no control characters",
+        .malformedResource: "the {0} {1} is malformed",
+        .resourceBodyTooLarge: "the body of a resource of kind {0} may have at most {1} bytes",
+        .resourceEntrySize: "one write may have 1 to {0} changes to resources, with at most {1} bytes in all",
+        .resourceChangedTwice: "one write changes the {0} {1} twice",
+        .resourceChanged: "the {0} {1} has changed meanwhile: read it again and retry",
+        .resourcePartsMissing: "parts of the {0} {1} are missing or have expired: retry the write",
+        .tooManyResources: "the tenant or the placement has reached its limit of {0} resources",
+        .resourceQuotaExceeded: "the resources of the tenant or the placement would exceed their limit of {0} bytes",
+        .tooManyUploads: "a tenant may have {0} large writes under way, and a placement {1}: retry later",
+        .nameTakenByResource: "the name {0} is already in use by a resource of kind {1}",
+        .placementHasResources: "placement {0} still has resources of kind {1}: remove them first",
+        .restoredResourceInvalid: "the {0} {1} of the backup is incomplete or cannot be restored here",
 
         // Released sentences in the terms that the manual uses
         .upgradeNotFinished:

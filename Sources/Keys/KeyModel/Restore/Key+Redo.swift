@@ -1,18 +1,30 @@
 import Sovereignty
 
 extension RepeatedChange {
-    /// The key that the change is about.
-    package var key: KeyID {
+    /// The key that the change is about; nil where it is about a resource.
+    package var key: KeyID? {
         switch self {
         case .disableKey(let id), .changeVersion(let id, _, _, _), .revokeGrant(let id, _), .recordExport(let id, _, _):
             id
+        case .deleteResource: nil
         }
+    }
+
+    /// The resource that the change is about; nil where it is about a key.
+    package var resourceID: ResourceID? {
+        if case .deleteResource(let id, _) = self { id } else { nil }
+    }
+
+    /// Whether the change deletes this resource.
+    package func deletes(_ resource: Resource) -> Bool {
+        guard case .deleteResource(let id, let generation) = self else { return false }
+        return id == resource.id && resource.generation <= generation
     }
 
     /// The version that the change is about. Nil where it is about the key, or about all of its versions.
     package var version: KeyVersionNumber? {
         switch self {
-        case .disableKey, .revokeGrant: nil
+        case .disableKey, .revokeGrant, .deleteResource: nil
         case .changeVersion(_, let number, _, _): number
         case .recordExport(_, let number, _): number
         }
@@ -38,7 +50,7 @@ extension Key {
             for place in places {
                 versions[place].redo(change, madeAt: min(max(time, 0), Milliseconds.latest), now: now)
             }
-        case .revokeGrant: break
+        case .revokeGrant, .deleteResource: break
         case .recordExport(_, let number, let export): redo(export, of: number)
         }
     }

@@ -12,6 +12,7 @@ extension RepeatedChange {
 
     /// As `disable KEYID`, `revoke KEYID GRANT` or `destroyed KEYID VERSION TIME`, where version 0 stands for all.
     /// An export is `exported KEYID VERSION TIME RECIPIENT APPROVAL REQUESTER`, with `-` for an unknown approval.
+    /// The deletion of a resource is `delete KIND PATH GENERATION`, with the number of the kind.
     package var text: String {
         switch self {
         case .disableKey(let key): "disable \(key)"
@@ -21,12 +22,20 @@ extension RepeatedChange {
         case .recordExport(let key, let number, let export):
             "exported \(key) \(number) \(export.exportedAt) \(Hexadecimal.encode(export.recipient)) "
                 + "\(export.approval.isEmpty ? "-" : Hexadecimal.encode(export.approval)) \(export.requester)"
+        case .deleteResource(let id, let generation): "delete \(id.kind) \(id.path) \(generation)"
         }
     }
 
     /// Nil unless `text` can have made it.
     package init?(text: String) {
         let words = text.utf8.split(separator: UInt8(ascii: " ")).map { String(decoding: $0, as: UTF8.self) }
+        if words.count == 4, words[0] == "delete" {
+            guard let kind = UInt32(words[1]), let id = ResourceID(kind: ResourceKindNumber(kind), path: words[2]),
+                let generation = UInt64(words[3])
+            else { return nil }
+            self = .deleteResource(id, generation: generation)
+            return
+        }
         guard words.count >= 2, let key = KeyID(hexadecimal: words[1]) else { return nil }
         if words[0] == "disable", words.count == 2 {
             self = .disableKey(key)

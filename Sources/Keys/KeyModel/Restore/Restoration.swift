@@ -68,7 +68,7 @@ package struct Restoration: Hashable, Sendable {
     package var redoes = false
     /// Whether the stage `held` follows the stage `redoing`.
     package var holds = false
-    /// Whether an operator has made a key or a version, which no backup has.
+    /// Whether an operator has made a key, a version or a resource that blocks removal. No backup has those.
     package var hasNewKeys = false
     /// The approvers from before, who are in force again when the rows are discarded.
     package var formerApprovers = ApproverSet()
@@ -102,6 +102,16 @@ package struct PartialRestore: Hashable, Sendable {
 
     /// Whether the key is among those that are restored.
     package func covers(_ name: KeyName) -> Bool { name.tenant == tenant && name == key ?? name }
+
+    /// Whether the resource is among those that are restored. The restore of one key brings none.
+    package func covers(_ id: ResourceID, of kind: ResourceKind) -> Bool {
+        key == nil && id.tenant == tenant && kind.has(.restoredWithTenant)
+    }
+
+    /// Whether the permission lets this principal add rows of this backup now.
+    func isInForce(for backup: String, by principal: String, at now: Int64) -> Bool {
+        self.backup == backup && requester == principal && now - grantedAt < Self.lifetime
+    }
 }
 
 /// The note on a version that was destroyed, and that a restore has brought back. Times are milliseconds since 1970.

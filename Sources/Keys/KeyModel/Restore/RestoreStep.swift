@@ -24,10 +24,12 @@ package enum RestoreStep: Hashable, Sendable {
     /// A key with a run of its versions, which are wrapped under the tenant's newest key. The grants count only for a
     /// key that is missing.
     case add(Key, grants: [Grant], backup: String)
+    /// Missing resources of the tenant, as parts and as puts that expect no resource.
+    case addResources([ResourceChange], backup: String)
     case finishPartial(backup: String)
 }
 
-/// A change that a restore or a recovery has undone and that is made again. None gives a right or destroys anything.
+/// A change that a restore or a recovery has undone and that is made again. None gives a right or destroys a key.
 package enum RepeatedChange: Hashable, Sendable {
     /// What had happened to a version. The numbers are in rows.
     package enum VersionChange: UInt32, Hashable, Sendable, CaseIterable {
@@ -45,4 +47,6 @@ package enum RepeatedChange: Hashable, Sendable {
     case revokeGrant(KeyID, id: String)
     /// Only the record of the export is made again.
     case recordExport(KeyID, KeyVersionNumber, KeyExport)
+    /// Deletes the resource unless it is newer than the generation that was deleted.
+    case deleteResource(ResourceID, generation: UInt64)
 }

@@ -19,6 +19,8 @@ package enum FeatureLevel {
     package static let guardedEvidence = codedRefusals
     /// Versions keep a record of their exports.
     package static let exportRecords = codedRefusals
+    /// Resources: replicated objects other than keys, policies and grants.
+    package static let resources = codedRefusals
     /// The newest behaviour which this program knows.
     package static let highest = codedRefusals
 

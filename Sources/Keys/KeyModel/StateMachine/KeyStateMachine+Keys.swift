@@ -10,6 +10,7 @@ extension KeyStateMachine {
         guard table.key(named: command.name) == nil else {
             throw Refusal(.keyExists, .key(command.name))
         }
+        try checkNameIsFree(command.name, in: &table)
         guard table.key(command.id) == nil else { throw Refusal(.keyIDReused) }
         try command.specification.validate(featureLevel: table.featureLevel())
         let algorithm = command.specification.algorithm

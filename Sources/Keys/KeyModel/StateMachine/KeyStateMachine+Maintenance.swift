@@ -23,6 +23,7 @@ extension KeyStateMachine {
         case .recordUsage(let reports):
             for report in reports { record(report, in: &table) }
         case .anchorAudit(let anchor): try put(anchor, by: gate.verifier, in: &table)
+        case .expireResources(let ids): try expire(ids, now: now, in: &table)
         }
         return .accepted
     }
@@ -103,9 +104,10 @@ extension KeyStateMachine {
             }
             // The generation stays: nothing changed that a caller can see.
             table.put(key)
+        case .dataKey(let id, let old, let new): rewrapDataKey(of: id, from: old, to: new, in: &table)
         case .dropTenantKey(let name, let number):
             guard var tenant = table.tenant(name), tenant.current?.number != number,
-                table.versionCount(under: number, of: name) == 0,
+                table.versionCount(under: number, of: name) == 0, table.dataKeyCount(under: number, of: name) == 0,
                 var epoch = tenant.key(number)?.epoch.flatMap({ table.epoch($0) }), epoch.tenantKeys > 0
             else { return }
             tenant.keys.removeAll { $0.number == number }

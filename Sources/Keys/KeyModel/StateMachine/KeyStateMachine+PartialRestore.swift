@@ -4,8 +4,8 @@ extension KeyStateMachine {
         _ part: Key, grants: [Grant], of backup: String, by principal: String, now: Int64, in table: inout Table
     ) throws(Refusal) -> CommandOutcome {
         let record = try placement(of: &table)
-        guard let permission = record.partialRestore, permission.backup == backup, permission.requester == principal,
-            permission.covers(part.name), now - permission.grantedAt < PartialRestore.lifetime
+        guard let permission = record.partialRestore, permission.isInForce(for: backup, by: principal, at: now),
+            permission.covers(part.name)
         else { throw Refusal(.partialRestoreNotBegun) }
         guard part.placement == record.placement.name else {
             throw Refusal(.otherPlacement, .placement(record.placement.name))
@@ -14,6 +14,7 @@ extension KeyStateMachine {
         try part.checkAddable(grants: grants, featureLevel: table.featureLevel())
         let present = table.key(part.id)
         guard present?.id == table.key(named: part.name)?.id else { throw Refusal(.keyExists, .key(part.name)) }
+        try checkNameIsFree(part.name, in: &table)
         var key = present ?? part
         key.versions = present?.versions ?? []
         for version in part.versions {

@@ -111,6 +111,7 @@ extension KeyStateMachine {
         var record = try placement(of: &table)
         try FeatureLevel.validate(FeatureLevel.reconfiguration, inForce: table.featureLevel())
         guard !table.hasKeys() else { throw Refusal(.placementHasKeys, .placement(record.placement.name)) }
+        try checkNoResources(with: .blocksRemoval, in: record.placement.name, &table)
         if table.featureLevel() >= FeatureLevel.guardedEvidence, !table.approvers().isEmpty {
             throw Refusal(.placementHasApprovers, .placement(record.placement.name))
         }

@@ -39,6 +39,8 @@ extension KeyStateMachine {
             try change(&table) { $0.partialRestore = partial }
         case .add(let key, let grants, let backup):
             return try add(key, grants: grants, of: backup, by: principal, now: now, in: &table)
+        case .addResources(let changes, let backup):
+            return try add(changes, of: backup, by: principal, now: now, in: &table)
         case .finishPartial(let backup):
             let partial = table.placement()?.partialRestore
             guard partial?.backup == backup, partial?.requester == principal else { break }
@@ -71,7 +73,7 @@ extension KeyStateMachine {
             guard partial.key.map({ $0.placement == record.placement.name && partial.covers($0) }) ?? true else {
                 throw Refusal(.otherPlacement, .placement(record.placement.name))
             }
-        case .close, .discard, .add, .finishPartial: break
+        case .close, .discard, .add, .addResources, .finishPartial: break
         }
     }
 
@@ -159,7 +161,13 @@ extension KeyStateMachine {
             guard grants.contains(where: change.revokes) else { return }
             return table.setGrants(grants.filter { !change.revokes($0) }, on: id)
         }
-        guard let before = table.key(change.key) else { return }
+        if case .deleteResource(let id, _) = change {
+            guard let kind = table.resourceCatalog.kind(id.kind), let resource = table.resource(id),
+                change.deletes(resource)
+            else { return }
+            return replace(resource, with: nil, of: kind, in: &table)
+        }
+        guard let before = change.key.flatMap({ table.key($0) }) else { return }
         var key = before
         key.redo(change, now: now)
         guard key != before else { return }

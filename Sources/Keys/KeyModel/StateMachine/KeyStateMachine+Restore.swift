@@ -22,12 +22,16 @@ extension KeyStateMachine {
     /// Keeps a held restore from being abandoned once it has key material that is in no backup.
     static func noteNewKeys<Table: KeyTable>(of body: KeyCommand.Body, in table: inout Table) {
         switch body {
-        case .createKey, .rotateKey, .importVersion:
-            guard var record = table.placement(), record.restoration?.hasNewKeys == false else { return }
-            record.restoration?.hasNewKeys = true
-            table.setPlacement(record)
+        case .createKey, .rotateKey, .importVersion: noteNewData(in: &table)
         default: break
         }
+    }
+
+    /// Notes in a held restore that the placement has data which is in no backup.
+    static func noteNewData<Table: KeyTable>(in table: inout Table) {
+        guard var record = table.placement(), record.restoration?.hasNewKeys == false else { return }
+        record.restoration?.hasNewKeys = true
+        table.setPlacement(record)
     }
 
     static func checkRestorable<Table: KeyTable>(_ backup: String, in table: inout Table) throws(Refusal) {
@@ -40,6 +44,7 @@ extension KeyStateMachine {
         guard !record.isClosed, !table.hasKeys(), table.epochsInUse().allSatisfy({ $0.tenantKeys == 0 }) else {
             throw Refusal(.placementNotEmpty, .placement(record.placement.name))
         }
+        try checkNoResources(with: [], in: record.placement.name, &table)
     }
 
     static func beginRestore<Table: KeyTable>(of backup: String, in table: inout Table) throws(Refusal)
@@ -113,6 +118,8 @@ extension KeyStateMachine {
             _ = try nextPolicy(Policy(name: policy.name, statements: policy.statements), now: 0, in: &table)
             table.put(policy)
         case .approvers(let approvers): table.setApprovers(approvers)
+        case .resourcePart(let part): try restore(part, in: &table)
+        case .resource(let resource): try restore(resource, in: placement.name, &table)
         }
     }
 
@@ -154,6 +161,7 @@ extension KeyStateMachine {
         guard present?.id == table.key(named: part.name)?.id else {
             throw Refusal(.restoredKeysCollide)
         }
+        try checkNameIsFree(part.name, in: &table)
         var key = present ?? part
         key.versions = present?.versions ?? []
         let tenant = table.tenant(part.tenant)
@@ -174,7 +182,7 @@ extension RestoreStep {
     /// Whether the step is one of a restore into a running placement.
     fileprivate var isPartial: Bool {
         switch self {
-        case .beginPartial, .add, .finishPartial: true
+        case .beginPartial, .add, .addResources, .finishPartial: true
         default: false
         }
     }
@@ -185,7 +193,7 @@ extension KeyCommand {
     /// cancelled a destruction may be among the lost ones.
     fileprivate var isTimed: Bool {
         switch body {
-        case .maintenance(.tick), .maintenance(.destroyDue): true
+        case .maintenance(.tick), .maintenance(.destroyDue), .maintenance(.expireResources): true
         case .rotateKey: header.principal.hasPrefix("node/")
         default: false
         }

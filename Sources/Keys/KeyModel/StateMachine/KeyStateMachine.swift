@@ -44,8 +44,9 @@ package enum KeyStateMachine {
         }
         var outcome = outcome(of: command, gate, in: &table, enforcement, didUseApproval)
         if case .rejected(.coded(let refusal)) = outcome {
-            // The proposer wraps anew, or waits for approval, and repeats the request under the same key.
-            if refusal.code == .stale || refusal.code == .approvalRequired { return outcome }
+            // The proposer wraps anew, reads again or waits for approval, and repeats the request under the same key.
+            let isRetried = refusal.code == .stale || refusal.code == .approvalRequired
+            if isRetried || refusal.reason == .resourceChanged { return outcome }
             outcome = .rejected(Rejection(storing: refusal, atFeatureLevel: table.featureLevel()))
         }
         table.put(
@@ -124,6 +125,7 @@ package enum KeyStateMachine {
         case .maintenance(let command): return try apply(command, gate, now: now, in: &table)
         case .backup(let command): return try apply(command, gate, now: now, in: &table)
         case .access(let command): return try apply(command, gate, in: &table)
+        case .resources(let changes): return try apply(changes, now: now, in: &table)
         }
     }
 
@@ -174,7 +176,7 @@ package enum KeyStateMachine {
             }
         case .deletePolicy(let name):
             try PolicyRows.check(expected, of: name, present: table.policy(named: name))
-        case .createKey, .rotateKey, .importVersion, .maintenance(.rewrap):
+        case .createKey, .rotateKey, .importVersion, .resources, .maintenance(.rewrap):
             guard table.featureLevel() >= FeatureLevel.safeRestores else { throw Refusal(.unexpectedGeneration) }
             guard try placement(of: &table).generation &+ 1 == expected else { throw Refusal(.restoreTakenOver) }
         default: throw Refusal(.unexpectedGeneration)

@@ -4,7 +4,7 @@ import Sovereignty
 ///
 /// Nothing throws: a store that cannot read remembers its failure, and whoever drives it stops the group. Reads are
 /// `mutating` for that reason.
-package protocol KeyTable: AccessTable {
+package protocol KeyTable: AccessTable, ResourceRows {
     /// The latest time of a command, in milliseconds since 1970; zero at first.
     mutating func clock() -> Int64
     mutating func setClock(_ now: Int64)
@@ -37,8 +37,8 @@ package protocol KeyTable: AccessTable {
     mutating func put(_ key: Key)
     /// How many versions are wrapped under a tenant's key.
     mutating func versionCount(under number: TenantKeyNumber, of tenant: TenantName) -> Int
-    /// Removes at most `limit` rows of keys, tenants, usage, grants, limits and policies, and returns whether none is
-    /// left. Until then those that are left must not be read.
+    /// Removes at most `limit` rows of keys, tenants, usage, grants, limits, policies and resources, and returns
+    /// whether none is left. Until then those that are left must not be read.
     mutating func removeContents(limit: Int) -> Bool
 
     mutating func lifecycle() -> LifecycleRecord

@@ -1,46 +1,34 @@
 package import KeyModel
 
-/// The items of a backup in runs, in the order of a restore. A run of keys is decoded when it is asked for, so that a
-/// backup does not hold all keys a second time.
-package struct BackupRuns: RandomAccessCollection, Sendable {
-    private enum Run {
+/// The items of a backup in runs, in the order of a restore. A run is decoded or read when it is asked for, so that a
+/// backup does not hold all keys a second time, and never holds all stored bodies.
+package struct BackupRuns: Sendable {
+    enum Run {
         case items([BackupItem])
-        /// By their slots in the image.
+        /// By their slots in the image. Each key is followed by its grants.
         case keys([Int])
         case usage([Int])
+        /// Each resource is preceded by the parts of its stored body.
+        case resources([Resource])
     }
-
-    /// Keys stand by age in runs of this many: new keys change the last run only, and a changed key its own.
-    private static let keysInRun = 512
 
     private let image: KeyImage
+    private let bodies: (any StoredBodySource & Sendable)?
     private let runs: [Run]
 
-    /// The image's keys, between the runs `before` and `after`.
-    init(of image: KeyImage, before: [[BackupItem]], after: [BackupItem]) {
-        var ages = image.keyRows.enumerated().compactMap { slot, row in
-            (image.view.decode(row) as Key?).map { (createdAt: $0.createdAt, id: $0.id, slot: slot) }
-        }
-        ages.sort { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
-        var usage = [KeyID: Int](minimumCapacity: image.usageRows.count)
-        for slot in image.usageRows.indices { usage[image.usageRows.id(at: slot)] = slot }
-        var runs = before.filter { !$0.isEmpty }.map(Run.items)
-        for start in stride(from: 0, to: ages.count, by: Self.keysInRun) {
-            let keys = ages[start...].prefix(Self.keysInRun)
-            runs.append(.keys(keys.map(\.slot)))
-            // Uses change hourly, so they stand apart.
-            let used = keys.compactMap { usage[$0.id] }
-            if !used.isEmpty { runs.append(.usage(used)) }
-        }
+    /// `issued` is a later image, which has the shares of this backup. `bodies` must show the rows as of `image`; it
+    /// may be nil unless `image.hasStoredBodies`.
+    package init(of image: KeyImage, issued: KeyImage, bodies: (any StoredBodySource & Sendable)? = nil) {
         self.image = image
-        self.runs = after.isEmpty ? runs : runs + [.items(after)]
+        self.bodies = bodies
+        runs = BackupLayout(image: image, issued: issued).runs
     }
 
-    package var startIndex: Int { 0 }
-    package var endIndex: Int { runs.count }
+    package var count: Int { runs.count }
 
-    package subscript(run: Int) -> [BackupItem] {
-        switch runs[run] {
+    /// Throws if a stored body cannot be read, so that no backup is made without it.
+    package func items(ofRun number: Int) throws(CodecError) -> [BackupItem] {
+        switch runs[number] {
         case .items(let items): return items
         case .keys(let slots):
             let keys: [Key] = slots.compactMap { image.view.decode(image.keyRows[$0]) }
@@ -50,6 +38,23 @@ package struct BackupRuns: RandomAccessCollection, Sendable {
         case .usage(let slots):
             let usage: [KeyUsage] = slots.compactMap { image.view.decode(image.usageRows[$0]) }
             return usage.flatMap(BackupChunks.items)
+        case .resources(let resources):
+            var items: [BackupItem] = []
+            for resource in resources { items += try parts(of: resource) + [.resource(resource)] }
+            return items
         }
+    }
+
+    /// The items of all runs at once, for placements that are known to be small.
+    package func allItems() throws(CodecError) -> [BackupItem] {
+        var all: [BackupItem] = []
+        for number in runs.indices { all += try items(ofRun: number) }
+        return all
+    }
+
+    private func parts(of resource: Resource) throws(CodecError) -> [BackupItem] {
+        guard let body = resource.storedBody else { return [] }
+        let bytes = try body.read(for: resource.id, from: try required(bodies, "the source of stored bodies"))
+        return body.parts(of: bytes, for: resource.id).map { .resourcePart($0) }
     }
 }

@@ -21,16 +21,21 @@ package final class ScratchGroup {
         }
     }
 
-    private let replica = KeyReplica()
+    private let replica: KeyReplica
     private let rows = Rows()
     private var index: UInt64 = 0
 
     package var view: KeyView { replica.view }
 
     /// An empty placement with one holder, whose first epoch is active.
-    package init(_ placement: Placement, in region: Region, holder: Holder) throws(KMSError) {
+    package init(_ placement: Placement, in region: Region, holder: Holder, resourceCatalog: ResourceCatalog = .shipped)
+        throws(KMSError)
+    {
+        replica = KeyReplica(view: KeyView(resourceCatalog: resourceCatalog))
         var alone = placement
-        (alone.replicas, alone.survive, alone.leaderPreference) = (1, .node, [])
+        alone.replicas = 1
+        alone.survive = .node
+        alone.leaderPreference = []
         let epoch = EpochNumber(1)
         for body: KeyCommand.Body in [
             .initialize(placement: alone, regions: [region], holders: [holder]),
@@ -53,7 +58,10 @@ package final class ScratchGroup {
         case .outcome(let outcome): if let refusal = (outcome as? CommandOutcome)?.refusal { throw refusal }
         }
         let changes = transaction.changes
-        for write in changes.writes { rows.kinds[Int(write.key.first ?? 0)][write.key] = write.value }
+        // Apply never reads a part, and all of them together would not fit into memory.
+        for write in changes.writes where write.key.first != RowKey.Kind.resourcePart.rawValue {
+            rows.kinds[Int(write.key.first ?? 0)][write.key] = write.value
+        }
         replica.didCommit(changes, at: position)
     }
 }

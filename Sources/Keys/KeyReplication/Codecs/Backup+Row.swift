@@ -68,6 +68,8 @@ extension BackupItem: StoredRow {
         case .limit(let row): self = .limit(try RateLimit(row))
         case .policy(let row): self = .policy(try Policy(row))
         case .approvers(let row): self = .approvers(ApproverSet(row))
+        case .resourcePart(let row): self = .resourcePart(try ResourcePart(row))
+        case .resource(let row): self = .resource(try Resource(row))
         }
     }
 
@@ -88,6 +90,8 @@ extension BackupItem: StoredRow {
         case .limit(let limit): row.limit = limit.proto
         case .policy(let policy): row.policy = policy.proto
         case .approvers(let approvers): row.approvers = approvers.proto
+        case .resourcePart(let part): row.resourcePart = part.proto
+        case .resource(let resource): row.resource = resource.proto
         }
         return row
     }

@@ -88,6 +88,7 @@ extension KeyCommand.Body {
         case .access(let row): self = .access(try AccessCommand(row))
         case .lifecycle(let row): self = .lifecycle(try LifecycleCommand(row))
         case .maintenance(let row): self = .maintenance(try MaintenanceCommand(row))
+        case .resources(let row): self = .resources(try row.changes.map(ResourceChange.init(_:)))
         }
     }
 
@@ -127,6 +128,7 @@ extension KeyCommand.Body {
         case .access(let command): return .access(command.proto)
         case .lifecycle(let command): return .lifecycle(command.proto)
         case .maintenance(let command): return .maintenance(command.proto)
+        case .resources(let changes): return .resources(.with { $0.changes = changes.map(\.proto) })
         }
     }
 }

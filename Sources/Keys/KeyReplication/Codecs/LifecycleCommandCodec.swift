@@ -69,6 +69,7 @@ extension MaintenanceCommand {
         case 6: self = .confirmDeparture(replica: row.replica)
         case 7: self = .recordUsage(try row.usage.map(KeyUsage.init(_:)))
         case 8: self = .anchorAudit(AuditAnchor(row.anchor))
+        case 9: self = .expireResources(try row.resources.map(ResourceID.init(_:)))
         default: throw CodecError("a maintenance command is of a kind that is not known here")
         }
     }
@@ -84,6 +85,9 @@ extension MaintenanceCommand {
         case .confirmDeparture(let replica): (row.kind, row.replica) = (6, replica)
         case .anchorAudit(let anchor): (row.kind, row.anchor) = (8, anchor.proto)
         case .recordUsage(let reports): (row.kind, row.usage) = (7, reports.map(\.proto))
+        case .expireResources(let ids):
+            row.kind = 9
+            row.resources = ids.map(\.proto)
         }
         return row
     }
@@ -98,6 +102,10 @@ extension Rewrap {
                 Version(number: KeyVersionNumber(version.number), wrapped: try WrappedKeyMaterial(version.wrapped))
             }
             self = .versions(try required(KeyID(row.key), "a key's id"), versions)
+        case .dataKey(let row):
+            self = .dataKey(
+                try ResourceID(row.resource), from: try WrappedKeyMaterial(row.from), to: try WrappedKeyMaterial(row.to)
+            )
         case .drop(let row):
             self = .dropTenantKey(try legal(row.tenant, TenantName.init(_:)), TenantKeyNumber(row.number))
         case nil: throw CodecError("a rewrap is of a kind that is not known here")
@@ -113,6 +121,10 @@ extension Rewrap {
             row.versions.versions = versions.map { version in
                 .with { ($0.number, $0.wrapped) = (version.number.rawValue, version.wrapped.proto) }
             }
+        case .dataKey(let id, let old, let new):
+            row.dataKey.resource = id.proto
+            row.dataKey.from = old.proto
+            row.dataKey.to = new.proto
         case .dropTenantKey(let name, let number):
             row.drop = .with { ($0.tenant, $0.number) = (name.rawValue, number.rawValue) }
         }

@@ -32,6 +32,7 @@ extension CommandOutcome {
             let refusal = try WordedRefusal(bytes: subject)
             self = .rejected(.worded(refusal.code, refusal.message))
         case 6: self = .rejected(.coded(try Refusal(bytes: subject)))
+        case 7: self = .resources(generation: UInt64(truncatingIfNeeded: try Counter(bytes: subject).value))
         default: throw CodecError("an outcome is of a kind that is not known here")
         }
     }
@@ -44,6 +45,7 @@ extension CommandOutcome {
         case .epoch: 4
         case .rejected(.worded): 5
         case .rejected(.coded): 6
+        case .resources: 7
         }
     }
 
@@ -54,6 +56,7 @@ extension CommandOutcome {
         case .epoch(let epoch): epoch.bytes
         case .rejected(.worded(let code, let message)): WordedRefusal(code: code, message: message).bytes
         case .rejected(.coded(let refusal)): refusal.bytes
+        case .resources(let generation): Counter(value: Int64(truncatingIfNeeded: generation)).bytes
         }
     }
 }

@@ -78,6 +78,10 @@ extension PartialRestore {
 
 extension RepeatedChange {
     init(_ proto: ProtoRepeatedChangeRow) throws(CodecError) {
+        if proto.kind == 5 {
+            self = .deleteResource(try ResourceID(proto.resource), generation: proto.generation)
+            return
+        }
         let key = try required(KeyID(proto.key), "a key's id")
         switch proto.kind {
         case 1: self = .disableKey(key)
@@ -111,6 +115,10 @@ extension RepeatedChange {
             row.key = Data(key.bytes)
             row.version = number.rawValue
             row.export = export.proto
+        case .deleteResource(let id, let generation):
+            row.kind = 5
+            row.resource = id.proto
+            row.generation = generation
         }
         return row
     }
@@ -134,6 +142,7 @@ extension RestoreStep {
         case 10: self = .beginPartial(try PartialRestore(row.partial))
         case 11: self = .add(try Key(row.key), grants: try row.grants.map(Grant.init(_:)), backup: row.backup)
         case 12: self = .finishPartial(backup: row.backup)
+        case 13: self = .addResources(try row.resources.map(ResourceChange.init(_:)), backup: row.backup)
         default: throw CodecError("a step of a restore is of a kind that is not known here")
         }
     }
@@ -173,6 +182,9 @@ extension RestoreStep {
             row.key = key.proto
             row.grants = grants.map(\.proto)
             row.backup = backup
+        case .addResources(let changes, let backup):
+            row.resources = changes.map(\.proto)
+            row.backup = backup
         case .finishPartial(let backup): row.backup = backup
         }
         return row
@@ -192,6 +204,7 @@ extension RestoreStep {
         case .beginPartial: 10
         case .add: 11
         case .finishPartial: 12
+        case .addResources: 13
         }
     }
 }

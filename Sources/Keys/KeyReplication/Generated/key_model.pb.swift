@@ -924,10 +924,10 @@ package nonisolated struct ProtoIdempotencyRow: Sendable {
 
   package var requestDigest: Data = Data()
 
-  /// 1 created, 2 updated, 3 accepted, 4 epoch, 5 rejected, 6 rejected from feature level 5 on
+  /// 1 created, 2 updated, 3 accepted, 4 epoch, 5 rejected, 6 rejected from feature level 5 on, 7 resources
   package var outcome: UInt32 = 0
 
-  /// a KeyRow, KeyRow, nothing, an EpochRow, a RejectedRow, a RefusalRow
+  /// a KeyRow, KeyRow, nothing, an EpochRow, a RejectedRow, a RefusalRow, a CounterRow
   package var subject: Data = Data()
 
   package var index: UInt64 = 0
@@ -960,6 +960,118 @@ package nonisolated struct ProtoCounterRow: Sendable {
   package var value: Int64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// From feature level 5 on, as the next one.
+package nonisolated struct ProtoResourceRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var id: ProtoResourceIDRow {
+    get {_id ?? ProtoResourceIDRow()}
+    set {_id = newValue}
+  }
+  /// Returns true if `id` has been explicitly set.
+  package var hasID: Bool {self._id != nil}
+  /// Clears the value of `id`. Subsequent reads from it will return its default value.
+  package mutating func clearID() {self._id = nil}
+
+  package var generation: UInt64 = 0
+
+  package var expiresAt: Int64 {
+    get {_expiresAt ?? 0}
+    set {_expiresAt = newValue}
+  }
+  /// Returns true if `expiresAt` has been explicitly set.
+  package var hasExpiresAt: Bool {self._expiresAt != nil}
+  /// Clears the value of `expiresAt`. Subsequent reads from it will return its default value.
+  package mutating func clearExpiresAt() {self._expiresAt = nil}
+
+  package var expiryElapsed: Int64 = 0
+
+  package var dataKey: ProtoWrappedRow {
+    get {_dataKey ?? ProtoWrappedRow()}
+    set {_dataKey = newValue}
+  }
+  /// Returns true if `dataKey` has been explicitly set.
+  package var hasDataKey: Bool {self._dataKey != nil}
+  /// Clears the value of `dataKey`. Subsequent reads from it will return its default value.
+  package mutating func clearDataKey() {self._dataKey = nil}
+
+  package var body: Data = Data()
+
+  package var storedBody: ProtoStoredBodyRow {
+    get {_storedBody ?? ProtoStoredBodyRow()}
+    set {_storedBody = newValue}
+  }
+  /// Returns true if `storedBody` has been explicitly set.
+  package var hasStoredBody: Bool {self._storedBody != nil}
+  /// Clears the value of `storedBody`. Subsequent reads from it will return its default value.
+  package mutating func clearStoredBody() {self._storedBody = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _id: ProtoResourceIDRow? = nil
+  fileprivate var _expiresAt: Int64? = nil
+  fileprivate var _dataKey: ProtoWrappedRow? = nil
+  fileprivate var _storedBody: ProtoStoredBodyRow? = nil
+}
+
+package nonisolated struct ProtoResourceChangeRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var expectedGeneration: UInt64 = 0
+
+  package var change: ProtoResourceChangeRow.OneOf_Change? = nil
+
+  package var put: ProtoResourceRow {
+    get {
+      if case .put(let v)? = change {return v}
+      return ProtoResourceRow()
+    }
+    set {change = .put(newValue)}
+  }
+
+  package var delete: ProtoResourceIDRow {
+    get {
+      if case .delete(let v)? = change {return v}
+      return ProtoResourceIDRow()
+    }
+    set {change = .delete(newValue)}
+  }
+
+  package var require: ProtoResourceIDRow {
+    get {
+      if case .require(let v)? = change {return v}
+      return ProtoResourceIDRow()
+    }
+    set {change = .require(newValue)}
+  }
+
+  package var putPart: ProtoResourcePartRow {
+    get {
+      if case .putPart(let v)? = change {return v}
+      return ProtoResourcePartRow()
+    }
+    set {change = .putPart(newValue)}
+  }
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated enum OneOf_Change: Equatable, Sendable {
+    case put(ProtoResourceRow)
+    case delete(ProtoResourceIDRow)
+    case require(ProtoResourceIDRow)
+    case putPart(ProtoResourcePartRow)
+
+  }
 
   package init() {}
 }
@@ -1219,6 +1331,14 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     set {_uniqueStorage()._body = .importVersion(newValue)}
   }
 
+  package var resources: ProtoKeyCommandRow.Resources {
+    get {
+      if case .resources(let v)? = _storage._body {return v}
+      return ProtoKeyCommandRow.Resources()
+    }
+    set {_uniqueStorage()._body = .resources(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -1250,6 +1370,7 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     case access(ProtoAccessCommandRow)
     /// From feature level 5 on.
     case importVersion(ProtoKeyCommandRow.ImportVersion)
+    case resources(ProtoKeyCommandRow.Resources)
 
   }
 
@@ -1546,6 +1667,18 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     fileprivate var _name: ProtoKeyNameRow? = nil
   }
 
+  package nonisolated struct Resources: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var changes: [ProtoResourceChangeRow] = []
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
@@ -1582,12 +1715,23 @@ package nonisolated struct ProtoRewrapRow: Sendable {
     set {item = .drop(newValue)}
   }
 
+  /// from feature level 5 on
+  package var dataKey: ProtoRewrapRow.DataKey {
+    get {
+      if case .dataKey(let v)? = item {return v}
+      return ProtoRewrapRow.DataKey()
+    }
+    set {item = .dataKey(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Item: Equatable, Sendable {
     case tenantKey(ProtoKeyCommandRow.PutTenantKey)
     case versions(ProtoRewrapRow.Versions)
     case drop(ProtoRewrapRow.Drop)
+    /// from feature level 5 on
+    case dataKey(ProtoRewrapRow.DataKey)
 
   }
 
@@ -1642,6 +1786,47 @@ package nonisolated struct ProtoRewrapRow: Sendable {
     package init() {}
   }
 
+  package nonisolated struct DataKey: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var resource: ProtoResourceIDRow {
+      get {_resource ?? ProtoResourceIDRow()}
+      set {_resource = newValue}
+    }
+    /// Returns true if `resource` has been explicitly set.
+    package var hasResource: Bool {self._resource != nil}
+    /// Clears the value of `resource`. Subsequent reads from it will return its default value.
+    package mutating func clearResource() {self._resource = nil}
+
+    package var from: ProtoWrappedRow {
+      get {_from ?? ProtoWrappedRow()}
+      set {_from = newValue}
+    }
+    /// Returns true if `from` has been explicitly set.
+    package var hasFrom: Bool {self._from != nil}
+    /// Clears the value of `from`. Subsequent reads from it will return its default value.
+    package mutating func clearFrom() {self._from = nil}
+
+    package var to: ProtoWrappedRow {
+      get {_to ?? ProtoWrappedRow()}
+      set {_to = newValue}
+    }
+    /// Returns true if `to` has been explicitly set.
+    package var hasTo: Bool {self._to != nil}
+    /// Clears the value of `to`. Subsequent reads from it will return its default value.
+    package mutating func clearTo() {self._to = nil}
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _resource: ProtoResourceIDRow? = nil
+    fileprivate var _from: ProtoWrappedRow? = nil
+    fileprivate var _to: ProtoWrappedRow? = nil
+  }
+
   package init() {}
 }
 
@@ -1652,7 +1837,7 @@ package nonisolated struct ProtoMaintenanceCommandRow: Sendable {
   // methods supported on all messages.
 
   /// 1 tick, 2 destroy what is due, 3 rewrap, 4 confirm rewrap, 5 confirm wipe, 6 confirm departure, 7 record usage,
-  /// 8 anchor an audit head
+  /// 8 anchor an audit head; from feature level 5 on: 9 expire resources
   package var kind: UInt32 = 0
 
   package var elapsed: Int64 = 0
@@ -1675,6 +1860,8 @@ package nonisolated struct ProtoMaintenanceCommandRow: Sendable {
   package var hasAnchor: Bool {self._anchor != nil}
   /// Clears the value of `anchor`. Subsequent reads from it will return its default value.
   package mutating func clearAnchor() {self._anchor = nil}
+
+  package var resources: [ProtoResourceIDRow] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1779,6 +1966,23 @@ package nonisolated struct ProtoBackupItemRow: Sendable {
     set {item = .approvers(newValue)}
   }
 
+  /// From feature level 5 on.
+  package var resourcePart: ProtoResourcePartRow {
+    get {
+      if case .resourcePart(let v)? = item {return v}
+      return ProtoResourcePartRow()
+    }
+    set {item = .resourcePart(newValue)}
+  }
+
+  package var resource: ProtoResourceRow {
+    get {
+      if case .resource(let v)? = item {return v}
+      return ProtoResourceRow()
+    }
+    set {item = .resource(newValue)}
+  }
+
   /// of a grant
   package var keyID: Data = Data()
 
@@ -1796,6 +2000,9 @@ package nonisolated struct ProtoBackupItemRow: Sendable {
     case limit(ProtoLimitRow)
     case policy(ProtoPolicyRow)
     case approvers(ProtoApproverSetRow)
+    /// From feature level 5 on.
+    case resourcePart(ProtoResourcePartRow)
+    case resource(ProtoResourceRow)
 
   }
 
@@ -1907,7 +2114,7 @@ package nonisolated struct ProtoRepeatedChangeRow: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// 1 disable a key, 2 change versions, 3 revoke a grant, 4 record an export
+  /// 1 disable a key, 2 change versions, 3 revoke a grant, 4 record an export, 5 delete a resource
   package var kind: UInt32 = 0
 
   package var key: Data = Data()
@@ -1937,12 +2144,24 @@ package nonisolated struct ProtoRepeatedChangeRow: Sendable {
   /// Clears the value of `export`. Subsequent reads from it will return its default value.
   package mutating func clearExport() {self._export = nil}
 
+  package var resource: ProtoResourceIDRow {
+    get {_resource ?? ProtoResourceIDRow()}
+    set {_resource = newValue}
+  }
+  /// Returns true if `resource` has been explicitly set.
+  package var hasResource: Bool {self._resource != nil}
+  /// Clears the value of `resource`. Subsequent reads from it will return its default value.
+  package mutating func clearResource() {self._resource = nil}
+
+  package var generation: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _version: UInt32? = nil
   fileprivate var _export: ProtoExportRow? = nil
+  fileprivate var _resource: ProtoResourceIDRow? = nil
 }
 
 /// Each kind sets the fields that it needs.
@@ -1952,7 +2171,7 @@ package nonisolated struct ProtoRestoreStepRow: @unchecked Sendable {
   // methods supported on all messages.
 
   /// 1 begin, 2 load, 3 finish, 4 close, 5 redo, 6 finish the redo, 7 open, 8 abandon, 9 discard, 10 begin a partial
-  /// restore, 11 add a key, 12 finish a partial restore
+  /// restore, 11 add a key, 12 finish a partial restore, 13 add resources
   package var kind: UInt32 {
     get {_storage._kind}
     set {_uniqueStorage()._kind = newValue}
@@ -2032,6 +2251,11 @@ package nonisolated struct ProtoRestoreStepRow: @unchecked Sendable {
   package var backup: String {
     get {_storage._backup}
     set {_uniqueStorage()._backup = newValue}
+  }
+
+  package var resources: [ProtoResourceChangeRow] {
+    get {_storage._resources}
+    set {_uniqueStorage()._resources = newValue}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -4508,6 +4732,176 @@ nonisolated extension ProtoCounterRow: SwiftProtobuf.Message, SwiftProtobuf._Mes
   }
 }
 
+nonisolated extension ProtoResourceRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ResourceRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}generation\0\u{3}expires_at\0\u{3}expiry_elapsed\0\u{3}data_key\0\u{1}body\0\u{3}stored_body\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._id) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self._expiresAt) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.expiryElapsed) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._dataKey) }()
+      case 6: try { try decoder.decodeSingularBytesField(value: &self.body) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._storedBody) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._id {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.generation != 0 {
+      try visitor.visitSingularUInt64Field(value: self.generation, fieldNumber: 2)
+    }
+    try { if let v = self._expiresAt {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 3)
+    } }()
+    if self.expiryElapsed != 0 {
+      try visitor.visitSingularInt64Field(value: self.expiryElapsed, fieldNumber: 4)
+    }
+    try { if let v = self._dataKey {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    if !self.body.isEmpty {
+      try visitor.visitSingularBytesField(value: self.body, fieldNumber: 6)
+    }
+    try { if let v = self._storedBody {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoResourceRow, rhs: ProtoResourceRow) -> Bool {
+    if lhs._id != rhs._id {return false}
+    if lhs.generation != rhs.generation {return false}
+    if lhs._expiresAt != rhs._expiresAt {return false}
+    if lhs.expiryElapsed != rhs.expiryElapsed {return false}
+    if lhs._dataKey != rhs._dataKey {return false}
+    if lhs.body != rhs.body {return false}
+    if lhs._storedBody != rhs._storedBody {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoResourceChangeRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ResourceChangeRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}expected_generation\0\u{1}put\0\u{1}delete\0\u{1}require\0\u{3}put_part\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.expectedGeneration) }()
+      case 2: try {
+        var v: ProtoResourceRow?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .put(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .put(v)
+        }
+      }()
+      case 3: try {
+        var v: ProtoResourceIDRow?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .delete(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .delete(v)
+        }
+      }()
+      case 4: try {
+        var v: ProtoResourceIDRow?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .require(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .require(v)
+        }
+      }()
+      case 5: try {
+        var v: ProtoResourcePartRow?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .putPart(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .putPart(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.expectedGeneration != 0 {
+      try visitor.visitSingularUInt64Field(value: self.expectedGeneration, fieldNumber: 1)
+    }
+    switch self.change {
+    case .put?: try {
+      guard case .put(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    }()
+    case .delete?: try {
+      guard case .delete(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case .require?: try {
+      guard case .require(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    }()
+    case .putPart?: try {
+      guard case .putPart(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoResourceChangeRow, rhs: ProtoResourceChangeRow) -> Bool {
+    if lhs.expectedGeneration != rhs.expectedGeneration {return false}
+    if lhs.change != rhs.change {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".HeaderRow"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}proposed_at\0\u{1}principal\0\u{3}idempotency_key\0\u{3}request_digest\0\u{3}expected_generation\0\u{3}audit_record\0")
@@ -4569,7 +4963,7 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}initialize\0\u{3}admit_holder\0\u{3}remove_holder\0\u{3}update_placement\0\u{3}begin_epoch\0\u{3}record_receipt\0\u{3}activate_epoch\0\u{3}retire_epoch\0\u{3}put_tenant_key\0\u{3}create_key\0\u{3}rotate_key\0\u{3}activate_version\0\u{3}disable_key\0\u{3}enable_key\0\u{3}set_tags\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}raise_feature_level\0\u{3}assign_replicas\0\u{1}close\0\u{1}lifecycle\0\u{1}maintenance\0\u{1}backup\0\u{2}\u{10}access\0\u{4}\u{19}import_version\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}initialize\0\u{3}admit_holder\0\u{3}remove_holder\0\u{3}update_placement\0\u{3}begin_epoch\0\u{3}record_receipt\0\u{3}activate_epoch\0\u{3}retire_epoch\0\u{3}put_tenant_key\0\u{3}create_key\0\u{3}rotate_key\0\u{3}activate_version\0\u{3}disable_key\0\u{3}enable_key\0\u{3}set_tags\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}raise_feature_level\0\u{3}assign_replicas\0\u{1}close\0\u{1}lifecycle\0\u{1}maintenance\0\u{1}backup\0\u{2}\u{10}access\0\u{4}\u{19}import_version\0\u{1}resources\0")
 
   fileprivate class _StorageClass {
     var _header: ProtoHeaderRow? = nil
@@ -4900,6 +5294,19 @@ nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._
             _storage._body = .importVersion(v)
           }
         }()
+        case 66: try {
+          var v: ProtoKeyCommandRow.Resources?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .resources(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .resources(v)
+          }
+        }()
         default: break
         }
       }
@@ -5015,6 +5422,10 @@ nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._
       case .importVersion?: try {
         guard case .importVersion(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 65)
+      }()
+      case .resources?: try {
+        guard case .resources(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 66)
       }()
       case nil: break
       }
@@ -5480,9 +5891,39 @@ nonisolated extension ProtoKeyCommandRow.SetTags: SwiftProtobuf.Message, SwiftPr
   }
 }
 
+nonisolated extension ProtoKeyCommandRow.Resources: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoKeyCommandRow.protoMessageName + ".Resources"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}changes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.changes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.changes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.changes, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoKeyCommandRow.Resources, rhs: ProtoKeyCommandRow.Resources) -> Bool {
+    if lhs.changes != rhs.changes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension ProtoRewrapRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RewrapRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}tenant_key\0\u{1}versions\0\u{1}drop\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}tenant_key\0\u{1}versions\0\u{1}drop\0\u{3}data_key\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5529,6 +5970,19 @@ nonisolated extension ProtoRewrapRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
           self.item = .drop(v)
         }
       }()
+      case 4: try {
+        var v: ProtoRewrapRow.DataKey?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .dataKey(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .dataKey(v)
+        }
+      }()
       default: break
       }
     }
@@ -5551,6 +6005,10 @@ nonisolated extension ProtoRewrapRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     case .drop?: try {
       guard case .drop(let v)? = self.item else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case .dataKey?: try {
+      guard case .dataKey(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     }()
     case nil: break
     }
@@ -5673,9 +6131,53 @@ nonisolated extension ProtoRewrapRow.Drop: SwiftProtobuf.Message, SwiftProtobuf.
   }
 }
 
+nonisolated extension ProtoRewrapRow.DataKey: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoRewrapRow.protoMessageName + ".DataKey"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}resource\0\u{1}from\0\u{1}to\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._resource) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._from) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._to) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._resource {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._from {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._to {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoRewrapRow.DataKey, rhs: ProtoRewrapRow.DataKey) -> Bool {
+    if lhs._resource != rhs._resource {return false}
+    if lhs._from != rhs._from {return false}
+    if lhs._to != rhs._to {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension ProtoMaintenanceCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".MaintenanceCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}elapsed\0\u{1}key\0\u{1}rewraps\0\u{1}epoch\0\u{1}replica\0\u{1}usage\0\u{1}anchor\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}elapsed\0\u{1}key\0\u{1}rewraps\0\u{1}epoch\0\u{1}replica\0\u{1}usage\0\u{1}anchor\0\u{1}resources\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5691,6 +6193,7 @@ nonisolated extension ProtoMaintenanceCommandRow: SwiftProtobuf.Message, SwiftPr
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.replica) }()
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.usage) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._anchor) }()
+      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.resources) }()
       default: break
       }
     }
@@ -5725,6 +6228,9 @@ nonisolated extension ProtoMaintenanceCommandRow: SwiftProtobuf.Message, SwiftPr
     try { if let v = self._anchor {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
     } }()
+    if !self.resources.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.resources, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -5737,6 +6243,7 @@ nonisolated extension ProtoMaintenanceCommandRow: SwiftProtobuf.Message, SwiftPr
     if lhs.replica != rhs.replica {return false}
     if lhs.usage != rhs.usage {return false}
     if lhs._anchor != rhs._anchor {return false}
+    if lhs.resources != rhs.resources {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -5744,7 +6251,7 @@ nonisolated extension ProtoMaintenanceCommandRow: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension ProtoBackupItemRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".BackupItemRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}lifecycle\0\u{3}former_holder\0\u{1}settings\0\u{1}escrow\0\u{1}tenant\0\u{1}key\0\u{1}usage\0\u{1}grant\0\u{1}limit\0\u{1}policy\0\u{1}approvers\0\u{3}key_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}lifecycle\0\u{3}former_holder\0\u{1}settings\0\u{1}escrow\0\u{1}tenant\0\u{1}key\0\u{1}usage\0\u{1}grant\0\u{1}limit\0\u{1}policy\0\u{1}approvers\0\u{3}key_id\0\u{3}resource_part\0\u{1}resource\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5896,6 +6403,32 @@ nonisolated extension ProtoBackupItemRow: SwiftProtobuf.Message, SwiftProtobuf._
         }
       }()
       case 12: try { try decoder.decodeSingularBytesField(value: &self.keyID) }()
+      case 13: try {
+        var v: ProtoResourcePartRow?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .resourcePart(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .resourcePart(v)
+        }
+      }()
+      case 14: try {
+        var v: ProtoResourceRow?
+        var hadOneofValue = false
+        if let current = self.item {
+          hadOneofValue = true
+          if case .resource(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.item = .resource(v)
+        }
+      }()
       default: break
       }
     }
@@ -5951,10 +6484,21 @@ nonisolated extension ProtoBackupItemRow: SwiftProtobuf.Message, SwiftProtobuf._
       guard case .approvers(let v)? = self.item else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
     }()
-    case nil: break
+    default: break
     }
     if !self.keyID.isEmpty {
       try visitor.visitSingularBytesField(value: self.keyID, fieldNumber: 12)
+    }
+    switch self.item {
+    case .resourcePart?: try {
+      guard case .resourcePart(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+    }()
+    case .resource?: try {
+      guard case .resource(let v)? = self.item else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+    }()
+    default: break
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -6137,7 +6681,7 @@ nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RepeatedChangeRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}key\0\u{1}version\0\u{1}change\0\u{1}at\0\u{1}grant\0\u{1}export\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}key\0\u{1}version\0\u{1}change\0\u{1}at\0\u{1}grant\0\u{1}export\0\u{1}resource\0\u{1}generation\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6152,6 +6696,8 @@ nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtob
       case 5: try { try decoder.decodeSingularInt64Field(value: &self.at) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.grant) }()
       case 7: try { try decoder.decodeSingularMessageField(value: &self._export) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._resource) }()
+      case 9: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
       default: break
       }
     }
@@ -6183,6 +6729,12 @@ nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtob
     try { if let v = self._export {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
     } }()
+    try { if let v = self._resource {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
+    if self.generation != 0 {
+      try visitor.visitSingularUInt64Field(value: self.generation, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -6194,6 +6746,8 @@ nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtob
     if lhs.at != rhs.at {return false}
     if lhs.grant != rhs.grant {return false}
     if lhs._export != rhs._export {return false}
+    if lhs._resource != rhs._resource {return false}
+    if lhs.generation != rhs.generation {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6201,7 +6755,7 @@ nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RestoreStepRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}attempt\0\u{1}origin\0\u{1}generation\0\u{1}items\0\u{1}redoes\0\u{1}holds\0\u{1}changes\0\u{1}replacement\0\u{1}partial\0\u{1}key\0\u{1}grants\0\u{1}backup\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}attempt\0\u{1}origin\0\u{1}generation\0\u{1}items\0\u{1}redoes\0\u{1}holds\0\u{1}changes\0\u{1}replacement\0\u{1}partial\0\u{1}key\0\u{1}grants\0\u{1}backup\0\u{1}resources\0")
 
   fileprivate class _StorageClass {
     var _kind: UInt32 = 0
@@ -6217,6 +6771,7 @@ nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf.
     var _key: ProtoKeyRow? = nil
     var _grants: [ProtoGrantRow] = []
     var _backup: String = String()
+    var _resources: [ProtoResourceChangeRow] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -6240,6 +6795,7 @@ nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf.
       _key = source._key
       _grants = source._grants
       _backup = source._backup
+      _resources = source._resources
     }
   }
 
@@ -6271,6 +6827,7 @@ nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf.
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._key) }()
         case 12: try { try decoder.decodeRepeatedMessageField(value: &_storage._grants) }()
         case 13: try { try decoder.decodeSingularStringField(value: &_storage._backup) }()
+        case 14: try { try decoder.decodeRepeatedMessageField(value: &_storage._resources) }()
         default: break
         }
       }
@@ -6322,6 +6879,9 @@ nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._backup.isEmpty {
         try visitor.visitSingularStringField(value: _storage._backup, fieldNumber: 13)
       }
+      if !_storage._resources.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._resources, fieldNumber: 14)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -6344,6 +6904,7 @@ nonisolated extension ProtoRestoreStepRow: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._key != rhs_storage._key {return false}
         if _storage._grants != rhs_storage._grants {return false}
         if _storage._backup != rhs_storage._backup {return false}
+        if _storage._resources != rhs_storage._resources {return false}
         return true
       }
       if !storagesAreEqual {return false}

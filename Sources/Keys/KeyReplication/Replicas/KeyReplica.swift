@@ -48,6 +48,10 @@ package final class KeyReplica: ReplicatedStateMachine {
             return .halt(
                 "the entry at \(position.index.rawValue) asks for a feature level that this program does not have")
         }
+        guard view.resourceCatalog.knowsKinds(of: command) else {
+            return .halt(
+                "the entry at \(position.index.rawValue) has a kind of resource that this program does not have")
+        }
         var table = StoredKeyTable(cache)
         swap(&table.rows.transaction, &tables)
         var facts = ChangeFacts()

@@ -20,16 +20,20 @@ final class ApplyCache {
     var tenants: [TenantName: Tenant] = [:]
     var epochs: [EpochNumber: Epoch] = [:]
     private var usage: [KeyID: KeyUsage] = [:]
+    /// A nil value stands for a deleted resource.
+    private var resources: [ResourceID: Resource?] = [:]
+    /// What `resources` adds to the sums of the view.
+    private var resourceGrowth = ResourceCounts()
     /// Of new keys only.
     private var names: [KeyName: KeyID] = [:]
     /// Kinds of rarely changed rows that were changed since the last commit: these are read from the transaction.
     private var changed: [RowKey.Kind] = []
-    /// Whether keys, tenants and usage were removed since the last commit, so that those of the view count no longer.
+    /// Whether keys, tenants, usage and resources were removed since the last commit. The view's count no longer then.
     private(set) var hasDroppedContents = false
 
     init(view: KeyView) { self.view = view }
 
-    /// The committed keys, tenants and usage.
+    /// The committed keys, tenants, usage and resources.
     private var contents: KeyView? { hasDroppedContents ? nil : view }
 
     func dropContents() {
@@ -38,6 +42,8 @@ final class ApplyCache {
         names = [:]
         tenants = [:]
         usage = [:]
+        resources = [:]
+        resourceGrowth = ResourceCounts()
     }
 
     func tenant(_ name: TenantName) -> Tenant? { tenants[name] ?? contents?.tenant(name) }
@@ -66,6 +72,22 @@ final class ApplyCache {
         }
     }
 
+    func resource(_ id: ResourceID) -> Resource? {
+        if let changed = resources[id] { return changed }
+        return contents?.resource(id)
+    }
+
+    /// Nil deletes the resource.
+    func setResource(_ new: Resource?, for id: ResourceID) {
+        resourceGrowth.replace(resource(id), with: new)
+        resources.updateValue(new, forKey: id)
+    }
+
+    /// One of the sums over resources, with the changes since the last commit.
+    func resourceSum<Sum: AdditiveArithmetic & Sendable>(_ read: (ResourceCounts) -> Sum) -> Sum {
+        (contents?.resourceSum(read) ?? .zero) + read(resourceGrowth)
+    }
+
     /// The view gives nil for a row that it cannot decode, too. Apply must not take that for a row that is absent.
     private func checked<Row>(_ row: Row?) -> Row? {
         if row == nil { damage = damage ?? view.damage }
@@ -79,7 +101,11 @@ final class ApplyCache {
     func committed() {
         keys.removeAll(keepingCapacity: true)
         names.removeAll(keepingCapacity: true)
-        (tenants, epochs, usage) = ([:], [:], [:])
+        tenants = [:]
+        epochs = [:]
+        usage = [:]
+        resources = [:]
+        resourceGrowth = ResourceCounts()
         changed.removeAll(keepingCapacity: true)
         hasDroppedContents = false
         damage = damage ?? view.damage

@@ -3,11 +3,25 @@ import KeyModel
 /// Where rows stand. The first byte is the kind; what follows is a number or a digest, never a name: RocksDB copies
 /// keys into its own files, which outlive the rows.
 enum RowKey {
-    enum Kind: UInt8 {
+    enum Kind: UInt8, CaseIterable {
         case clock = 0x01, featureLevel, placement, epochStatus, lifecycle, backupSettings
         case holder = 0x10, epoch, tenants, key, keyNames, policies, idempotency, usage, escrow, auditAnchor
         case approvers = 0x20, approvalRequest, grants, limits, limitCount
+        case resource = 0x30, resourceGeneration, resourceUpload, resourcePart
         case cluster = 0x40, node, regions, placements, group
+
+        /// Whether an abandoned restore removes the rows. The switch has no default, so that no new kind is forgotten.
+        var isDiscardedWithRestore: Bool {
+            switch self {
+            case .key, .keyNames, .tenants, .usage, .grants, .limits, .limitCount, .policies: true
+            case .resource, .resourceUpload, .resourcePart: true
+            // The state machine resets these itself.
+            case .approvers, .approvalRequest, .backupSettings: false
+            case .clock, .featureLevel, .placement, .epochStatus, .lifecycle, .holder, .epoch, .idempotency, .escrow,
+                .auditAnchor, .resourceGeneration, .cluster, .node, .regions, .placements, .group:
+                false
+            }
+        }
     }
 
     static func single(_ kind: Kind) -> [UInt8] { [kind.rawValue] }
@@ -31,7 +45,7 @@ enum RowKey {
     static func id(in key: [UInt8]) -> KeyID? { key.count == 17 ? key.withUnsafeBytes { KeyID(in: $0, at: 1) } : nil }
 
     /// Sorts behind every row of the kind.
-    static func end(of kind: Kind) -> [UInt8] { [kind.rawValue] + [UInt8](repeating: 0xff, count: 17) }
+    static func end(of kind: Kind) -> [UInt8] { [kind.rawValue] + [UInt8](repeating: 0xff, count: 40) }
 
     private static func key(_ kind: Kind, _ rest: UnsafeRawBufferPointer) -> [UInt8] {
         [UInt8](unsafeUninitializedCapacity: 1 + rest.count) { key, count in

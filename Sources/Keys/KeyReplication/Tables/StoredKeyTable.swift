@@ -5,7 +5,7 @@ import Storage
 /// transaction.
 struct StoredKeyTable: KeyTable {
     var rows = StoredRows()
-    private let cache: ApplyCache
+    let cache: ApplyCache
     /// The key that this command wrote, as a row: its outcome has the same bytes.
     private var written: KeyEntry?
 
@@ -102,12 +102,16 @@ struct StoredKeyTable: KeyTable {
 
     mutating func removeContents(limit: Int) -> Bool {
         cache.dropContents()
+        cache.change(.resourceUpload)
         var room = limit
-        for kind in [RowKey.Kind.key, .keyNames, .tenants, .usage, .grants, .limits, .limitCount, .policies] {
-            let found = rows.transaction.rows(withPrefix: [kind.rawValue], limit: room)
+        for kind in RowKey.Kind.allCases where kind.isDiscardedWithRestore {
+            // Rows are read before they are removed, and those of resources can be large.
+            let isLarge = kind == .resource || kind == .resourcePart
+            let wanted = isLarge ? min(room, 256) : room
+            let found = rows.transaction.rows(withPrefix: [kind.rawValue], limit: wanted)
             for row in found { rows.delete(row.key) }
             room -= found.count
-            if room <= 0 { return false }
+            if found.count == wanted { return false }
         }
         return true
     }

@@ -23,5 +23,17 @@ package struct DeadlineTimer: Sendable {
         let isTickDue = view.hasDeadlines && count - elapsed >= Deadline.longestTick / 2
         return (isTickDue ? [.tick(count)] : [])
             + view.dueKeys(now: now, elapsed: elapsed, limit: Self.mostDue).map { .destroyDue($0.name) }
+            + Self.expiries(in: view, now: now, elapsed: elapsed)
+    }
+
+    /// Each of these commands also removes abandoned uploads.
+    private static func expiries(in view: KeyView, now: Int64, elapsed: Int64) -> [MaintenanceCommand] {
+        let ids = view.dueResources(now: now, elapsed: elapsed, limit: mostDue)
+        guard !ids.isEmpty else {
+            return view.uploads.contains { $0.isAbandoned(at: now) } ? [.expireResources([])] : []
+        }
+        return stride(from: 0, to: ids.count, by: ResourceLimits.changesInEntry).map { start in
+            .expireResources(Array(ids[start...].prefix(ResourceLimits.changesInEntry)))
+        }
     }
 }

@@ -11,6 +11,8 @@ package protocol KeyWrapping {
     /// The same version under another key of its tenant.
     func rewrap(_ version: KeyVersion, of key: Key, under tenantKey: TenantKeyNumber) throws(KMSError)
         -> WrappedKeyMaterial
+    /// The same data key under another key of the resource's tenant.
+    func rewrapDataKey(of resource: Resource, under tenantKey: TenantKeyNumber) throws(KMSError) -> WrappedKeyMaterial
 }
 
 /// Moves everything out from under old epochs, in entries small enough that no call waits for one. It goes through the
@@ -27,6 +29,7 @@ package struct RewrapPlanner: Sendable {
     private var tenants: [TenantName] = []
     /// Where the last batch ended within that tenant.
     private var cursor: KeyName?
+    private var resourceCursor: ResourceID?
     private var batch: [Rewrap] = []
     private var bytes = 0
 
@@ -38,10 +41,14 @@ package struct RewrapPlanner: Sendable {
 
     /// What to propose next. Empty where a round has found nothing more to do.
     package mutating func next(in view: KeyView, by wrapping: some KeyWrapping) -> [Rewrap] {
-        (batch, bytes, failure) = ([], 0, nil)
+        batch = []
+        bytes = 0
+        failure = nil
         guard let epoch = view.epochStatus.current, view.openEpochs.contains(where: { $0.isSuperseded && $0.isNeeded })
         else {
-            (tenants, cursor) = ([], nil)
+            tenants = []
+            cursor = nil
+            resourceCursor = nil
             return []
         }
         if tenants.isEmpty {
@@ -53,18 +60,19 @@ package struct RewrapPlanner: Sendable {
                 if let old = current.epoch, old < epoch {
                     move(current, of: name, isOutgoing: record.isOutgoing(current), to: epoch, by: wrapping)
                 } else if tenant.keys.count > 1 {
-                    let isMoved = tenant.keys.dropLast().allSatisfy {
-                        view.versionCount(under: $0.number, of: name) == 0
-                    }
-                    guard isMoved || moveVersions(of: name, to: current.number, in: view, by: wrapping) else {
-                        continue
-                    }
-                    batch += tenant.keys.dropLast().map { .dropTenantKey(name, $0.number) }
+                    let older = tenant.keys.dropLast().map(\.number)
+                    let areVersionsMoved = older.allSatisfy { view.versionCount(under: $0, of: name) == 0 }
+                    let areDataKeysMoved = older.allSatisfy { view.dataKeyCount(under: $0, of: name) == 0 }
+                    guard areVersionsMoved || moveVersions(of: name, to: current.number, in: view, by: wrapping),
+                        areDataKeysMoved || moveDataKeys(of: name, to: current.number, in: view, by: wrapping)
+                    else { continue }
+                    batch += older.map { .dropTenantKey(name, $0) }
                     bytes += Self.tenantOverhead * tenant.keys.count
                 }
             }
             tenants.removeLast()
             cursor = nil
+            resourceCursor = nil
         }
         return batch
     }
@@ -117,5 +125,26 @@ package struct RewrapPlanner: Sendable {
             cursor = key.name
         }
         return entries.count < Self.page
+    }
+
+    /// One page of a tenant's resources. True after the last one.
+    private mutating func moveDataKeys(
+        of tenant: TenantName, to number: TenantKeyNumber, in view: KeyView, by wrapping: some KeyWrapping
+    ) -> Bool {
+        let resources = view.resourcesWithDataKey(of: tenant, after: resourceCursor, limit: Self.page)
+        for resource in resources {
+            if let old = resource.dataKey, resource.tenantKey.map({ $0 < number }) ?? false {
+                guard bytes < batchBytes else { return false }
+                do throws(KMSError) {
+                    let new = try wrapping.rewrapDataKey(of: resource, under: number)
+                    batch.append(.dataKey(resource.id, from: old, to: new))
+                    bytes += resource.id.name.utf8.count + old.bytes.count + new.bytes.count + Self.tenantOverhead
+                } catch {
+                    failure = failure ?? error
+                }
+            }
+            resourceCursor = resource.id
+        }
+        return resources.count < Self.page
     }
 }

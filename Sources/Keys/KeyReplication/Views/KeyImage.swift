@@ -12,6 +12,8 @@ package struct KeyImage: Sendable {
     package let placement: PlacementRecord?
     package let backupSettings: BackupSettings
     package let escrows: [EpochEscrow]
+    /// Whether a resource has a body that is in the store and not in this image.
+    package let hasStoredBodies: Bool
 
     let keyRows: PagedRows
     let usageRows: PagedRows
@@ -20,14 +22,27 @@ package struct KeyImage: Sendable {
     private let order: SortedList<UInt32>
     private let tenantsByName: [TenantName: Tenant]
     private let access: AccessViewState
+    private let resourceList: SortedList<Resource>
 
     /// Leaves out the hash tables of keys, which the next write would have to copy whole.
     init(_ state: KeyViewState, of view: KeyView) {
-        (position, policies, lifecycle) = (state.position, state.policies, state.lifecycle)
-        (holders, epochs, epochStatus) = (state.holders.rows, state.epochs.rows, state.epochStatus)
-        (placement, backupSettings, escrows) = (state.placement, state.backupSettings, state.escrows.rows)
-        (keyRows, usageRows, order) = (state.keys.rows, state.usage.rows, state.keys.order)
-        (tenantsByName, access, self.view) = (state.tenants, state.access, view)
+        position = state.position
+        policies = state.policies
+        lifecycle = state.lifecycle
+        holders = state.holders.rows
+        epochs = state.epochs.rows
+        epochStatus = state.epochStatus
+        placement = state.placement
+        backupSettings = state.backupSettings
+        escrows = state.escrows.rows
+        keyRows = state.keys.rows
+        usageRows = state.usage.rows
+        order = state.keys.order
+        tenantsByName = state.tenants
+        access = state.access
+        resourceList = state.resources.all
+        hasStoredBodies = state.resources.counts.totals(of: nil).storedBytes > 0
+        self.view = view
     }
 
     package var keyCount: Int { keyRows.count }
@@ -38,6 +53,13 @@ package struct KeyImage: Sendable {
     package var grants: [KeyID: [Grant]] { access.grants }
     package var limits: RateLimits { access.limits }
     package var approvers: ApproverSet { access.approvers }
+
+    /// In the order of their ids.
+    package var resources: [Resource] { resourceList.all }
+    /// Those that a backup has.
+    package var backedUpResources: [Resource] {
+        resources.filter { view.resourceCatalog.kind($0.id.kind)?.has(.backedUp) == true }
+    }
 
     /// Decodes all of it.
     package var usage: [KeyID: KeyUsage] {

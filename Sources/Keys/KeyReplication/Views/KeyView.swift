@@ -6,11 +6,16 @@ import Synchronization
 /// A placement group's committed rows in memory, for readers on any thread. One short lock per look-up; what comes out
 /// is immutable. It follows `didCommit` and `didLoad`, so it never shows what is not committed.
 package final class KeyView: Sendable {
-    private let state = Mutex(KeyViewState())
+    private let state: Mutex<KeyViewState>
+    /// The kinds and quotas of resources, by which the replica of this view also applies.
+    package let resourceCatalog: ResourceCatalog
     /// Not part of the rows.
     package let recentChanges = RecentChangeFacts()
 
-    package init() {}
+    package init(resourceCatalog: ResourceCatalog = .shipped) {
+        self.resourceCatalog = resourceCatalog
+        state = Mutex(KeyViewState(resourceCatalog: resourceCatalog))
+    }
 
     // MARK: - Keys
 
@@ -62,12 +67,49 @@ package final class KeyView: Sendable {
         }
     }
 
+    // MARK: - Resources
+
+    /// Returns an expired resource too, until it is deleted.
+    package func resource(_ id: ResourceID) -> Resource? { state.withLock { $0.resources.resource(id) } }
+
+    /// At most `limit` resources in the order of their ids, after `after` where given.
+    package func resources(_ query: ResourceQuery, after: ResourceID? = nil, limit: Int) -> [Resource] {
+        state.withLock { $0.resources.page(query, after: after, limit: limit) }
+    }
+
+    /// At most `limit` resources of a tenant that have a data key, after `after` where given.
+    package func resourcesWithDataKey(of tenant: TenantName, after: ResourceID?, limit: Int) -> [Resource] {
+        state.withLock { $0.resources.pageWithDataKeys(of: tenant, after: after, limit: limit) }
+    }
+
+    /// At most `limit` resources that the leader is to delete, the earliest first.
+    package func dueResources(now: Int64, elapsed: Int64, limit: Int) -> [ResourceID] {
+        state.withLock { $0.resources.due(now: now, elapsed: elapsed, limit: limit) }
+    }
+
+    /// How many resources of a kind the placement has.
+    package func resourceCount(of kind: ResourceKindNumber) -> Int { resourceSum { $0.count(of: kind) } }
+
+    /// How many data keys are wrapped under a tenant's key.
+    package func dataKeyCount(under number: TenantKeyNumber, of tenant: TenantName) -> Int {
+        resourceSum { $0.dataKeyCount(under: number, of: tenant) }
+    }
+
+    /// The stored bodies that no put has published yet, in the order of their rows.
+    package var uploads: [ResourceUpload] { state.withLock { $0.resources.uploads.rows } }
+
+    func resourceSum<Sum: Sendable>(_ read: (ResourceCounts) -> Sum) -> Sum {
+        state.withLock { read($0.resources.counts) }
+    }
+
     // MARK: - Lifecycle
 
     package var lifecycle: LifecycleRecord { state.withLock { $0.lifecycle } }
-    /// Whether a version waits for its destruction or has an end date.
-    package var hasDeadlines: Bool { state.withLock { !$0.keys.summaries.deadlines.isEmpty } }
-    /// The keys with such a version, by id. Decodes all of them.
+    /// Whether a version or a resource waits for a deadline, so that time must be counted.
+    package var hasDeadlines: Bool {
+        state.withLock { !$0.keys.summaries.deadlines.isEmpty || $0.resources.hasDeadlines }
+    }
+    /// The keys with a version that waits for its destruction or has an end date, by id. Decodes all of them.
     package var keysWithDeadline: [Key] {
         entries { $0.summaries.deadlines.slots.map($0.found) }.map(\.key).sorted { $0.id < $1.id }
     }
@@ -174,7 +216,7 @@ package final class KeyView: Sendable {
     // MARK: - Following
 
     /// Takes over what a commit changed. `decoded` has the keys among it that the caller knows decoded already.
-    /// With `dropsContents` all keys, tenants and usage go first.
+    /// With `dropsContents` all keys, tenants, usage and resources go first.
     package func update(
         _ changes: TableChanges, decoded: [KeyID: KeyEntry] = [:], dropsContents: Bool = false, at position: LogPosition
     ) {
@@ -187,16 +229,21 @@ package final class KeyView: Sendable {
 
     /// Takes over a whole table. Readers keep the old rows until it is read.
     package func load(_ table: any TableReader, at position: LogPosition) {
-        var fresh = KeyViewState()
+        var fresh = KeyViewState(resourceCatalog: resourceCatalog)
         fresh.isLoading = true
         do throws(StorageError) {
             var after: [UInt8]?
-            while true {
-                let rows = try table.rows(withPrefix: [], after: after, limit: 1024)
-                for row in rows { fresh.take(row.key, row.value) }
-                guard rows.count == 1024, let last = rows.last else { break }
-                // A view has no use for the index of names, which has as many rows as there are keys.
-                after = last.key.first == RowKey.Kind.keyNames.rawValue ? RowKey.end(of: .keyNames) : last.key
+            while let first = try table.rows(withPrefix: [], after: after, limit: 1).first {
+                // A view has no use for the index of names, which is long, or for parts, which are large.
+                let kind = first.key.first.flatMap(RowKey.Kind.init(rawValue:))
+                if let kind, kind == .keyNames || kind == .resourcePart {
+                    after = max(RowBytes(first.key), RowBytes(RowKey.end(of: kind))).bytes
+                    continue
+                }
+                // A page stays within one kind, so that it never reads rows that are to be skipped.
+                let rest = try table.rows(withPrefix: Array(first.key.prefix(1)), after: first.key, limit: 1024)
+                for row in [first] + rest { fresh.take(row.key, row.value) }
+                after = (rest.last ?? first).key
             }
         } catch {
             fresh.damage = "the table cannot be read"

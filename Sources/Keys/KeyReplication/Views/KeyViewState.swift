@@ -6,6 +6,7 @@ import Raft
 struct KeyViewState: Sendable {
     private(set) var keys = KeyIndex()
     private(set) var usage = RowsByID()
+    private(set) var resources: ResourceIndex
     private(set) var tenants: [TenantName: Tenant] = [:]
     private(set) var epochs = SortedRows<EpochNumber, Epoch>()
     private(set) var openEpochs = SortedRows<EpochNumber, Epoch>()
@@ -29,6 +30,8 @@ struct KeyViewState: Sendable {
     /// By row key, since a bucket is replaced as a whole.
     private var policyBuckets = SortedRows<RowBytes, [Policy]>()
     private var policiesChanged = false
+
+    init(resourceCatalog: ResourceCatalog) { resources = ResourceIndex(catalog: resourceCatalog) }
 
     mutating func key(_ id: KeyID) -> KeyEntry? {
         do {
@@ -57,6 +60,7 @@ struct KeyViewState: Sendable {
         keys = KeyIndex()
         usage = RowsByID()
         tenants = [:]
+        resources = ResourceIndex(catalog: resources.catalog)
     }
 
     mutating func take(_ key: [UInt8], _ value: [UInt8]?, decoded: [KeyID: KeyEntry] = [:]) {
@@ -123,8 +127,10 @@ struct KeyViewState: Sendable {
             featureLevel =
                 try value.map { bytes throws(CodecError) in UInt32(clamping: try Counter(bytes: bytes).value) } ?? 0
         case .approvers, .approvalRequest, .grants, .limits, .limitCount: try access.take(kind, key, value)
-        // Nobody reads these but apply; names come with their keys.
-        case .clock, .idempotency, .keyNames: break
+        case .resource: try resources.takeResource(key, value)
+        case .resourceUpload: try resources.takeUpload(key, value)
+        // Nobody reads these but apply; names come with their keys, and parts stay in the store.
+        case .clock, .idempotency, .keyNames, .resourceGeneration, .resourcePart: break
         case .cluster, .node, .regions, .placements, .group:
             throw CodecError("a directory's row stands in a placement group")
         }

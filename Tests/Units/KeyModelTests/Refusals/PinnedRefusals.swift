@@ -325,5 +325,19 @@ enum PinnedRefusals {
         1917 malformedClaim() invalidRequest
         1918 claimantFenced(placement) invalidKeyState
         1919 groupClaimed(placement,name) generationConflict
+        2000 unknownResourceKind(number) unsupported
+        2001 malformedResourceName(count) invalidRequest
+        2002 malformedResource(name,name) invalidRequest
+        2003 resourceBodyTooLarge(name,count) invalidRequest
+        2004 resourceEntrySize(count,count) invalidRequest
+        2005 resourceChangedTwice(name,name) invalidRequest
+        2006 resourceChanged(name,name) generationConflict
+        2007 resourcePartsMissing(name,name) stale
+        2008 tooManyResources(count) quotaExceeded
+        2009 resourceQuotaExceeded(count) quotaExceeded
+        2010 tooManyUploads(count,count) quotaExceeded
+        2011 nameTakenByResource(key,name) alreadyExists
+        2012 placementHasResources(placement,name) invalidKeyState
+        2013 restoredResourceInvalid(name,name) corruption
         """
 }

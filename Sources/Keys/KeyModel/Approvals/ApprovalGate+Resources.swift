@@ -1,0 +1,36 @@
+/// What approvers read of resources. These lines are stored and signed: another wording needs a new feature level.
+extension ApprovalGate {
+    /// Nil unless the list puts a resource whose kind needs approval. Then the lines cover all changes of the list.
+    func describe<Table: KeyTable>(_ changes: [ResourceChange], in table: inout Table) throws(Refusal) -> [String]? {
+        let catalog = table.resourceCatalog
+        let guarded = changes.first { change in
+            guard case .put = change else { return false }
+            return catalog.kind(change.id.kind)?.has(.needsApproval) == true
+        }
+        guard let guarded else { return nil }
+        // Nobody is asked to approve what would be refused.
+        let date = KeyStateMachine.date(of: command.header, clock: now, in: &table)
+        _ = try ResourceBatch(changes, now: date, in: &table)
+        let verifier = try verifier
+        let others = changes.filter { $0 != guarded }
+        return ([guarded] + others).flatMap { change -> [String] in
+            let subject = "\(catalog.kind(change.id.kind)?.name ?? "") \(Self.quoted(change.id.name))"
+            let owner = change.id.tenant.map { " of tenant \($0)" } ?? ""
+            switch change {
+            case .put(let resource, let expected):
+                return ["\(expected == 0 ? "create" : "replace") \(subject)\(owner)"]
+                    + resource.facts(digest: verifier.digest)
+            case .delete: return ["delete \(subject)\(owner)"]
+            case .require, .putPart: return []
+            }
+        }
+    }
+
+    /// The line that tells approvers which resources the restore of a tenant brings back; none if there are no kinds.
+    static func describeResources<Table: KeyTable>(of partial: PartialRestore, in table: inout Table) -> [String] {
+        let level = table.featureLevel()
+        let kinds = table.resourceCatalog.kinds.filter { $0.has(.restoredWithTenant) && $0.featureLevel <= level }
+        guard partial.key == nil, !kinds.isEmpty else { return [] }
+        return ["missing resources return, also deleted ones: \(kinds.map(\.name).joined(separator: ", "))"]
+    }
+}

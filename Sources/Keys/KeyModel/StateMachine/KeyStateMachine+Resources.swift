@@ -1,0 +1,99 @@
+/// Writes, destroys, expires and rewraps resources of every kind. From feature level `resources` on.
+extension KeyStateMachine {
+    static func apply<Table: KeyTable>(
+        _ changes: [ResourceChange], now: Int64, in table: inout Table
+    ) throws(Refusal) -> CommandOutcome {
+        let batch = try ResourceBatch(changes, now: now, in: &table)
+        if batch.addsIrreplaceableData { noteNewData(in: &table) }
+        return .resources(generation: batch.write(to: &table))
+    }
+
+    /// The one place where a resource is overwritten or deleted. It removes what only the old resource had.
+    static func replace<Table: KeyTable>(
+        _ old: Resource?, with new: Resource?, of kind: ResourceKind, in table: inout Table
+    ) {
+        if let new { table.put(new) }
+        guard let old else { return }
+        if new == nil { table.removeResource(old.id) }
+        if let body = old.storedBody, body != new?.storedBody {
+            table.removeParts(of: old.id, body: body, count: body.partCount)
+        }
+        if old.dataKey != nil, old.dataKey != new?.dataKey { eraseDataKey(of: old.id, kind: kind, in: &table) }
+    }
+
+    /// Old files still contain the wrap, so every key above it is marked for replacement, as for a destroyed version.
+    private static func eraseDataKey<Table: KeyTable>(of id: ResourceID, kind: ResourceKind, in table: inout Table) {
+        if var tenant = id.tenant.flatMap({ table.tenant($0) }), !tenant.keys.allSatisfy(\.isOutgoing) {
+            for place in tenant.keys.indices { tenant.keys[place].isOutgoing = true }
+            table.put(tenant)
+        }
+        var record = table.lifecycle()
+        guard !kind.has(.erasedWithNextEpoch), let epoch = table.epochStatus().current, record.outgoingEpoch < epoch
+        else { return }
+        record.outgoingEpoch = epoch
+        table.setLifecycle(record)
+    }
+
+    // MARK: - Maintenance
+
+    /// Deletes those of the resources that are due, and some abandoned uploads. A renewed resource is not due.
+    static func expire<Table: KeyTable>(_ ids: [ResourceID], now: Int64, in table: inout Table) throws(Refusal) {
+        try FeatureLevel.validate(FeatureLevel.resources, inForce: table.featureLevel())
+        let elapsed = table.lifecycle().elapsed
+        for id in ids.prefix(ResourceLimits.changesInEntry) {
+            guard let kind = table.resourceCatalog.kind(id.kind), kind.has(.deletedAtExpiry),
+                let resource = table.resource(id), resource.deadline?.isReached(now: now, elapsed: elapsed) == true
+            else { continue }
+            replace(resource, with: nil, of: kind, in: &table)
+        }
+        for upload in table.uploads().filter({ $0.isAbandoned(at: now) }).prefix(uploadsRemovedAtOnce) {
+            table.remove(upload)
+            table.removeParts(of: upload.id, body: upload.body, count: upload.partCount)
+        }
+    }
+
+    /// The store reads each part that it removes, so one entry removes few.
+    private static let uploadsRemovedAtOnce = 8
+
+    /// The old wrap identifies the data key: a rewrap that a put has overtaken must not bring the former key back.
+    static func rewrapDataKey<Table: KeyTable>(
+        of id: ResourceID, from old: WrappedKeyMaterial, to new: WrappedKeyMaterial, in table: inout Table
+    ) {
+        guard var resource = table.resource(id), resource.dataKey == old, old.wrapping != new.wrapping,
+            let tenant = id.tenant, (try? check(new, of: .aes256, tenant: tenant, in: &table)) != nil
+        else { return }
+        resource.dataKey = new
+        table.put(resource)
+    }
+
+    // MARK: - Checks for other commands
+
+    /// Throws if the placement has a resource of a kind with all of these traits.
+    static func checkNoResources<Table: KeyTable>(
+        with traits: ResourceKind.Traits, in placement: PlacementName, _ table: inout Table
+    ) throws(Refusal) {
+        for kind in table.resourceCatalog.kinds where kind.has(traits) && table.resourceCount(of: kind.number) > 0 {
+            throw Refusal(.placementHasResources, .placement(placement), .name(kind.name))
+        }
+    }
+
+    /// Throws if a resource has the name that a new key is to get.
+    static func checkNameIsFree<Table: KeyTable>(_ name: KeyName, in table: inout Table) throws(Refusal) {
+        for kind in table.resourceCatalog.kinds where kind.has(.sharesKeyNames) {
+            guard table.resource(ResourceID(kind: kind.number, tenant: name.tenant, name: name.key)) == nil else {
+                throw Refusal(.nameTakenByResource, .key(name), .name(kind.name))
+            }
+        }
+    }
+
+    /// Throws if a key, or a resource of another kind, has the name that a resource is to get.
+    static func checkNameIsFree<Table: KeyTable>(
+        _ id: ResourceID, of kind: ResourceKind, in placement: PlacementName, _ table: inout Table
+    ) throws(Refusal) {
+        guard kind.has(.sharesKeyNames), table.resource(id) == nil, let tenant = id.tenant,
+            let name = try? KeyName(placement: placement, tenant: tenant, validating: id.name)
+        else { return }
+        guard table.key(named: name) == nil else { throw Refusal(.keyExists, .key(name)) }
+        try checkNameIsFree(name, in: &table)
+    }
+}

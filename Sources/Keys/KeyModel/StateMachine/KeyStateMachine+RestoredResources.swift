@@ -1,0 +1,59 @@
+/// Brings resources back from a backup.
+extension KeyStateMachine {
+    /// A backup with a higher generation was made by no program, and would let the counter overflow.
+    private static let highestRestoredGeneration: UInt64 = 1 << 62
+
+    /// Stores a part of a whole restore. The resource follows its parts.
+    static func restore<Table: KeyTable>(_ part: ResourcePart, in table: inout Table) throws(Refusal) {
+        let now = min(table.clock(), Milliseconds.latest)
+        try ResourceBatch([.putPart(part)], now: now, in: &table).write(to: &table)
+    }
+
+    /// Stores a resource of a whole restore as the backup has it. Its generation stays, so that a redo can compare it.
+    static func restore<Table: KeyTable>(
+        _ resource: Resource, in placement: PlacementName, _ table: inout Table
+    ) throws(Refusal) {
+        let id = resource.id
+        let kind = try table.resourceCatalog.kind(id.kind, atLevel: table.featureLevel())
+        guard table.resource(id) == nil else { return }
+        let put = ResourceChange.put(resource, expectedGeneration: 0)
+        try ResourceChange.validate([put], kinds: table.resourceCatalog, atLevel: table.featureLevel())
+        try checkNameIsFree(id, of: kind, in: placement, &table)
+        let tenant = id.tenant.flatMap { table.tenant($0) }
+        let hasTenantKey = resource.tenantKey.map { tenant?.key($0) != nil } ?? true
+        let upload = resource.storedBody.flatMap { body in table.uploads().first { $0.isOf(id, body: body) } }
+        let hasAllParts = upload?.partCount == resource.storedBody?.partCount
+        guard hasTenantKey, hasAllParts, (1...highestRestoredGeneration).contains(resource.generation) else {
+            throw Refusal(.restoredResourceInvalid, .name(kind.name), .name(id.path))
+        }
+        if let upload { table.remove(upload) }
+        table.put(resource)
+        if resource.generation > table.resourceGeneration() { table.setResourceGeneration(resource.generation) }
+    }
+
+    /// Adds missing resources in the restore of a tenant. Nothing that is there is changed or removed.
+    static func add<Table: KeyTable>(
+        _ changes: [ResourceChange], of backup: String, by principal: String, now: Int64, in table: inout Table
+    ) throws(Refusal) -> CommandOutcome {
+        guard let permission = try placement(of: &table).partialRestore,
+            permission.isInForce(for: backup, by: principal, at: now)
+        else { throw Refusal(.partialRestoreNotBegun) }
+        for change in changes {
+            let kind = try table.resourceCatalog.kind(change.id.kind, atLevel: table.featureLevel())
+            guard permission.covers(change.id, of: kind), change.onlyAdds else {
+                throw Refusal(.restoredResourceInvalid, .name(kind.name), .name(change.id.path))
+            }
+        }
+        return .resources(generation: try ResourceBatch(changes, now: now, in: &table).write(to: &table))
+    }
+}
+
+extension ResourceChange {
+    fileprivate var onlyAdds: Bool {
+        switch self {
+        case .put(_, let expected): expected == 0
+        case .putPart: true
+        case .delete, .require: false
+        }
+    }
+}

@@ -1,0 +1,21 @@
+package import KeyModel
+
+/// Kinds that no program ships. Together they have every trait, and lack every trait.
+extension ResourceKind {
+    /// Its contents stay in the store.
+    package static let sampleSecret = ResourceKind(
+        1001, "secret", level: 5, [.backedUp, .restoredWithTenant, .blocksRemoval, .erasedWithNextEpoch])
+    /// A put waits for approvers.
+    package static let sampleCredential = ResourceKind(
+        1002, "credential", level: 5, [.needsApproval, .backedUp, .inMemory, .blocksRemoval])
+    /// No backup has it, and it goes at its expiry.
+    package static let sampleToken = ResourceKind(1003, "token", level: 5, [.inMemory, .deletedAtExpiry])
+    /// Its names are those of keys.
+    package static let sampleLabel = ResourceKind(1004, "label", level: 5, [.backedUp, .inMemory, .sharesKeyNames])
+}
+
+extension ResourceCatalog {
+    /// The shipped kinds and the sample kinds.
+    package static let withSamples = ResourceCatalog(
+        ResourceKind.shipped + [.sampleSecret, .sampleCredential, .sampleToken, .sampleLabel])
+}
