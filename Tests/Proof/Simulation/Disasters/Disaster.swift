@@ -1,6 +1,7 @@
 import KeyModel
 import KeyReplication
 import Raft
+import Storage
 
 /// The one disaster of a run, and how far operators have come with it.
 struct Disaster {
@@ -46,12 +47,13 @@ struct Disaster {
 /// A backup, whose shares are always at hand.
 struct SimulatedBackup {
     let origin: Restoration.Origin
-    let runs: BackupRuns
+    let items: [BackupItem]
     let image: KeyImage
 
-    init(of view: KeyView, group: GroupID) {
+    init(of view: KeyView, group: GroupID, in store: any NodeStore) throws {
         image = view.image()
-        runs = BackupChunks.runs(of: image, issued: image)
+        let bodies = image.hasStoredBodies ? try SnapshotBodySource(store.snapshot(of: group)) : nil
+        items = try BackupRuns(of: image, issued: image, bodies: bodies).allItems()
         let position = HistoryPosition(
             generation: image.placement?.generation ?? 0, term: image.position.term.rawValue,
             index: image.position.index.rawValue)

@@ -22,7 +22,12 @@ extension SimulatedFederation {
                 checker.groups[group]?.mayLoseItsRows == false
             else { continue }
             let older = (disaster.backups[group] ?? []).suffix(Self.keptBackups - 1)
-            disaster.backups[group] = older + [SimulatedBackup(of: wrapper.view, group: group)]
+            do {
+                let backup = try SimulatedBackup(of: wrapper.view, group: group, in: leader.disk.store)
+                disaster.backups[group] = older + [backup]
+            } catch {
+                checker.fail("I44", "\(leader.name) cannot make a backup: \(error)")
+            }
         }
     }
 
@@ -96,7 +101,7 @@ extension SimulatedFederation {
         guard isReady || isFounding, let backup = named ?? anyBackup(of: job.group) else { return }
         let step = RestoreStep.begin(backup.origin, generation: 0, after: record.restoration?.attempt ?? 0)
         take(step, for: job, at: node) { [unowned self] index in
-            load(backup.runs.flatMap { $0 }[...], of: backup, attempt: index.rawValue, for: job, at: node)
+            load(backup.items[...], of: backup, attempt: index.rawValue, for: job, at: node)
         }
     }
 
@@ -110,7 +115,12 @@ extension SimulatedFederation {
             return take(.finish(drawOpening(), attempt: attempt), for: job, at: node)
         }
         guard let epoch = wrapper.view.epochStatus.current, let epochKey = wrapper.store[epoch] else { return }
-        let entry = items.prefix(Self.itemsInEntry).map { item in
+        // Two full parts do not fit into one entry.
+        let firstPart = items.prefix(Self.itemsInEntry).firstIndex {
+            if case .resourcePart = $0 { true } else { false }
+        }
+        let count = firstPart.map { $0 - items.startIndex + 1 } ?? Self.itemsInEntry
+        let entry = items.prefix(count).map { item in
             guard case .tenant(var tenant) = item else { return item }
             for place in tenant.keys.indices {
                 let inner = tenant.keys[place].wrapped.inner
@@ -119,7 +129,7 @@ extension SimulatedFederation {
             return .tenant(tenant)
         }
         take(.load(entry, attempt: attempt), for: job, at: node) { [unowned self] _ in
-            load(items.dropFirst(Self.itemsInEntry), of: backup, attempt: attempt, for: job, at: node)
+            load(items.dropFirst(count), of: backup, attempt: attempt, for: job, at: node)
         }
     }
 
@@ -132,24 +142,36 @@ extension SimulatedFederation {
             KeyFacts(loaded) == KeyFacts(saved) && loaded.versions.map(\.wrapped) == saved.versions.map(\.wrapped)
         }
         checker.require(isEqual, "I38", "the restore of \(backup.name) has loaded other keys than the backup has")
+        let saved = backup.image.resources.filter { $0.id.kind != ResourceHistory.token.number }
+        checker.require(
+            view.image().resources == saved, "I38", "the restore of \(backup.name) has loaded other resources")
+        if !saved.isEmpty { events.note(.resourcesRestored) }
         checkProtection(restoredFrom: backup.image, in: view)
     }
 
     // MARK: Redoing and abandoning
 
-    /// Disables some keys, and takes versions of the operators' keys for destroyed.
+    /// Disables some keys, takes versions of the operators' keys for destroyed, and deletes a resource.
     private func redo(_ job: Disaster.Job, attempt: UInt64, at node: SimulatedNode) {
         guard let view = node.view(of: job.group) else { return }
         let keys = view.image().keys.filter { _ in random.draw(below: 2) == 0 }
-        let changes = keys.map { key in
+        let deletions = view.image().resources.prefix(1).map {
+            RepeatedChange.deleteResource($0.id, generation: $0.generation)
+        }
+        let changesOfKeys = keys.map { key in
             key.name.key.hasPrefix("d")
                 ? RepeatedChange.changeVersion(key.id, .first, .destroyed, at: 1) : .disableKey(key.id)
         }
+        let changes = changesOfKeys + deletions
         take(.redo(changes, attempt: attempt), for: job, at: node) { [unowned self] _ in
             let restoration = view.placement?.restoration
             if restoration?.attempt == attempt, restoration?.stage == .redoing {
                 for case .disableKey(let id) in changes {
                     checker.require(view.key(id)?.key.isEnabled == false, "I38", "a redo has left a key enabled")
+                }
+                for case .deleteResource(let id, _) in changes {
+                    events.note(.resourceDeletionRedone)
+                    checker.require(view.resource(id) == nil, "I38", "a redo has left a deleted resource")
                 }
             }
             take(.finishRedo(attempt: attempt), for: job, at: node)

@@ -12,6 +12,7 @@ extension SimulatedFederation {
         else { return }
         history.view = view
         checkKeys(of: group)
+        if exchange(&history.resources.areBodiesUnchecked, with: false) { checkStoredBodies(of: group, at: node) }
     }
 
     /// I32 to I35. Called whenever rows or epoch stores have changed.
@@ -21,6 +22,7 @@ extension SimulatedFederation {
         while history.checked.index < view.position.index {
             history.checked.index = LogIndex(history.checked.index.rawValue + 1)
             follow(entryAt: history.checked.index, of: known)
+            if plan.faults.contains(.resources) { followResources(entryAt: history.checked.index, of: known) }
         }
         if plan.faults.contains(.approvals) { checkApprovals(of: known) }
         if plan.hasDisaster { followRestores(of: known) }
@@ -33,6 +35,7 @@ extension SimulatedFederation {
             .compactMap { $0.epochKeys[group] }
             .reduce(into: SimulatedEpochStore()) { $0.merge($1) { first, _ in first } }
         let wrapper = SymbolicWrapper(history: history, view: view, store: surviving, maker: .none)
+        if plan.faults.contains(.resources) { checkResources(of: group, by: wrapper) }
         let keys = view.keys(limit: max(1, view.keyCount))
         checker.require(keys.count == history.versions.count, "I32", "group \(group.rawValue) has lost a key")
         for entry in keys {
@@ -110,12 +113,17 @@ extension SimulatedFederation {
             events.note(.receiptCompleted)
         }
         for replica in history.holders.sorted() {
-            let present = node(SimulatedNode.number(of: replica))
-            let store = history.lostDisks[replica] ?? (present.replica == replica ? present.epochKeys[group] : nil)
+            let store = epochKeys(of: replica, in: group, history)
             checker.require(
                 store?.values.contains { history.leads(from: $0, to: known.key) } != true, "I35",
                 "the receipt of \(name) is complete, and an epoch key of \(replica.label) leads to it")
         }
+    }
+
+    /// What the replica's disk has, wherever that disk is now; nil if it is destroyed.
+    func epochKeys(of replica: ReplicaID, in group: GroupID, _ history: WrapHistory) -> SimulatedEpochStore? {
+        let present = node(SimulatedNode.number(of: replica))
+        return history.lostDisks[replica] ?? (present.replica == replica ? present.epochKeys[group] : nil)
     }
 
     /// I36: what is left of turnovers and destructions, or nil.
@@ -134,6 +142,6 @@ extension SimulatedFederation {
             return "the wipe of \(former.wipe.node), which has left, is not confirmed"
         }
         let isOpen = history.versions.values.joined().contains { $0.isDestroyed && !$0.isReceiptComplete }
-        return isOpen ? "a receipt is not complete" : nil
+        return isOpen ? "a receipt is not complete" : pendingResourceWork(in: history)
     }
 }

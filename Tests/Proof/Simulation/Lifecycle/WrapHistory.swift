@@ -70,6 +70,7 @@ final class WrapHistory {
     /// Keys that a partial restore may have changed since the last check, as the entries have them.
     var restoredParts: [Key] = []
     var approvals = ApprovalHistory()
+    var resources = ResourceHistory()
     /// What the last check saw of them.
     var checked = (index: LogIndex.zero, epoch: EpochNumber.first, replicas: 1)
 
@@ -132,6 +133,16 @@ struct SymbolicWrapper: KeyWrapping {
     {
         let outer = try open(view.tenant(key.tenant)?.key(tenantKey))
         return history.wrap(try open(version, of: key), under: outer, .tenantKey(tenantKey))
+    }
+
+    func rewrapDataKey(of resource: Resource, under tenantKey: TenantKeyNumber) throws(KMSError) -> WrappedKeyMaterial {
+        let outer = try open(resource.id.tenant.flatMap(view.tenant)?.key(tenantKey))
+        return history.wrap(try openDataKey(of: resource), under: outer, .tenantKey(tenantKey))
+    }
+
+    func openDataKey(of resource: Resource) throws(KMSError) -> SymbolicKey {
+        let tenant = resource.id.tenant.flatMap(view.tenant)
+        return try open(resource.dataKey, with: try open(resource.tenantKey.flatMap { tenant?.key($0) }))
     }
 
     func open(_ version: KeyVersion, of key: Key) throws(KMSError) -> SymbolicKey {

@@ -66,6 +66,7 @@ enum ScenarioText {
         case .updated(let key): "updated \(self.key(key))"
         case .accepted: "accepted"
         case .epoch(let epoch): "epoch \(epoch.number) is \(epoch.state), \(epoch.receipts.count) receipts"
+        case .resources(let generation): "resources at generation \(generation)"
         case .rejected(let refusal): "refused as \(KMSError(refusal))"
         }
     }

@@ -73,6 +73,8 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let auditRecords = Faults(rawValue: 1 << 36)
     /// Approvers come and go, and decide on the minimum audit retention and on prunes inside it.
     package static let approvals = Faults(rawValue: 1 << 37)
+    /// Services write and delete resources, some of which expire.
+    package static let resources = Faults(rawValue: 1 << 38)
     package static let disasters: Faults = [.recoveries, .restores, .returningDisks, .rivalOperators]
     /// What a disaster switches off: all else that takes disks away, moves replicas or changes feature levels.
     static let notInDisasters: Faults = [
@@ -97,6 +99,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
         (.certificateChanges, "certificate-changes"), (.turnover, "turnover"), (.clockJumps, "clock-jumps"),
         (.recoveries, "recoveries"), (.restores, "restores"), (.returningDisks, "returning-disks"),
         (.rivalOperators, "rival-operators"), (.auditRecords, "audit-records"), (.approvals, "approvals"),
+        (.resources, "resources"),
     ]
 
     var elements: [Faults] { Self.names.map(\.fault).filter(contains) }

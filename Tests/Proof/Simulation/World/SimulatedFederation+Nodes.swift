@@ -113,7 +113,8 @@ extension SimulatedFederation {
         } else {
             let auditor = plan.faults.contains(.auditRecords) ? SimulatedAuditor(of: group, at: node) : nil
             let replica = KeyReplica(
-                highestFeatureLevel: level, observer: auditor?.cursor, verifier: SymbolicVerifier())
+                view: KeyView(resourceCatalog: ResourceHistory.catalog), highestFeatureLevel: level,
+                observer: auditor?.cursor, verifier: SymbolicVerifier())
             node.holders.removeAll { $0.group == group }
             node.holders.append(SimulatedHolder(node, group: group, view: replica.view, auditor: auditor))
             inner = replica

@@ -88,7 +88,7 @@ package struct SimulationPlan: Hashable, Sendable {
         distance = UInt64(1 + random.draw(below: 40)) * 1_000_000
         var drawn: Faults = []
         let share = 1 + random.draw(below: 8)
-        let drawnLater: Faults = [.reconfigurations, .lifecycle, .disasters, .auditRecords, .approvals]
+        let drawnLater: Faults = [.reconfigurations, .lifecycle, .disasters, .auditRecords, .approvals, .resources]
         for (fault, _) in Faults.names where fault.isDisjoint(with: drawnLater) && random.draw(below: 8) < share {
             drawn.insert(fault)
         }
@@ -105,6 +105,7 @@ package struct SimulationPlan: Hashable, Sendable {
         if !isReconfigured, random.draw(below: 5) < 2 { drawDisaster(&random) }
         if faults.contains(.turnover), random.draw(below: 2) == 0 { faults.insert(.auditRecords) }
         if random.draw(below: 4) == 0 { faults.insert(.approvals) }
+        if faults.contains(.turnover), random.draw(below: 2) == 0 { faults.insert(.resources) }
     }
 
     private mutating func drawDisaster(_ random: inout Randomness) {

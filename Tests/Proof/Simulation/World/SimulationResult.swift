@@ -122,6 +122,8 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case epochTurnedOver, tenantKeyReplaced, crashInTurnover, wipeAttested
     case destroyedAtDeadline, destroyedOnRequest, destructionCancelled, receiptCompleted, versionImported
     case versionExported
+    case resourceConflict, resourcePartStored, uploadAbandoned, resourceExpired, dataKeyRewrapped, dataKeyErased
+    case resourcesRestored, resourceDeletionRedone
     case droppedByLoss, duplicated, delivered, digestsCompared
     case refusalStoredAsSentence, refusalStoredAsCode
     case placementRecovered, directoryRecovered, groupFounded, crashInHistoryStart, claimRefused

@@ -18,6 +18,7 @@ struct DisasterTests {
             [.groupFounded, .claimRefused, .backupRestored, .restoreTakenOver, .restoreAbandoned, .abandonRefused]
         ),
         ([.restores, .turnover], [.keysRestoredInPart, .versionReturned]),
+        ([.restores, .turnover, .resources], [.resourcesRestored, .resourceDeletionRedone]),
         ([.restores, .writeCrashes], [.crashInHistoryStart]),
     ]
 

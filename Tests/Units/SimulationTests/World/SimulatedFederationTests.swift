@@ -92,6 +92,13 @@ struct SimulatedFederationTests {
         ),
         ([.approvals, .crashes, .shortLogs], [.retentionShortened, .pruneApproved]),
         ([.approvals, .turnover, .crashes], [.versionExported]),
+        (
+            [.resources, .lifecycle, .crashes, .shortLogs],
+            [
+                .resourceConflict, .resourcePartStored, .uploadAbandoned, .resourceExpired, .dataKeyRewrapped,
+                .dataKeyErased, .snapshotInstalled,
+            ]
+        ),
     ]
 
     @Test("Each kind of reconfiguration takes effect", arguments: changes)

@@ -313,7 +313,7 @@ package struct KeyRequest: Hashable, Sendable {
         case .setTags(let name, let tags): (action, key) = (.setTags(tags), name)
         case .initialize, .admitHolder, .removeHolder, .updatePlacement, .beginEpoch, .recordReceipt, .activateEpoch,
             .retireEpoch, .putTenantKey, .putPolicy, .deletePolicy, .raiseFeatureLevel, .assignReplicas, .close,
-            .lifecycle, .maintenance, .access, .backup, .importVersion:
+            .lifecycle, .maintenance, .access, .backup, .importVersion, .resources:
             return nil
         }
         self.init(action, of: key, principal: command.header.principal, idempotency: command.header.idempotency)
@@ -332,7 +332,7 @@ package enum KeyAnswer: Hashable, Sendable {
         switch outcome {
         case .created(let key), .updated(let key): self = .key(KeyFacts(key))
         case .rejected(let rejection): self = .refused(KMSError(rejection).code)
-        case .accepted, .epoch: return nil
+        case .accepted, .epoch, .resources: return nil
         }
     }
 }

@@ -1,0 +1,53 @@
+import KeyModel
+
+/// What the accepted entries of a placement say of its resources. It shares no code with the state machine.
+struct ResourceHistory {
+    /// A resource as its latest put left it.
+    struct Known {
+        let resource: Resource
+        /// The true time from which it may expire; nil if it never may.
+        var expirableFrom: UInt64?
+        /// Whether an entry that may have deleted it has come since the rows were looked at.
+        var mayHaveExpired = false
+    }
+
+    /// A data key that was deleted or replaced.
+    struct Erasure {
+        let key: SymbolicKey
+        /// The last epoch whose key may lead to it.
+        let epoch: EpochNumber
+        /// Whether its kind starts a turnover for it.
+        let isUrgent: Bool
+    }
+
+    /// Its bodies are in the store, and the next regular turnover erases its data keys.
+    static let secret = ResourceKind(901, "secret", level: 5, [.backedUp, .blocksRemoval, .erasedWithNextEpoch])
+    static let credential = ResourceKind(902, "credential", level: 5, [.backedUp, .inMemory])
+    static let token = ResourceKind(903, "token", level: 5, [.inMemory, .deletedAtExpiry])
+    static let kinds = [secret, credential, token]
+    static let catalog = ResourceCatalog(ResourceKind.shipped + kinds)
+
+    var known: [ResourceID: Known] = [:]
+    var erasures: [Erasure] = []
+    var highestGeneration: UInt64 = 0
+    var currentEpoch = EpochNumber.first
+    /// By payload: the true time at which a write was asked for.
+    var askedAt: [[UInt8]: UInt64] = [:]
+    /// Whether an entry has changed resources since stored bodies were last read.
+    var areBodiesUnchecked = false
+
+    /// Notes that a resource is deleted, or gets `next` as its data key.
+    mutating func dropDataKey(of id: ResourceID, for next: WrappedKeyMaterial? = nil) {
+        guard let key = known[id]?.resource.dataKey?.inner, key != next?.inner else { return }
+        erasures.append(Erasure(key: key, epoch: currentEpoch, isUrgent: id.kind != Self.secret.number))
+    }
+
+    /// Goes on from the rows that a restore or a recovery has left. Nothing is known of their deadlines.
+    mutating func restart(from resources: [Resource], epoch: EpochNumber) {
+        known = Dictionary(uniqueKeysWithValues: resources.map { ($0.id, Known(resource: $0, expirableFrom: 0)) })
+        erasures = []
+        highestGeneration = resources.map(\.generation).max() ?? 0
+        currentEpoch = epoch
+        areBodiesUnchecked = true
+    }
+}

@@ -1,0 +1,94 @@
+import Bytes
+import KeyModel
+import KeyReplication
+import Raft
+
+/// Services that write resources in the first placement. They read at any node, so many of their writes conflict.
+extension SimulatedFederation {
+    /// The second tenant has no keys, so only its resources hold its tenant keys.
+    private static let resourceTenants = ["acme", "delta"]
+
+    func operateResources() {
+        guard phase == .trouble, let group = plan.placements.first?.group else { return }
+        schedule(at: now + milliseconds(10..<120)) { self.operateResources() }
+        guard checker.groups[group]?.mayLoseItsRows == false, !target.isUpgrading, let node = anyNode(in: group),
+            let wrapper = wrapper(at: node, group),
+            let tenant = try? TenantName(Self.resourceTenants[random.draw(below: Self.resourceTenants.count)])
+        else { return }
+        let view = wrapper.view
+        var bodies: [KeyCommand.Body] = []
+        if view.featureLevel < FeatureLevel.resources {
+            bodies = [.raiseFeatureLevel(FeatureLevel.resources)]
+        } else if view.tenant(tenant) == nil {
+            let wrapped = view.epochStatus.current.flatMap { try? wrapper.makeTenantKey(.first, of: tenant, under: $0) }
+            bodies = wrapped.map { [.putTenantKey(.init(tenant: tenant, number: .first, wrapped: $0))] } ?? []
+        } else {
+            bodies = nextEntries(of: tenant, by: wrapper, date: node.clock.date(now)).map { .resources($0) }
+        }
+        propose(bodies[...], to: group, at: node)
+    }
+
+    /// The entries of one write: perhaps parts, and then one or two changes.
+    private func nextEntries(of tenant: TenantName, by wrapper: SymbolicWrapper, date: Int64) -> [[ResourceChange]] {
+        let kind = ResourceHistory.kinds[random.draw(below: ResourceHistory.kinds.count)]
+        let number = random.draw(below: 3)
+        let id = ResourceID(kind: kind.number, tenant: tenant, name: "r\(number)")
+        let present = wrapper.view.resource(id)
+        let expected = present?.generation ?? 0
+        if present != nil, random.draw(below: 8) == 0 { return [[.delete(id, expectedGeneration: expected)]] }
+        var resource = present ?? Resource(id)
+        resource.body = [UInt8](bigEndian: random.next())
+        // Credentials get end dates too, and must outlive them.
+        resource.expiresAt = date + Int64(2 + random.draw(below: 20)) * Milliseconds.minute
+        var parts: [ResourceChange] = []
+        if present == nil || random.draw(below: 4) == 0 {
+            resource.dataKey = wrapper.makeVersion(of: tenant)
+            if !kind.has(.inMemory) { parts = newStoredBody(for: &resource) }
+        }
+        var changes = [ResourceChange.put(resource, expectedGeneration: expected)]
+        if random.draw(below: 4) == 0 { changes.append(changeWithoutTenant(in: wrapper.view)) }
+        guard parts.count > 1 || random.draw(below: 3) == 0 else { return [parts + changes] }
+        return parts.map { [$0] } + [changes]
+    }
+
+    /// Few bodies have two parts, because a full part is slow to simulate.
+    private func newStoredBody(for resource: inout Resource) -> [ResourceChange] {
+        let padding = random.draw(below: 12) == 0 ? ResourceLimits.partBytes : 0
+        let bytes = [UInt8](bigEndian: random.next()) + [UInt8](repeating: 0, count: padding)
+        let body = StoredBody(describing: bytes)
+        resource.storedBody = body
+        return body.parts(of: bytes, for: resource.id).map { .putPart($0) }
+    }
+
+    /// A second change, which shows whether an entry applies all or nothing.
+    private func changeWithoutTenant(in view: KeyView) -> ResourceChange {
+        let id = ResourceID(kind: ResourceHistory.credential.number, tenant: nil, name: "shared")
+        let expected = view.resource(id)?.generation ?? 0
+        switch random.draw(below: 3) {
+        case 0: return .delete(id, expectedGeneration: expected)
+        case 1: return .require(id, expectedGeneration: expected)
+        default: return .put(Resource(id, body: [UInt8](bigEndian: random.next())), expectedGeneration: expected)
+        }
+    }
+
+    /// Proposes each command after the one before was accepted. A writer who fails in between abandons its upload.
+    private func propose(_ bodies: ArraySlice<KeyCommand.Body>, to group: GroupID, at node: SimulatedNode) {
+        guard let body = bodies.first, node.condition == .running, node.place(of: group) != nil,
+            checker.groups[group]?.mayLoseItsRows == false
+        else { return }
+        record(.management, node, about: group, body.words)
+        let header = CommandHeader(proposedAt: node.clock.date(now), principal: "service/\(lastOperation)")
+        let payload = KeyCommandCodec.encode(KeyCommand(body, header: header))
+        checker.groups[group]?.wraps.resources.askedAt[payload] = now
+        let history = checker.groups[group]?.number
+        let purpose = Purpose.maintenance { [unowned self] isAccepted in
+            guard isAccepted, bodies.count > 1, random.draw(below: 6) > 0 else { return }
+            schedule(at: now + milliseconds(1..<20)) {
+                // Another history may have given the tenant key's number to other material.
+                guard self.checker.groups[group]?.number == history else { return }
+                self.propose(bodies.dropFirst(), to: group, at: node)
+            }
+        }
+        submit(payload, to: group, at: node, for: purpose)
+    }
+}
