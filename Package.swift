@@ -396,7 +396,7 @@ let package = Package(
                 "Addressing", "Raft", "KeyModel", "Wire", "KeyCrypto", "Audit", "Topology", "Storage", "Peering",
                 "Cluster", "KeyReplication", "KeyOperations", "TestSupport", "Identity", "Compliance", "SQLite",
                 "Backup", "AccessOperations", "AuditOperations", "ComplianceOperations", "EpochOperations",
-                "FederationOperations", "RecoveryOperations", "ServiceCore", logging,
+                "FederationOperations", "RecoveryOperations", "ServiceCore", "InMemoryTables", logging,
             ]),
         .testTarget(
             name: "NodeEndpointsTests",

@@ -21,6 +21,8 @@ package final class ServiceCore: Sendable {
     package let changes: ChangeAuditor?
     package let failures: FailureLog
     package let locks: SovereigntyLocks
+    /// The kinds of resource in placements that this node joins. Only tests have others than the shipped ones.
+    package let resourceCatalog: ResourceCatalog
     /// Milliseconds since 1970.
     package let wallClock: @Sendable () -> Int64
 
@@ -34,6 +36,7 @@ package final class ServiceCore: Sendable {
         node: String, region: Region, clusterID: [UInt8], cluster: ClusterNode, placements: PlacementTable,
         directory: DirectoryView, materials: KeyUnwrapper, audit: AuditLog, changes: ChangeAuditor? = nil,
         failures: FailureLog = FailureLog(), locks: SovereigntyLocks = .all,
+        resourceCatalog: ResourceCatalog = .shipped,
         random: @escaping @Sendable (Int) throws -> [UInt8], wallClock: @escaping @Sendable () -> Int64
     ) {
         self.node = node
@@ -47,6 +50,7 @@ package final class ServiceCore: Sendable {
         self.changes = changes
         self.failures = failures
         self.locks = locks
+        self.resourceCatalog = resourceCatalog
         self.random = random
         self.wallClock = wallClock
         access = AccessRules(placements: placements, directory: directory, wallClock: wallClock)

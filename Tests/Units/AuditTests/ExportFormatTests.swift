@@ -21,6 +21,8 @@ struct ExportFormatTests {
             ("manageNodes", "unrevoke a", 3), ("manageNodes", "replica and epoch keys wiped", 4),
             ("applyTopology", "removal of node a", 4), ("applyTopology", "rehearsal", 2), ("audit.prune", "", 4),
             ("scheduleDestruction", "", 4), ("cancelDestruction", "", 3), ("destroyKey", "", 4), ("revokeGrant", "", 4),
+            ("setX", "resource change: x; delete k a/b at generation 1", 4),
+            ("setX", "resource change: x; delete k a/b at generation 1; put k a/c", 3),
             ("removeSeals", "", 4), ("addSeal", "", 1), ("restoreBackup", "", 1), ("recoverPlacement", "", 3),
             ("setKeyFloor", "floor 1 -> 2, dry run", 2), ("disableKey", "reason: policy a deleted", 3),
             ("decrypt", "", 99), ("audit.head", "", 99),

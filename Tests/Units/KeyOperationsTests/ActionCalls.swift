@@ -63,8 +63,8 @@ struct ActionCalls: Sendable {
     let audit: AuditService
     let reports: ReportService
     private let federation: FederationService
-    private let backups: BackupService
-    private let restores: RestoreService
+    let backups: BackupService
+    let restores: RestoreService
     private let recovery: RecoveryService
     private let manifest: [UInt8]
     /// The last record that a search looks at, since the table itself fills the log.

@@ -4,6 +4,7 @@ import Cluster
 import EpochOperations
 import FederationOperations
 import Foundation
+import InMemoryTables
 import KeyCrypto
 import KeyModel
 import KeyOperations
@@ -95,7 +96,7 @@ final class FederationNode: Sendable {
         core = ServiceCore(
             node: name, region: region, clusterID: Federation.cluster, cluster: cluster, placements: placements,
             directory: view, materials: try KeyUnwrapper(cluster: Federation.cluster, epochs: epochs), audit: audit,
-            changes: changes, locks: locks,
+            changes: changes, locks: locks, resourceCatalog: .withSamples,
             random: { count in (0..<count).map { _ in UInt8.random(in: .min ... .max) } }, wallClock: wallClock)
         services = KeyServices(core: core)
         distributor = EpochKeyDistributor(core: core, keys: nodeKeys, network: network) { _, _ in }

@@ -1,3 +1,5 @@
+import KeyModel
+
 /// The activities of OCSF's class API Activity, by their `activity_id`.
 enum OCSFActivity: Int {
     case create = 1
@@ -51,6 +53,10 @@ enum OCSFActivity: Int {
     private static func isDeletion(_ record: AuditRecord) -> Bool {
         let effect = record.effect
         let words = effect.split(separator: " ")
+        if effect.hasPrefix(ResourceChange.effectPrefix) {
+            let notes = effect.split(separator: ";").dropFirst()
+            return notes.contains { $0.hasPrefix(" delete ") } && !notes.contains { $0.hasPrefix(" put ") }
+        }
         switch record.action {
         // Only the record of the scheduling names who asked: at the deadline a node destroys the version by itself.
         case "scheduleDestruction", "audit.prune": return true

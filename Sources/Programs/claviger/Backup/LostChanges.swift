@@ -190,7 +190,7 @@ extension AuditLine {
     /// The steps of restores and recoveries are no writes to do again, unless they changed keys.
     fileprivate var isListed: Bool {
         guard action == "restoreBackup" else { return action != "recoverPlacement" }
-        return effect.hasPrefix(RepeatedChange.effectPrefix) || effect.hasPrefix("versions ")
+        return effect.hasPrefix(RepeatedChange.effectPrefix) || effect.hasPrefix("versions ") || changesResources
     }
 
     /// Whether the entry is one that the log of `origin` has, if both are of one history.

@@ -12,6 +12,10 @@ enum RedoPlan {
                 let texts = line.effect.dropFirst(RepeatedChange.effectPrefix.count).split(separator: ",")
                 steps[place] = texts.compactMap { RepeatedChange(text: String($0)) }
             }
+            if line.changesResources {
+                steps[place] = RepeatedChange.deletions(inEffect: line.effect, kinds: .shipped)
+                continue
+            }
             guard let key = KeyID(hexadecimal: line.keyID) else { continue }
             let change = { (number: UInt32, kind: RepeatedChange.VersionChange) in
                 RepeatedChange.changeVersion(key, number == 0 ? nil : KeyVersionNumber(number), kind, at: line.time)
@@ -44,13 +48,22 @@ enum RedoPlan {
 
     /// What a person must see to, since no redo does.
     static func note(on line: AuditLine) -> String? {
-        switch line.action {
+        guard !line.changesResources else { return note(onResources: line.effect) }
+        return switch line.action {
         case "cancelDestruction": "CANCEL AGAIN if the version is still scheduled, or it will be destroyed"
         case "putPolicy", "setApprovers", "setKeyFloor", "tagKey", "setLimit": "MAY HAVE TIGHTENED ACCESS"
         case "manageEpochs" where line.effect.contains("audit retention "): "MAY HAVE RAISED THE AUDIT RETENTION"
         case "enableKey": "--redo never enables a key"
         default: nil
         }
+    }
+
+    /// A record has only the digest of what was put, and the end of a long one is cut off.
+    private static func note(onResources effect: String) -> String? {
+        let notes = effect.split(separator: ";").dropFirst()
+        let hasPuts = notes.contains { $0.hasPrefix(" put ") }
+        if effect.hasSuffix("]"), !hasPuts { return "MAY HAVE DELETED MORE than this record lists" }
+        return hasPuts ? "a redo repeats no put, so the resource is as it was before" : nil
     }
 
     /// Reads the digests behind `SHA-256` and `approved in request`. Records of 0.2 lack the approval.
@@ -87,4 +100,9 @@ enum RedoPlan {
         let numbers = parts.filter { $0[2] == "destroyed" }.compactMap { UInt32($0[1]) }
         return numbers.isEmpty ? nil : numbers
     }
+}
+
+extension AuditLine {
+    /// Whether the record is that of a write to resources.
+    var changesResources: Bool { effect.hasPrefix(ResourceChange.effectPrefix) }
 }

@@ -65,21 +65,23 @@ struct RestoreTransfer {
     /// Restores a tenant or a key, or rehearses that.
     func restorePart(
         _ file: [UInt8], shares: [EpochShare], node: String?, as options: Claviger_V1_StartRestoreRequest
-    ) async throws -> (keys: [Claviger_V1_RestoredKeys.Key], missingApprovals: UInt32) {
+    ) async throws -> (restored: Claviger_V1_RestoredKeys, missingApprovals: UInt32) {
         let manifest = try BackupManifest(file: file)
         var request = options
         request.manifest = Data(file)
         request.shares = try Self.files(of: shares, for: manifest)
         let begun: Claviger_V1_StartRestoreResponse = try await call(.startPartialRestore, request, node: node)
-        var keys: [Claviger_V1_RestoredKeys.Key] = []
+        var restored = Claviger_V1_RestoredKeys()
         for number in manifest.chunks.indices {
             var part = Claviger_V1_PartialChunkRequest()
             part.session = begun.session
             part.number = UInt32(number)
             part.chunk = try await chunk(number, of: manifest)
-            keys += (try await call(.writePartialChunk, part, node: begun.node) as Claviger_V1_RestoredKeys).keys
+            let reply: Claviger_V1_RestoredKeys = try await call(.writePartialChunk, part, node: begun.node)
+            restored.keys += reply.keys
+            restored.resources += reply.resources
         }
-        return (keys, begun.missingApprovals)
+        return (restored, begun.missingApprovals)
     }
 
     /// One above the highest restore generation at the location, so that the next backup is the newest one there.

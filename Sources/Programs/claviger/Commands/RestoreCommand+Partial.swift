@@ -17,10 +17,15 @@ extension RestoreCommand {
         let backup: String
         @Nullable var time: String?
         var keys: [RestoredKeyRow]
+        /// Those that the placement lacked.
+        var resources: [RestoredResourceRow]
         var missingApprovals: UInt32
         /// The writes after the backup that `--redo` makes to what is added.
         var later: [LostChange] = []
         var restored = false
+
+        var isChanged: Bool { keys.contains(where: \.isChanged) || resources.contains(where: \.added) }
+        var table: String { RestoredKeyRow.text(keys) + RestoredResourceRow.text(resources) }
     }
 
     /// Nil for the whole placement.
@@ -56,17 +61,19 @@ extension RestoreCommand {
                 options.changes = later.flatMap(\.redo).map(\.text)
                 options.rehearsal = true
                 let plan = try await transfer.restorePart(file, shares: shares, node: released.node, as: options)
-                guard !plan.keys.isEmpty else {
+                guard !plan.restored.keys.isEmpty || !plan.restored.resources.isEmpty else {
                     let subject = key.map { "key \($0)" } ?? "key of tenant \(part.tenant)"
                     throw CommandFailure(
                         "backup \(manifest.id) has no \(subject): choose another with --backup or --at")
                 }
                 var result = PartResult(
-                    backup: manifest.id, time: Timestamp.text(manifest.time), keys: RestoredKeyRow.sorted(plan.keys),
+                    backup: manifest.id, time: Timestamp.text(manifest.time),
+                    keys: RestoredKeyRow.sorted(plan.restored.keys),
+                    resources: RestoredResourceRow.sorted(plan.restored.resources),
                     missingApprovals: plan.missingApprovals, later: later)
-                guard result.keys.contains(where: \.isChanged) else { return result }
+                guard result.isChanged else { return result }
                 let lines = [
-                    "backup \(manifest.id) of \(result.time ?? "-") would restore:", RestoredKeyRow.text(result.keys),
+                    "backup \(manifest.id) of \(result.time ?? "-") would restore:", result.table,
                     try await text(of: later, in: records, after: manifest, by: client),
                     Self.text(ofMissingApprovals: plan.missingApprovals),
                 ]
@@ -75,8 +82,9 @@ extension RestoreCommand {
                 }
                 options.rehearsal = false
                 let done = try await transfer.restorePart(file, shares: shares, node: released.node, as: options)
-                result.keys = RestoredKeyRow.sorted(done.keys)
-                result.restored = result.keys.contains(where: \.isChanged)
+                result.keys = RestoredKeyRow.sorted(done.restored.keys)
+                result.resources = RestoredResourceRow.sorted(done.restored.resources)
+                result.restored = result.isChanged
                 result.missingApprovals = 0
                 return result
             }
@@ -110,12 +118,15 @@ extension RestoreCommand {
     /// Fails where the backup brings nothing back although the placement lacks some of its versions.
     private func report(_ result: PartResult) throws {
         let versions = result.keys.reduce(0) { $0 + $1.added.count + $1.returned.count }
-        let isInVain = versions == 0 && result.keys.contains { !$0.goneForGood.isEmpty || !$0.differing.isEmpty }
-        let table = RestoredKeyRow.text(result.keys)
+        let lacksVersions = result.keys.contains { !$0.goneForGood.isEmpty || !$0.differing.isEmpty }
+        let isInVain = !result.isChanged && (lacksVersions || !result.resources.isEmpty)
+        let table = result.table
+        let resources = result.resources.count(where: \.added)
+        let others = resources == 0 ? "" : " and \(resources) resources"
         let text =
             if result.restored {
-                "\(table)\nrestored \(versions) versions from backup \(result.backup)"
-            } else if versions > 0 {
+                "\(table)\nrestored \(versions) versions\(others) from backup \(result.backup)"
+            } else if result.isChanged {
                 "nothing was changed"
             } else if isInVain {
                 "\(table)\nnothing was changed: backup \(result.backup) cannot restore the versions that the placement "

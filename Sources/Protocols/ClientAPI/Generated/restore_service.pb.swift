@@ -284,6 +284,8 @@ package nonisolated struct Claviger_V1_RestoredKeys: Sendable {
 
   package var keys: [Claviger_V1_RestoredKeys.Key] = []
 
+  package var resources: [Claviger_V1_RestoredKeys.Resource] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   /// The versions that the backup has of one key.
@@ -311,6 +313,25 @@ package nonisolated struct Claviger_V1_RestoredKeys: Sendable {
     package var grants: UInt32 = 0
 
     package var omittedGrants: UInt32 = 0
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  /// An object other than a key that the backup has and the placement lacks. Only the restore of a tenant has any.
+  package nonisolated struct Resource: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var kind: String = String()
+
+    /// As tenant/name.
+    package var name: String = String()
+
+    /// False if something else has that name now.
+    package var added: Bool = false
 
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -850,7 +871,7 @@ nonisolated extension Claviger_V1_PartialChunkRequest: SwiftProtobuf.Message, Sw
 
 nonisolated extension Claviger_V1_RestoredKeys: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RestoredKeys"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}keys\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}keys\0\u{1}resources\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -859,6 +880,7 @@ nonisolated extension Claviger_V1_RestoredKeys: SwiftProtobuf.Message, SwiftProt
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.keys) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.resources) }()
       default: break
       }
     }
@@ -868,11 +890,15 @@ nonisolated extension Claviger_V1_RestoredKeys: SwiftProtobuf.Message, SwiftProt
     if !self.keys.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.keys, fieldNumber: 1)
     }
+    if !self.resources.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.resources, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_RestoredKeys, rhs: Claviger_V1_RestoredKeys) -> Bool {
     if lhs.keys != rhs.keys {return false}
+    if lhs.resources != rhs.resources {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -938,6 +964,46 @@ nonisolated extension Claviger_V1_RestoredKeys.Key: SwiftProtobuf.Message, Swift
     if lhs.present != rhs.present {return false}
     if lhs.grants != rhs.grants {return false}
     if lhs.omittedGrants != rhs.omittedGrants {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_RestoredKeys.Resource: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Claviger_V1_RestoredKeys.protoMessageName + ".Resource"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0\u{1}added\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.kind) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.added) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.kind.isEmpty {
+      try visitor.visitSingularStringField(value: self.kind, fieldNumber: 1)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    if self.added != false {
+      try visitor.visitSingularBoolField(value: self.added, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_RestoredKeys.Resource, rhs: Claviger_V1_RestoredKeys.Resource) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.added != rhs.added {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -60,9 +60,9 @@ package struct RestoreHandler: NativeHandler {
         case .startPartialRestore: return message(of: try await startPartial(decode(call), in: context))
         case .writePartialChunk:
             let request: Claviger_V1_PartialChunkRequest = try decode(call)
-            let keys = try await restores.takePartial(
+            let restored = try await restores.takePartial(
                 Array(request.chunk), as: Int(request.number), of: Array(request.session), in: context)
-            return Claviger_V1_RestoredKeys.with { $0.keys = keys.map(\.message) }
+            return restored.message
         case .describeRestore: return try await advance(call, in: context) { _ in .describe }
         case .abandonRestore: return try await advance(call, in: context) { _ in .abandon }
         case .repeatChanges: return try await advance(call, in: context) { .redo($0.changes) }
@@ -177,6 +177,21 @@ extension FinishedRestore {
                 $0.name = policy.name
                 $0.statements = policy.statements.map(\.line)
             }
+        }
+        return reply
+    }
+}
+
+extension RestoredChunk {
+    fileprivate var message: Claviger_V1_RestoredKeys {
+        var reply = Claviger_V1_RestoredKeys()
+        reply.keys = keys.map(\.message)
+        reply.resources = resources.map { resource in
+            var row = Claviger_V1_RestoredKeys.Resource()
+            row.kind = resource.kind
+            row.name = resource.path
+            row.added = resource.isAdded
+            return row
         }
         return reply
     }

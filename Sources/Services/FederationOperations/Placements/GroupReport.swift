@@ -17,6 +17,8 @@ package struct GroupReport: Hashable, Sendable {
     package var needsCaller: Bool
     /// False also from a holder of 0.2, which does not say.
     package var hasApprovers: Bool
+    /// Whether it has resources that keep it from being removed.
+    package var hasResources = false
     /// Nil from a holder of 0.2.
     package var auditRetention: AuditRetention?
 
@@ -57,6 +59,7 @@ package struct GroupReport: Hashable, Sendable {
                 report.auditRetention = AuditRetention(
                     minimum: Int64(clamping: minimum), releasedBefore: Int64(clamping: releasedBefore))
             }
+            report.hasResources = (try? reader.number()) ?? 0 != 0
             return report
         }
         return nil
@@ -81,7 +84,7 @@ package struct GroupReport: Hashable, Sendable {
         if isClosing {
             // Below feature level `guardedEvidence` the state machine does not ask for approvers, so this node must.
             try await core.cluster.quorumRead(of: group)
-            let isRemovable = runtime.view.keyCount == 0 && runtime.view.approvers.isEmpty
+            let isRemovable = !runtime.view.hasIrreplaceableData && runtime.view.approvers.isEmpty
             if isRemovable { try await core.proposer.proposeOwn(.close, at: runtime, purpose: "close") }
         }
         try await core.cluster.quorumRead(of: group)
@@ -90,6 +93,6 @@ package struct GroupReport: Hashable, Sendable {
         let flags: [UInt64] = facts.map { $0 ? 1 : 0 }
         let retention = view.auditRetention
         let times = [retention.minimum, retention.releasedBefore].map { UInt64(clamping: $0) }
-        return PeerBodyWriter(numbers: flags + times).bytes
+        return PeerBodyWriter(numbers: flags + times + [view.hasResources(with: .blocksRemoval) ? 1 : 0]).bytes
     }
 }

@@ -103,7 +103,7 @@ package final class PlacementController: Sendable {
             throw KMSError(
                 .sovereigntyViolation, "placement \(placement.name) may not be held in region \(core.region.name)")
         }
-        let view = KeyView()
+        let view = KeyView(resourceCatalog: core.resourceCatalog)
         let changed = ChangedRows()
         let replica = KeyReplica(
             view: view, enforcement: core.locks.enforces(.apply) ? .strict : .off,
@@ -245,7 +245,7 @@ package final class PlacementController: Sendable {
     /// Nodes of every jurisdiction write to the directory, so its word alone destroys no key: the group itself must
     /// confirm that it works without this replica.
     private func checkDispensable(_ runtime: PlacementRuntime, of group: DirectoryGroup) async throws(KMSError) {
-        if group.replicas.isEmpty, runtime.view.keyCount == 0 { return }
+        if group.replicas.isEmpty, !runtime.view.hasIrreplaceableData { return }
         guard await GroupReport.ask(about: group, from: core)?.needsCaller == false else {
             throw KMSError(
                 reason: .replicaStillNeeded, "placement \(runtime.name) has not confirmed that this replica may go")

@@ -247,6 +247,9 @@ package struct TopologySteps: Sendable {
         if let group, !group.replicas.isEmpty, let report = report(of: group) {
             let difference = "placements.\(placement): missing in the file"
             guard !report.hasKeys else { return refuse(difference, because: "it has keys, which would be lost") }
+            guard !report.hasResources else {
+                return refuse(difference, because: "it has resources, which would be lost")
+            }
             guard !report.hasApprovers else {
                 let error = KMSError(Refusal(.placementHasApprovers, .placement(placement)))
                 return refuse(difference, because: caller.wording.message(error))

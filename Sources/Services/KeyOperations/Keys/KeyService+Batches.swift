@@ -177,6 +177,11 @@ extension KeyService {
     private static func refining(_ error: KMSError, for wanted: KeyWriter.NewKey, at runtime: PlacementRuntime)
         -> KMSError
     {
+        if error.code == .alreadyExists, runtime.view.resource(sharing: wanted.name) != nil {
+            var refusal = error
+            refusal.cause = DifferentKey()
+            return refusal
+        }
         guard error.code == .alreadyExists, let key = runtime.view.key(named: wanted.name)?.key else { return error }
         let isDestroyed = key.versions.allSatisfy { $0.state == .destroyed }
         guard isDestroyed || key.specification != wanted.specification else { return error }

@@ -31,10 +31,10 @@ package final class BackupService: Sendable {
         var summary = ""
         var issuedAt: Int64 = 0
 
-        func plaintext(_ number: Int) -> [UInt8] {
+        func plaintext(_ number: Int) throws -> [UInt8] {
             guard number >= federation.count else { return federation[number] }
             let place = places[number - federation.count]
-            return BackupChunks.encode(runs[place.run])[place.part]
+            return BackupChunks.encode(try runs.items(ofRun: place.run))[place.part]
         }
     }
 
@@ -62,7 +62,7 @@ package final class BackupService: Sendable {
             guard await core.cluster.inspect(runtime.group, { $0.areRowsChecked }) else {
                 throw KMSError(.overloaded, "this node is still checking its rows after a start")
             }
-            let image = runtime.view.image()
+            let (image, bodies) = try await imageWithBodies(of: runtime)
             let epochs = try needed(by: image, of: runtime)
             for place in [location, shares] { try check(place, for: image, in: context) }
             let keys = try epochs.map { try core.materials.epochKey($0.number, at: runtime) }
@@ -82,7 +82,8 @@ package final class BackupService: Sendable {
             let issued = runtime.view.image()
             var source = Source(
                 runtime: runtime, epoch: epochs[epochs.count - 1].number,
-                runs: BackupChunks.runs(of: image, issued: issued), record: Self.record(of: image, epochs: epochs))
+                runs: BackupRuns(of: image, issued: issued, bodies: bodies),
+                record: Self.record(of: image, epochs: epochs))
             let cipher = BackupCipher(epochKey: keys[keys.count - 1])
             let caveat = try await list(&source, in: &manifest, under: cipher)
             let escrows = issued.escrows.filter { epochs.map(\.keyCheckValue).contains($0.checkValue) }
@@ -94,6 +95,16 @@ package final class BackupService: Sendable {
             sessions.open(source, as: plan.session, for: context)
             return plan
         }
+    }
+
+    /// The rows in memory, and the stored bodies as of the same entry. The shard applies nothing between the two.
+    private func imageWithBodies(of runtime: PlacementRuntime) async throws -> (KeyImage, SnapshotBodySource?) {
+        let taken = await core.cluster.inspect(runtime.group) { store in
+            let image = runtime.view.image()
+            let snapshot = Result { image.hasStoredBodies ? try store.snapshot(of: runtime.group) : nil }
+            return (image: image, snapshot: snapshot)
+        }
+        return (taken.image, try taken.snapshot.get().map { try SnapshotBodySource($0) })
     }
 
     /// Names all chunks in the manifest. Returns what the audit record is to say of the federation's part.
@@ -108,8 +119,8 @@ package final class BackupService: Sendable {
             manifest.chunks = try part.plaintexts.map { BackupCipher.name(of: try cipher.seal($0)) }
             if !part.isConfirmed { caveat = "; no quorum has confirmed its revocations" }
         }
-        for (run, items) in source.runs.enumerated() {
-            for (part, chunk) in BackupChunks.encode(items).enumerated() {
+        for run in 0..<source.runs.count {
+            for (part, chunk) in BackupChunks.encode(try source.runs.items(ofRun: run)).enumerated() {
                 manifest.chunks.append(BackupCipher.name(of: try cipher.seal(chunk)))
                 source.places.append((run, part))
             }

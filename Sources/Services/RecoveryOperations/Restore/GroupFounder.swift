@@ -133,7 +133,7 @@ struct GroupFounder: Sendable {
     /// A replica with a log but without a majority is a survivor, too.
     private func checkWorking(_ runtime: PlacementRuntime, for backup: HistoryPosition) async throws(KMSError) {
         guard (try? await core.cluster.barrier(runtime.group, timeout: .seconds(5))) == nil else { return }
-        guard runtime.view.keyCount > 0, let log = await LogReport.own(runtime.group, at: core) else {
+        guard runtime.view.hasIrreplaceableData, let log = await LogReport.own(runtime.group, at: core) else {
             throw KMSError(
                 .noLeader,
                 "placement \(runtime.name) has no majority: start its holders, or run `claviger placement recover "

@@ -5,6 +5,15 @@ import KeyModel
 import KeyReplication
 import ServiceCore
 
+/// What a partial restore has done with the keys and resources that end with one chunk.
+package struct RestoredChunk: Sendable {
+    let number: Int
+    package internal(set) var keys: [RestoredKey] = []
+    package internal(set) var resources: [RestoredResource] = []
+    /// Includes the resources that needed no report.
+    var handledResources = 0
+}
+
 /// One tenant or one key of a backup on its way into a running placement. Chunks come in the order of the manifest.
 actor PartialRestoreJob {
     /// Bytes of wraps after which an entry ends.
@@ -20,19 +29,22 @@ actor PartialRestoreJob {
         /// The key whose versions and grants are coming in. They may go on in the next chunk.
         var key: Key?
         var grants: [Grant] = []
+        /// The parts of a stored body whose resource is in the next chunk.
+        var parts: [ResourcePart] = []
     }
 
     let runtime: PlacementRuntime
     let scope: PartialRestore
     /// What was done to the keys after the backup, in order.
-    private let changes: [KeyID: [RepeatedChange]]
+    private let changes: [KeyID?: [RepeatedChange]]
+    private let resources: PartialResourceRestore
     private let isRehearsal: Bool
     private let core: ServiceCore
     /// Nil after the last chunk, so that the backup's epoch keys do not stay in memory.
     private var source: RestoreSource?
     private var progress = Progress()
     /// The reports of the latest chunk, for a caller who repeats it.
-    private var reports: (chunk: Int, keys: [RestoredKey]) = (0, [])
+    private var reports = RestoredChunk(number: 0)
     private var isBusy = false
 
     init(
@@ -42,15 +54,16 @@ actor PartialRestoreJob {
         self.source = source
         self.scope = scope
         self.changes = Dictionary(grouping: changes, by: \.key)
+        resources = PartialResourceRestore(scope, changes: changes, isRehearsal: isRehearsal, at: runtime, of: core)
         self.isRehearsal = isRehearsal
         self.runtime = runtime
         self.core = core
     }
 
     /// Takes the next chunk, or the last one once more. After a failure it goes on with the key that failed.
-    func take(_ chunk: [UInt8], as number: Int, in context: RequestContext) async throws -> [RestoredKey] {
+    func take(_ chunk: [UInt8], as number: Int, in context: RequestContext) async throws -> RestoredChunk {
         guard !isBusy else { throw KMSError(.overloaded, "the previous chunk is still being restored") }
-        if number + 1 == progress.next { return reports.keys }
+        if number + 1 == progress.next { return reports }
         guard let source else { throw KMSError(.invalidRequest, "this restore has ended") }
         let items = try source.items(of: chunk, as: number, expected: progress.next).map(\.item)
         isBusy = true
@@ -62,7 +75,8 @@ actor PartialRestoreJob {
             read.key?.versions.count ?? 0 <= Key.mostVersions && read.grants.count <= Grant.most
             && read.tenant?.keys.count ?? 0 <= Self.maximumTenantKeys
         guard isBounded else { throw BackupError("a key or tenant of the backup exceeds the maximum size") }
-        if reports.chunk != number { reports = (number, []) }
+        let saved = try resources.collect(items, parts: &read.parts)
+        if reports.number != number { reports = RestoredChunk(number: number) }
         for (key, grants) in whole.dropFirst(reports.keys.count) {
             let later = changes[key.id] ?? []
             var changed = key
@@ -71,13 +85,18 @@ actor PartialRestoreJob {
             let report = try await restore(changed, grants: kept, from: source, under: read.tenant, in: context)
             reports.keys.append(report)
         }
+        for resource in saved.dropFirst(reports.handledResources) {
+            let report = try await resources.restore(resource, from: source, under: read.tenant, in: context)
+            if let report { reports.resources.append(report) }
+            reports.handledResources += 1
+        }
         if isLast {
             if !isRehearsal { try await endPermission(in: context) }
             self.source = nil
         }
         progress = read
         progress.next += 1
-        return reports.keys
+        return reports
     }
 
     /// The keys in scope that are complete with these items.
@@ -93,6 +112,9 @@ actor PartialRestoreJob {
                 read.key = scope.covers(part.name) ? part : nil
                 read.grants = []
             case .grant(let key, let grant) where key == read.key?.id: read.grants.append(grant)
+            case .resource, .resourcePart:
+                // Resources follow all keys, and may refer to the last one.
+                if let key = exchange(&read.key, with: nil) { whole.append((key, read.grants)) }
             default: break
             }
         }

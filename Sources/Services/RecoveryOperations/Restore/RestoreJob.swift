@@ -37,7 +37,8 @@ actor RestoreJob {
         let holder = Holder(
             replica: core.cluster.replica.rawValue, node: core.node, region: core.region.name,
             jurisdictions: core.region.jurisdictions, sealingKey: [0])
-        let group = try ScratchGroup(placement, in: core.region, holder: holder)
+        let group = try ScratchGroup(
+            placement, in: core.region, holder: holder, resourceCatalog: runtime.view.resourceCatalog)
         try group.apply(.backup(.beginRestore(backup: source.manifest.id)))
         scratch = (group, SharedSecret(try core.materials.hierarchy.generateKey()))
     }
@@ -68,6 +69,7 @@ actor RestoreJob {
         }
         if let scratch {
             for case .key(let key) in items.map(\.item) { try open(key, by: scratch.key) }
+            for case .resource(let resource) in items.map(\.item) { try open(resource, by: scratch.key) }
         }
         federationBytes += try source.federationBytes(of: chunk, as: number)
         next += 1
@@ -134,8 +136,25 @@ actor RestoreJob {
                 _ = try source.open(tenant.keys[place], of: tenant.name, by: key)
             }
             return .tenant(tenant)
+        case .resource, .resourcePart:
+            // An older program would halt at the entry. A drill goes by its scratch copy, which has every level.
+            let level = options.mode == .drill ? view.featureLevel : runtimeLevel
+            if let id = item.resourceID { _ = try view.kind(restoring: id, atLevel: level) }
+            return item
         default: return item
         }
+    }
+
+    /// The feature level at which the real run writes. A rehearsal may come before the placement has a group.
+    private var runtimeLevel: UInt32 {
+        options.mode == .real ? runtime.view.featureLevel : core.directory.state.cluster?.featureLevel ?? 0
+    }
+
+    /// Opens the data key of a resource as the restored rows have it.
+    private func open(_ saved: Resource, by epochKey: SharedSecret) throws {
+        guard let resource = view.resource(saved.id) else { throw BackupError("\(saved.id.path) was not restored") }
+        guard resource.dataKey != nil else { return }
+        _ = try source.openDataKey(of: resource, under: resource.id.tenant.flatMap(view.tenant), by: epochKey)
     }
 
     /// Opens the versions of an item as the restored rows have them.

@@ -48,10 +48,10 @@ extension RestoreService {
         }
     }
 
-    /// Takes a chunk, and returns what became of the keys that end with it. The last chunk ends the restore.
+    /// Takes a chunk, and returns what became of the items that end with it. The last chunk ends the restore.
     package func takePartial(
         _ chunk: [UInt8], as number: Int, of session: [UInt8], in context: RequestContext
-    ) async throws(KMSError) -> [RestoredKey] {
+    ) async throws(KMSError) -> RestoredChunk {
         try await serve(.restoreBackup, in: context) { call in
             let job = try partialSessions.find(session, for: context)
             call.allow(at: job.runtime, by: ["session"])

@@ -73,7 +73,9 @@ extension RestoreService {
     }
 
     private static func lacks(_ change: RepeatedChange, _ view: KeyView) -> Bool {
-        guard let key = view.key(change.key)?.key else { return true }
+        // A resource that is absent needs no deletion.
+        guard let id = change.key else { return false }
+        guard let key = view.key(id)?.key else { return true }
         return change.version.map { key.version($0) == nil } ?? false
     }
 

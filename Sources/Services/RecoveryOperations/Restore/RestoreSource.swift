@@ -103,6 +103,23 @@ struct RestoreSource: Sendable {
             throw failure
         }
     }
+
+    /// As above for the data key of a resource.
+    func openDataKey(
+        of resource: Resource, under tenant: Tenant?, by epochKey: SharedSecret? = nil
+    ) throws -> SharedSecret {
+        let failure = BackupError("the data key of \(resource.id.path) does not open")
+        guard let wrapped = resource.dataKey, let tenant, let tenantKey = resource.tenantKey.flatMap(tenant.key) else {
+            throw failure
+        }
+        let secret = try open(tenantKey, of: tenant.name, by: epochKey ?? tenantKey.epoch.flatMap { epochKeys[$0] })
+        let scope = WrapScope(dataKeyOf: resource.id, under: tenantKey.number, at: runtime)
+        do {
+            return SharedSecret(try hierarchy.unwrap(wrapped.bytes, under: secret.bytes, scope: scope))
+        } catch {
+            throw failure
+        }
+    }
 }
 
 extension BackupManifest {

@@ -73,7 +73,8 @@ struct RestoreStart: Sendable {
     ) throws(KMSError) -> Step {
         let name = record.placement.name
         guard let stage = record.stage else {
-            let isEmpty = view.keyCount == 0 && view.openEpochs.allSatisfy { $0.tenantKeys == 0 }
+            let isEmpty =
+                view.keyCount == 0 && !view.hasResources() && view.openEpochs.allSatisfy { $0.tenantKeys == 0 }
             guard !record.isClosed else { throw KMSError(Refusal(.placementBeingRemoved, .placement(name))) }
             guard isEmpty else {
                 throw KMSError(

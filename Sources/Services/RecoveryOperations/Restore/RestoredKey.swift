@@ -1,5 +1,6 @@
 package import KeyModel
 import KeyReplication
+import ServiceCore
 
 /// What a partial restore does with the versions that a backup has of one key.
 package struct RestoredKey: Sendable {
@@ -10,7 +11,7 @@ package struct RestoredKey: Sendable {
     package private(set) var returned: [KeyVersionNumber] = []
     /// Their receipt is complete, their imported material has expired, or the backup has none either.
     package private(set) var goneForGood: [KeyVersionNumber] = []
-    /// The placement has other material under that number, or another key under that name.
+    /// The placement has other material under that number, or another key or a resource under that name.
     package private(set) var differing: [KeyVersionNumber] = []
     /// The placement has their material.
     package private(set) var present: [KeyVersionNumber] = []
@@ -24,7 +25,7 @@ package struct RestoredKey: Sendable {
     init(_ saved: Key, in view: KeyView, now: Int64) {
         name = saved.name
         let live = view.key(saved.id)?.key
-        guard live?.id == view.key(named: saved.name)?.key.id else {
+        guard live?.id == view.key(named: saved.name)?.key.id, view.resource(sharing: saved.name) == nil else {
             differing = saved.versions.map(\.number)
             return
         }

@@ -26,6 +26,8 @@ extension KeyCommand.Body {
             return custodians.map { NoteText.fingerprint(of: $0.publicKey, heldBy: $0.principal) }
         case .backup(.reportShares(_, let missing)) where !missing.isEmpty:
             return ["missing \(NoteText.list(missing.map { Hexadecimal.encode($0) }))"]
+        case .resources(let changes), .backup(.restoration(.addResources(let changes, _))):
+            return changes.compactMap { $0.auditNote(kinds: .shipped) { (try? sha256(of: $0)) ?? [] } }
         default: return []
         }
     }
@@ -35,7 +37,7 @@ extension KeyCommand.Body {
         switch self {
         case .putPolicy, .deletePolicy: ["generation and approval, if any, not known at this holder"]
         case .lifecycle(.changeState(_, _, .destroy)), .access(.export), .access(.setApprovers),
-            .access(.createGrant), .access(.loosenRule), .backup(.setCustodians), .importVersion:
+            .access(.createGrant), .access(.loosenRule), .backup(.setCustodians), .importVersion, .resources:
             ["approval, if any, not known at this holder"]
         default: []
         }

@@ -72,6 +72,29 @@ package final class KeyUnwrapper: Sendable {
         }
     }
 
+    /// Unwraps the data key of a resource. It is not cached, so it leaves memory with its last user.
+    package func openDataKey(of resource: Resource, at runtime: PlacementRuntime) throws(KMSError) -> SharedSecret {
+        guard let wrapped = resource.dataKey, let number = resource.tenantKey, let name = resource.id.tenant else {
+            throw KMSError(.internalError, "the resource has no data key")
+        }
+        let tenant: SharedSecret
+        do {
+            tenant = try tenantSecret(name, number, at: runtime)
+        } catch {
+            // A turnover may have moved the data key since the caller read it. A rewrap keeps the generation.
+            guard let moved = runtime.view.resource(resource.id), moved.generation == resource.generation,
+                moved.tenantKey != number
+            else { throw error }
+            return try openDataKey(of: moved, at: runtime)
+        }
+        do {
+            let scope = WrapScope(dataKeyOf: resource.id, under: number, at: runtime)
+            return SharedSecret(try hierarchy.unwrap(wrapped.bytes, under: tenant.bytes, scope: scope))
+        } catch {
+            throw KMSError(.corruption, "the data key of \(resource.id.path) cannot be opened", cause: error)
+        }
+    }
+
     /// Wipes versions that were not used for their idle time. Returns how many.
     @discardableResult
     package func wipeIdle(now: UInt64) -> Int { versions.sweep(now: now) }

@@ -56,6 +56,23 @@ package struct KeyWrapper: KeyWrapping, Sendable {
         }
     }
 
+    /// The data key of a resource under a key of its tenant.
+    package func wrap(
+        dataKey: SharedSecret, of id: ResourceID, under tenantKey: TenantKeyNumber
+    ) throws(KMSError) -> WrappedKeyMaterial {
+        guard let tenant = id.tenant else { throw KMSError(.internalError, "a data key requires a tenant") }
+        let bytes = try wrap(
+            dataKey, under: try materials.tenantSecret(tenant, tenantKey, at: runtime),
+            WrapScope(dataKeyOf: id, under: tenantKey, at: runtime), isChecked: true)
+        return WrappedKeyMaterial(bytes: bytes, wrapping: .tenantKey(tenantKey))
+    }
+
+    package func rewrapDataKey(
+        of resource: Resource, under tenantKey: TenantKeyNumber
+    ) throws(KMSError) -> WrappedKeyMaterial {
+        try wrap(dataKey: materials.openDataKey(of: resource, at: runtime), of: resource.id, under: tenantKey)
+    }
+
     private func wrap(
         _ secret: SharedSecret, as number: TenantKeyNumber, of tenant: TenantName, under epoch: EpochNumber
     ) throws(KMSError) -> WrappedKeyMaterial {
@@ -90,6 +107,13 @@ extension WrapScope {
         self = .keyVersion(
             placement: runtime.name.rawValue, tenant: tenant.rawValue, keyID: key.bytes, version: version.rawValue,
             tenantKey: tenantKey.rawValue)
+    }
+
+    /// The scope of a data key's wrap. No key has a version 0, so neither kind of wrap opens as the other.
+    package init(dataKeyOf id: ResourceID, under tenantKey: TenantKeyNumber, at runtime: PlacementRuntime) {
+        self = .keyVersion(
+            placement: runtime.name.rawValue, tenant: id.tenant?.rawValue ?? "", keyID: Array(id.digest.prefix(16)),
+            version: 0, tenantKey: tenantKey.rawValue)
     }
 
     /// The scope of a tenant key's wrap.

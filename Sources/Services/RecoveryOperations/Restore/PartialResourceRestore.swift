@@ -1,0 +1,139 @@
+import Audit
+import Backup
+import KeyCrypto
+import KeyModel
+import KeyReplication
+import ServiceCore
+
+/// A resource that a backup has and its placement lacks.
+package struct RestoredResource: Sendable {
+    package let kind: String
+    /// The tenant and the name.
+    package let path: String
+    /// False if a key or another resource has its name now.
+    package let isAdded: Bool
+}
+
+/// Adds the missing resources in the restore of a tenant. It changes no resource that the placement has.
+struct PartialResourceRestore: Sendable {
+    /// A resource of the backup with the parts of its stored body.
+    struct Saved: Sendable {
+        let resource: Resource
+        let parts: [ResourcePart]
+    }
+
+    let core: ServiceCore
+    let runtime: PlacementRuntime
+    let scope: PartialRestore
+    let isRehearsal: Bool
+    /// The deletions after the backup.
+    private let deletions: [ResourceID?: [RepeatedChange]]
+
+    init(
+        _ scope: PartialRestore, changes: [RepeatedChange], isRehearsal: Bool, at runtime: PlacementRuntime,
+        of core: ServiceCore
+    ) {
+        self.core = core
+        self.runtime = runtime
+        self.scope = scope
+        self.isRehearsal = isRehearsal
+        deletions = Dictionary(grouping: changes, by: \.resourceID)
+    }
+
+    /// The resources in scope that are complete with these items. `parts` has those of a resource still to come.
+    func collect(_ items: [BackupItem], parts: inout [ResourcePart]) throws -> [Saved] {
+        var whole: [Saved] = []
+        for item in items {
+            guard let id = item.resourceID, scope.key == nil, id.tenant == scope.tenant else { continue }
+            guard scope.covers(id, of: try runtime.view.kind(restoring: id, atLevel: runtime.view.featureLevel)) else {
+                continue
+            }
+            if case .resourcePart(let part) = item { parts.append(part) }
+            if case .resource(let resource) = item {
+                whole.append(Saved(resource: resource, parts: exchange(&parts, with: [])))
+            }
+            guard parts.count * ResourceLimits.partBytes < ResourceLimits.storedBodyBytes + ResourceLimits.partBytes
+            else { throw BackupError("a resource of the backup is larger than any can be") }
+        }
+        return whole
+    }
+
+    /// Nil if the resource is there, has expired, or was deleted after the backup.
+    func restore(
+        _ saved: Saved, from source: RestoreSource, under tenant: Tenant?, in context: RequestContext
+    ) async throws -> RestoredResource? {
+        let resource = saved.resource
+        let wasDeleted = deletions[resource.id]?.contains { $0.deletes(resource) } ?? false
+        guard runtime.view.resource(resource.id) == nil, !wasDeleted, !resource.isExpired(at: core.wallClock()) else {
+            return nil
+        }
+        let rules = try authorize(in: context)
+        let kind = try runtime.view.kind(restoring: resource.id, atLevel: runtime.view.featureLevel)
+        let isAdded = !isNameTaken(resource.id, of: kind)
+        let dataKey = try resource.dataKey == nil ? nil : source.openDataKey(of: resource, under: tenant)
+        if isAdded, !isRehearsal { try await add(saved, dataKey: dataKey, rules: rules, in: context) }
+        return RestoredResource(kind: kind.name, path: resource.id.path, isAdded: isAdded)
+    }
+
+    /// No statement can name a resource, so the caller must have the right on all of the tenant.
+    private func authorize(in context: RequestContext) throws(KMSError) -> [String] {
+        let target = AccessTarget(placement: runtime.name, tenant: scope.tenant)
+        let request = AccessRequest(principal: context.principal, action: .restoreBackup, target: target)
+        let decision = core.access.decide(request, by: runtime.view.policies)
+        guard decision.isAllowed, !decision.isPartial else {
+            throw KMSError.denied(
+                .restoreBackup, on: target, to: context.principal,
+                detail: "it is needed for the whole tenant, because more than keys are restored")
+        }
+        return decision.statements
+    }
+
+    private func isNameTaken(_ id: ResourceID, of kind: ResourceKind) -> Bool {
+        guard kind.has(.sharesKeyNames),
+            let name = try? KeyName(placement: runtime.name, tenant: scope.tenant, key: id.name)
+        else { return false }
+        return runtime.view.key(named: name) != nil || runtime.view.resource(sharing: name) != nil
+    }
+
+    private func add(_ saved: Saved, dataKey: SharedSecret?, rules: [String], in context: RequestContext) async throws {
+        guard let dataKey else { return try await write(saved.resource, saved.parts, rules: rules, in: context) }
+        try await core.tenantKeys.withCurrentKey(of: scope.tenant, at: runtime, in: context) {
+            tenantKey throws(KMSError) in
+            var resource = saved.resource
+            let wrapper = KeyWrapper(core.materials, at: runtime)
+            resource.dataKey = try wrapper.wrap(dataKey: dataKey, of: resource.id, under: tenantKey)
+            try await write(resource, saved.parts, rules: rules, in: context)
+        }
+    }
+
+    private func write(
+        _ resource: Resource, _ parts: [ResourcePart], rules: [String], in context: RequestContext
+    ) async throws(KMSError) {
+        let put = ResourceChange.put(resource, expectedGeneration: 0)
+        let entries = try ResourceChange.entries(of: [put], after: parts, for: runtime.view)
+        for upload in entries.uploads {
+            try await core.proposer.proposeRepeatable(command([upload]), at: runtime, in: context)
+        }
+        try await core.serve(.restoreBackup, in: context) { call in
+            call.allow(at: runtime, by: rules)
+            call.record.tenant = scope.tenant.rawValue
+            call.record.effect = ResourceChange.effect(summary: "added from backup \(scope.backup)")
+            try await core.proposer.propose(command(entries.last), idempotencyKey: [], call: &call)
+        }
+    }
+
+    private func command(_ changes: [ResourceChange]) -> KeyCommand.Body {
+        .backup(.restoration(.addResources(changes, backup: scope.backup)))
+    }
+}
+
+extension KeyView {
+    /// The kind of a resource that is to be restored. A replica would halt at a kind that it does not know.
+    func kind(restoring id: ResourceID, atLevel level: UInt32) throws(KMSError) -> ResourceKind {
+        do throws(Refusal) {
+            return try resourceCatalog.kind(id.kind, atLevel: level)
+        } catch {
+            throw KMSError(error)
+        }
+    }
+}

@@ -1,0 +1,21 @@
+package import KeyModel
+package import KeyReplication
+
+/// What services ask about the resources of all kinds.
+extension KeyView {
+    /// Whether the placement has a resource of a kind with all of these traits.
+    package func hasResources(with traits: ResourceKind.Traits = []) -> Bool {
+        resourceCatalog.kinds.contains { $0.has(traits) && resourceCount(of: $0.number) > 0 }
+    }
+
+    /// Whether the removal of the placement would lose keys, or resources that must not be lost.
+    package var hasIrreplaceableData: Bool { keyCount > 0 || hasResources(with: .blocksRemoval) }
+
+    /// The resource that keeps a key from getting this name, if there is one.
+    package func resource(sharing name: KeyName) -> Resource? {
+        for kind in resourceCatalog.kinds where kind.has(.sharesKeyNames) {
+            if let found = resource(ResourceID(kind: kind.number, tenant: name.tenant, name: name.key)) { return found }
+        }
+        return nil
+    }
+}
