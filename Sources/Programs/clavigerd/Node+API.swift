@@ -9,6 +9,9 @@ import UnaryGRPC
 
 /// The gRPC services of the API port.
 extension Node {
+    /// What finds keys by other names than their own.
+    static let keyNameResolvers: [KeyNameResolver] = []
+
     /// The handlers of keys, and of who may use them.
     static func keyHandlers(_ keys: KeyServices, core: ServiceCore) -> [any NativeHandler] {
         [

@@ -94,7 +94,7 @@ struct NodeResources {
             node: settings.node.name, region: KeyModel.Region(settings.region),
             clusterID: settings.topology.clusterID, cluster: cluster, placements: placements, directory: directory,
             materials: try KeyUnwrapper(cluster: settings.topology.clusterID, epochs: epochs), audit: audit,
-            changes: changes, failures: FailureLog(logger: logger),
+            changes: changes, failures: FailureLog(logger: logger), nameResolvers: Node.keyNameResolvers,
             random: { try SystemRandom().bytes($0) }, wallClock: Node.wallClock)
     }
 }

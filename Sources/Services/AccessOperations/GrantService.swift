@@ -36,7 +36,7 @@ package struct GrantService: Sendable {
                 guard policies.decide(request).isAllowed else {
                     call.record.decision = .deny
                     throw KMSError.denied(
-                        action, on: request.target, to: context.principal, isKeyNamed: true,
+                        action, on: call.asSent(request.target), to: context.principal, isKeyNamed: true,
                         detail: "no policy allows it with this context, so createGrant cannot pass it on")
                 }
             }

@@ -14,8 +14,8 @@ package struct LimitService: Sendable {
         _ limit: RateLimit, placement: String, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> ConsistencyToken {
         try await core.serve(.setLimit, in: context) { call in
-            try await admit(
-                limit.scope, subject: limit.subject, placement: placement, call: &call)
+            let subject = try await admit(limit.scope, subject: limit.subject, placement: placement, call: &call)
+            let limit = RateLimit(scope: limit.scope, subject: subject, rate: limit.rate, burst: limit.burst)
             call.record.effect =
                 "\(Self.name(of: limit.scope, subject: limit.subject)): \(limit.rate) a second, burst \(limit.burst)"
             return try await core.proposer.propose(
@@ -30,8 +30,7 @@ package struct LimitService: Sendable {
         in context: RequestContext
     ) async throws(KMSError) -> ConsistencyToken {
         try await core.serve(.setLimit, in: context) { call in
-            try await admit(
-                scope, subject: subject, placement: placement, call: &call)
+            let subject = try await admit(scope, subject: subject, placement: placement, isRemoval: true, call: &call)
             call.record.effect = "\(Self.name(of: scope, subject: subject)) removed"
             return try await core.proposer.propose(
                 .access(.removeLimit(scope, subject: subject)), idempotencyKey: idempotencyKey, call: &call
@@ -52,16 +51,22 @@ package struct LimitService: Sendable {
         }
     }
 
-    /// Admits a caller who may change a limit for all that it covers.
+    /// Admits a caller who may change a limit for all that it covers. Returns the subject as it is stored, which
+    /// for a key is its own name.
     private func admit(
-        _ scope: RateLimit.Scope, subject: String, placement: String, call: inout Call
-    ) async throws(KMSError) {
+        _ scope: RateLimit.Scope, subject: String, placement: String, isRemoval: Bool = false, call: inout Call
+    ) async throws(KMSError) -> String {
         let runtime = try await core.enterPlacement(placement, call: &call)
         // The name of another placement's key must reach neither log nor record.
         try RateLimit.check(subject, of: scope, in: runtime.name)
         let target = try scope.target(of: subject, in: runtime.name, view: runtime.view)
+        // A limit may have been stored under a name before that name stood for a key.
+        let removesAsNamed =
+            isRemoval && runtime.view.limits.all.contains { $0.scope == scope && $0.subject == subject }
+        if let name = target.keyName, !removesAsNamed { return try core.authorizeName(name, call: &call).target.path }
         call.record.describe(target)
         try core.authorize(target, call: &call)
+        return subject
     }
 
     private static func name(of scope: RateLimit.Scope, subject: String) -> String {

@@ -30,6 +30,7 @@ package final class ServiceCore: Sendable {
     package let recorder: CallRecorder
     package let usage = UsageTracker()
     package let founding = FoundingGroups()
+    let nameResolvers: [KeyNameResolver]
     private let random: @Sendable (Int) throws -> [UInt8]
 
     package init(
@@ -37,6 +38,7 @@ package final class ServiceCore: Sendable {
         directory: DirectoryView, materials: KeyUnwrapper, audit: AuditLog, changes: ChangeAuditor? = nil,
         failures: FailureLog = FailureLog(), locks: SovereigntyLocks = .all,
         resourceCatalog: ResourceCatalog = .shipped,
+        nameResolvers: [KeyNameResolver] = [],
         random: @escaping @Sendable (Int) throws -> [UInt8], wallClock: @escaping @Sendable () -> Int64
     ) {
         self.node = node
@@ -51,6 +53,7 @@ package final class ServiceCore: Sendable {
         self.failures = failures
         self.locks = locks
         self.resourceCatalog = resourceCatalog
+        self.nameResolvers = nameResolvers
         self.random = random
         self.wallClock = wallClock
         access = AccessRules(placements: placements, directory: directory, wallClock: wallClock)

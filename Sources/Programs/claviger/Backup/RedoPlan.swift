@@ -79,9 +79,9 @@ enum RedoPlan {
         return RepeatedChange(text: RepeatedChange.recordExport(key, KeyVersionNumber(line.keyVersion), export).text)
     }
 
-    /// Reads `grant:ID revoked`.
+    /// Reads `grant:ID revoked`. What follows a semicolon are notes.
     private static func revokedGrant(in effect: String, of key: KeyID) -> RepeatedChange? {
-        let words = effect.split { $0 == ":" || $0 == " " }
+        let words = effect.prefix { $0 != ";" }.split { $0 == ":" || $0 == " " }
         guard words.count == 3, words[0] == "grant" else { return nil }
         return RepeatedChange(text: RepeatedChange.revokeGrant(key, id: String(words[1])).text)
     }

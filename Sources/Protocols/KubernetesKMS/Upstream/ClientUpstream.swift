@@ -11,14 +11,17 @@ package final class ClientUpstream: KeyUpstream {
         var term: CertificateTerm
         /// Never changes for a federation, so it is asked once.
         var cluster: [UInt8] = []
+        /// The own name of the key that was first found fit. The configured name may come to stand for another key, but
+        /// a key_id must stand for the key that has encrypted.
+        var ownName: String?
     }
 
-    private let key: String
+    private let configuredName: String
     private let state: Mutex<State>
 
     /// - Parameter key: the full name, `placement/tenant/key`.
     package init(key: String, client: FailoverClient, term: CertificateTerm) {
-        self.key = key
+        configuredName = key
         state = Mutex(State(client: client, term: term))
     }
 
@@ -43,6 +46,7 @@ package final class ClientUpstream: KeyUpstream {
     package func close() async { await client.close() }
 
     private var client: FailoverClient { state.withLock { $0.client } }
+    private var key: String { state.withLock { $0.ownName } ?? configuredName }
 
     package func describe(
         confirmed: Bool, deadline: ContinuousClock.Instant
@@ -59,9 +63,11 @@ package final class ClientUpstream: KeyUpstream {
             guard let primary, !found.id.isEmpty else {
                 throw ClientError(.internalError, "a node described the key without its primary version")
             }
+            let isEnabled = found.enabled && primary.state == .active
+            if isEnabled, !found.name.isEmpty { state.withLock { $0.ownName = $0.ownName ?? found.name } }
             return UpstreamKey(
                 cluster: cluster, key: Array(found.id), version: primary.number, activatedAt: primary.activated,
-                isEnabled: found.enabled && primary.state == .active)
+                isEnabled: isEnabled)
         } catch {
             throw UpstreamError(error)
         }
@@ -88,10 +94,16 @@ package final class ClientUpstream: KeyUpstream {
         _ ciphertext: [UInt8], context: [(key: String, value: String)], deadline: ContinuousClock.Instant
     ) async throws(UpstreamError) -> [UInt8] {
         do throws(ClientError) {
-            // The key is named, so that a ciphertext of another key that this identity may use is refused.
+            // The key is named, so that a ciphertext of another key that this identity may use is refused. A name
+            // that is not the key's own may have stood for any key of its tenant, whose seeds must stay readable.
+            let acceptsTenant = key != configuredName
             let answer = try await client.decrypt(
-                ciphertext: ciphertext, context: Self.dictionary(context), key: key,
+                ciphertext: ciphertext, context: Self.dictionary(context), key: acceptsTenant ? "" : configuredName,
                 timeout: try Self.left(until: deadline))
+            let isOfTenant = answer.key.split(separator: "/").dropLast() == key.split(separator: "/").dropLast()
+            guard isOfTenant || !acceptsTenant else {
+                throw ClientError(.ciphertextRejected, "the ciphertext is of another tenant")
+            }
             return Array(answer.plaintext)
         } catch {
             throw UpstreamError(error)

@@ -19,17 +19,19 @@ extension PolicyService {
             // A policy that was put a moment ago at another holder must count.
             await tryQuorumRead(of: owner, in: context)
             call.record.describe(request.target)
-            let present = request.target.keyName.flatMap { owner.runtime?.view.key(named: $0)?.key }
-            request.target.tags = present?.tags ?? []
+            let named = request.target
             let policies = owner.policies
-            try core.authorize(request.target, by: policies, call: &call)
+            let present = try authorize(&request, by: policies, at: owner.runtime, call: &call)
             try Self.requireCall(of: action, on: request.target, hasTags: !tags.isEmpty)
             let makesKey = action == .createKey || action == .importKey && present == nil
             if makesKey {
                 request.target.tags = tags
                 request.context = []
             }
-            var notes = Self.notes(on: request, asked: asked, hadContext: !entries.isEmpty)
+            let isResolved = request.target.path != named.path
+            var notes = Self.notes(
+                on: request, asked: isResolved ? request.target : asked, hadContext: !entries.isEmpty)
+            if isResolved { notes.append("\(named.path) stands for the key \(request.target.path)") }
             let decision = decideCall(request, at: owner.runtime, by: policies, notes: &notes)
             notes += core.access.grants(for: request, by: policies).map { rule, mismatch in
                 "\(rule) \(mismatch.map { "does not apply: \($0)" } ?? "applies")"
@@ -41,6 +43,22 @@ extension PolicyService {
                 } ?? true
             return (decision, policies.explain(request).filter { seesAll || $0.keyMatches }, notes)
         }
+    }
+
+    /// Authorizes the question, and gives its target the key's own name and tags. Returns that key if it exists.
+    private func authorize(
+        _ request: inout AccessRequest, by policies: CompiledPolicies, at runtime: PlacementRuntime?, call: inout Call
+    ) throws(KMSError) -> Key? {
+        // A new key gets the name itself, whatever that stands for now.
+        if let name = request.target.keyName, request.action != .createKey {
+            let found = try core.authorizeName(name, call: &call)
+            request.target = found.target
+            return found.key
+        }
+        let present = request.target.keyName.flatMap { runtime?.view.key(named: $0)?.key }
+        request.target.tags = present?.tags ?? []
+        try core.authorize(request.target, by: policies, call: &call)
+        return present
     }
 
     /// The checks before the authorization. Nil stands for the federation.

@@ -62,9 +62,12 @@ extension CryptoService {
             let now = monotonicNow()
             call.record.freshnessMilliseconds = try core.requireFresh(runtime, now: now) / 1_000_000
             var target = AccessTarget(placement: placement, tenant: parts.count > 1 ? try TenantName(parts[1]) : nil)
-            if parts.count > 2 { target = runtime.view.target(try KeyName(parsing: scope)) }
-            call.record.describe(target)
-            try core.authorize(target, call: &call)
+            if parts.count > 2 {
+                target = try core.authorizeName(KeyName(parsing: scope), call: &call).target
+            } else {
+                call.record.describe(target)
+                try core.authorize(target, call: &call)
+            }
             guard (1...65_536).contains(length) else {
                 throw KMSError(.invalidRequest, "one call returns 1 to 65536 random bytes")
             }

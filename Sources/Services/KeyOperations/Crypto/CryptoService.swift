@@ -88,7 +88,7 @@ package struct CryptoService: Sendable {
         let version = try uses.unwrap(
             number, of: admitted, to: .process, allowingCompromised: request.allowsCompromised, call: &call)
         let name = admitted.key.name.description
-        guard request.expectedKey.isEmpty || request.expectedKey == name else {
+        guard request.expectedKey.isEmpty || core.isName(request.expectedKey, of: admitted.key, call: &call) else {
             // This key's auditor may have no right to know the other key's name.
             call.record.effect = "the caller expected a ciphertext of another key"
             throw KMSError.ciphertextRejected

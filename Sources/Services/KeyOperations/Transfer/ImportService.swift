@@ -60,10 +60,7 @@ package struct ImportService: Sendable {
     ) async throws(KMSError) -> Written<Key> {
         try await uses.serve([.importKey, .importKey], in: context) { calls in
             let (runtime, seen) = try await core.admitToKey(text, reading: .localForChange, call: &calls[0])
-            let rules = calls[0].record.rules
-            let target = AccessTarget(seen.name, tags: seen.tags)
-            try core.authorize(target, as: .rotateKey, call: &calls[0])
-            calls[0].record.rules = rules + calls[0].record.rules.filter { !rules.contains($0) }
+            try core.authorizeAlso(AccessTarget(seen.name, tags: seen.tags), as: .rotateKey, call: &calls[0])
             try seen.checkTakesImportedVersion(featureLevel: runtime.view.featureLevel)
             guard algorithm == nil || algorithm == seen.algorithm else {
                 throw KMSError(

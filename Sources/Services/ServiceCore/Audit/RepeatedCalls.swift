@@ -35,7 +35,7 @@ package struct RepeatedCalls: Sendable {
         init(_ record: AuditRecord) {
             let host = record.source.lastIndex(of: ":").map { String(record.source[..<$0]) } ?? record.source
             caller = [record.principal, record.authentication, host, record.door]
-            key = [record.action, record.placement, record.tenant, record.keyName]
+            key = [record.action, record.placement, record.tenant, record.keyName] + record.notes
             keyID = record.keyID
             decision = record.decision
             rules = record.rules

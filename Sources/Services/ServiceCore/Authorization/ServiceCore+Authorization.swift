@@ -14,6 +14,13 @@ extension ServiceCore {
         try authorize(target, as: action, context: context, by: rules.policies, call: &call)
     }
 
+    /// As above for a further target or action of a call. The record keeps the rules that have allowed the others.
+    package func authorizeAlso(_ target: AccessTarget, as action: Action? = nil, call: inout Call) throws(KMSError) {
+        let earlier = call.isAllowed ? call.record.rules : []
+        try authorize(target, as: action, call: &call)
+        call.record.rules = earlier + call.record.rules.filter { !earlier.contains($0) }
+    }
+
     /// Decides by the policies of the directory.
     package func authorizeInFederation(as action: Action? = nil, call: inout Call) throws(KMSError) {
         try requireDirectory()
@@ -36,7 +43,7 @@ extension ServiceCore {
         call.record.rules = decision.statements
         call.record.decision = decision.isAllowed ? .allow : .deny
         guard decision.isAllowed else {
-            throw KMSError.denied(request.action, on: request.target, to: request.principal)
+            throw KMSError.denied(request.action, on: call.asSent(request.target), to: request.principal)
         }
     }
 

@@ -21,6 +21,8 @@ package struct Call: Sendable {
     var recordState = RecordState.unwritten
     /// Nil until the call has entered a placement, and in calls about the federation.
     var placement: PlacementRuntime?
+    /// Set where the caller has named the key by another name than its own.
+    private(set) var resolvedName: ResolvedName?
 
     init(_ action: Action, in context: RequestContext, record: AuditRecord) {
         self.action = action
@@ -67,6 +69,17 @@ package struct Call: Sendable {
 
     /// Leaves no record if the call succeeds.
     package mutating func omitRecord() { recordState = .omitted }
+
+    /// The target under the name that the caller has sent, which is all that a denial may repeat.
+    package func asSent(_ target: AccessTarget) -> AccessTarget {
+        guard let resolvedName, target.keyName == resolvedName.key else { return target }
+        return AccessTarget(resolvedName.sent, tags: [])
+    }
+
+    mutating func note(_ name: ResolvedName) {
+        resolvedName = name
+        record.notes = [name.note]
+    }
 
     /// Throws if a service has left out `enter`.
     func enteredPlacement() throws(KMSError) -> PlacementRuntime {

@@ -117,9 +117,15 @@ extension ServiceCore {
     ) throws(KMSError) -> Key {
         let runtime = try call.enteredPlacement()
         let (name, found) = try lookUp(address, at: runtime, call: &call)
+        if found == nil,
+            let key = try authorizedKey(
+                through: name, in: runtime.view, context: context, retriesIfDenied: retriesIfAbsent, call: &call)
+        {
+            return key
+        }
         if found == nil, retriesIfAbsent { call.retryAfterQuorumRead(of: runtime.name) }
         try authorize(AccessTarget(name, tags: found?.tags ?? []), context: context, call: &call)
-        guard let key = found else { throw KMSError(reason: .notFound(.key), "there is no key \(name)") }
+        guard let key = found else { throw KMSError.noKey(name) }
         if call.record.keyID.isEmpty { call.record.keyID = key.id.bytes }
         return key
     }
@@ -140,4 +146,8 @@ extension ServiceCore {
             return (key.name, key)
         }
     }
+}
+
+extension KMSError {
+    static func noKey(_ name: KeyName) -> KMSError { KMSError(.keyNotFound, "there is no key \(name)") }
 }

@@ -42,8 +42,10 @@ extension ServiceCore {
             try await quorumRead(of: runtime, in: context)
         }
         guard case .key(.name(let name)) = subject, runtime.view.key(named: name) == nil else { return }
-        let isConfirmed = await tryQuorumRead(of: [runtime.name], in: context).confirmation == .confirmed
+        // A change requires a quorum also for a name that stands for a key, since it may stand for another one by now.
         let needsCertainty = consistency == .localForChange || consistency == .quorumIfAvailable
+        if !needsCertainty, resolution(of: name, in: runtime.view) != nil { return }
+        let isConfirmed = await tryQuorumRead(of: [runtime.name], in: context).confirmation == .confirmed
         if needsCertainty, !isConfirmed, runtime.view.key(named: name) == nil {
             throw KMSError(
                 .noLeader,

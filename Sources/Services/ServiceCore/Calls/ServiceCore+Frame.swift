@@ -67,7 +67,7 @@ extension ServiceCore {
             case .unwritten: true
             case .omitted: error != nil
             case .inLogEntry(let logged):
-                logged != (error.map { AuditOutcome($0.code) } ?? .done) || !CarriedRecord.canCarry(call.record)
+                logged != (error.map { AuditOutcome($0.code) } ?? .done) || !CarriedRecord.canCarry(call)
             }
         if let error {
             call.record.refuse(error)

@@ -54,8 +54,11 @@ enum CarriedRecord {
     private static let mark = "; the rest is too long for this record"
 
     /// Whether the entry has all of the effect and the rules. If not, the serving node writes a record of its own.
-    static func canCarry(_ record: AuditRecord) -> Bool {
-        record.effect.utf8.count <= effectLimit && record.rules.count <= AuditRecordCodec.ruleLimit
+    static func canCarry(_ call: Call) -> Bool {
+        let record = call.record
+        // Holders derive notes that did not fit from the command, which has only the key's own name.
+        let losesName = call.resolvedName != nil && record.effectWithNotes.utf8.count > AuditRecordCodec.textLimit
+        return !losesName && record.effect.utf8.count <= effectLimit && record.rules.count <= AuditRecordCodec.ruleLimit
     }
 
     static func encode(_ record: AuditRecord) -> [UInt8] {

@@ -45,7 +45,7 @@ package struct Proposer: Sendable {
             expectedGeneration: expectedGeneration)
         call.recordState = .unwritten
         call.record.change = nil
-        call.record.notes = body.auditNotes
+        call.record.notes = (call.resolvedName.map { [$0.note] } ?? []) + body.auditNotes
         let holdersWriteRecords = core.changes != nil && runtime.view.featureLevel >= FeatureLevel.keyLifecycle
         // While the audit log fails, the call has to write its own record, and is refused like all others.
         if holdersWriteRecords, !core.audit.statistics.isFailing {
