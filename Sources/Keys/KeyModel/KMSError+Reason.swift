@@ -135,6 +135,8 @@ extension KMSError {
         case policy, grant, limit, approvalRequest, backupDestination, share, report
         /// The state that a node keeps between the calls of one backup or restore.
         case session
+        /// `kind` is the name of a `ResourceKind`.
+        case resource(kind: String)
     }
 
     /// A request for approval that lacks votes.

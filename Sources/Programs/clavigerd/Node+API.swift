@@ -13,7 +13,7 @@ extension Node {
     static let keyNameResolvers: [KeyNameResolver] = []
 
     /// The handlers of keys, and of who may use them.
-    static func keyHandlers(_ keys: KeyServices, core: ServiceCore) -> [any NativeHandler] {
+    static func keyHandlers(_ keys: KeyServices, core: NodeCore) -> [any NativeHandler] {
         [
             KeyHandler(keys: keys.keys, rotations: keys.rotations, policies: PolicyService(core: core)),
             OperationsHandler(service: keys.crypto, imports: keys.imports, exports: keys.exports),
@@ -36,7 +36,7 @@ extension Node {
 
     /// The handlers behind the runner, with Encrypt and Decrypt, and the health check.
     static func services(
-        _ handlers: [any NativeHandler], crypto: CryptoService, core: ServiceCore, runner: CallRunner,
+        _ handlers: [any NativeHandler], crypto: CryptoService, core: NodeCore, runner: CallRunner,
         reporter: HealthReporter
     ) -> [any UnaryService] {
         var services: [any UnaryService] = [CryptoHandler(service: crypto, core: core, runner: runner)]

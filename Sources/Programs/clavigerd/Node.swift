@@ -33,7 +33,7 @@ final class Node: Sendable {
     let fence: NodeFence
     let directory: DirectoryView
     let placements: PlacementTable
-    let core: ServiceCore
+    let core: NodeCore
     let keys: KeyServices
     let runner: CallRunner
     let controllers: NodeControllers

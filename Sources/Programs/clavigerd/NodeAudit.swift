@@ -58,7 +58,7 @@ final class NodeAudit: Sendable {
     private let told = Mutex(EventThrottle<KMSError.Code>())
 
     init(
-        _ settings: NodeSettings, on resources: NodeResources, core: ServiceCore, metrics: MetricsRegistry,
+        _ settings: NodeSettings, on resources: NodeResources, core: NodeCore, metrics: MetricsRegistry,
         logger: Logger
     ) throws {
         service = AuditService(core: core, directory: settings.auditPath, key: try resources.nodeKeys.signingKey())

@@ -37,7 +37,7 @@ struct NodeCompliance: Sendable {
     private let pause: Duration
 
     init(
-        _ settings: NodeSettings, on resources: NodeResources, core: ServiceCore, lifecycle: LifecycleService,
+        _ settings: NodeSettings, on resources: NodeResources, core: NodeCore, lifecycle: LifecycleService,
         metrics: MetricsRegistry,
         logger: Logger
     ) throws {

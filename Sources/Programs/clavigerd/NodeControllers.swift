@@ -21,11 +21,11 @@ struct NodeControllers: Sendable {
     let hints: LeaderHints
     /// Runs apart from the others: a node needs it to join.
     let addresses: AddressBook
-    private let core: ServiceCore
+    private let core: NodeCore
     private let changes: ChangeAuditor
 
     init(
-        _ settings: NodeSettings, on resources: NodeResources, core: ServiceCore, rotations service: RotationService,
+        _ settings: NodeSettings, on resources: NodeResources, core: NodeCore, rotations service: RotationService,
         logger: Logger
     ) {
         self.core = core

@@ -89,8 +89,8 @@ struct NodeResources {
     }
 
     /// What the services on these resources share.
-    func serviceCore(_ settings: NodeSettings, logger: Logger) throws -> ServiceCore {
-        ServiceCore(
+    func serviceCore(_ settings: NodeSettings, logger: Logger) throws -> NodeCore {
+        NodeCore(
             node: settings.node.name, region: KeyModel.Region(settings.region),
             clusterID: settings.topology.clusterID, cluster: cluster, placements: placements, directory: directory,
             materials: try KeyUnwrapper(cluster: settings.topology.clusterID, epochs: epochs), audit: audit,

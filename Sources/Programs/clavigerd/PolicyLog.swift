@@ -10,7 +10,7 @@ import Telemetry
 /// Says in the log which stored policies probably do not mean what their writers did: after a start, and when one is
 /// stored.
 struct PolicyLog: Sendable {
-    let core: ServiceCore
+    let core: NodeCore
     let logger: Logger
 
     /// Looks until cancelled.

@@ -19,7 +19,7 @@ package enum CallScheduling: Sendable {
 package final class CallRunner: Sendable {
     /// Calls that run without a task, as Encrypt does, take their turns here too.
     package let scheduler: FairScheduler
-    private let core: ServiceCore
+    private let core: NodeCore
     private let fence: NodeFence
     private let isolation: NodeIsolation
     private let metrics: MetricsRegistry
@@ -28,7 +28,7 @@ package final class CallRunner: Sendable {
 
     /// - Parameter windowFactor: that of the fair windows; it follows the audit log's disk if nil.
     package init(
-        core: ServiceCore, fence: NodeFence, isolation: NodeIsolation, metrics: MetricsRegistry,
+        core: NodeCore, fence: NodeFence, isolation: NodeIsolation, metrics: MetricsRegistry,
         windowFactor: Int? = nil
     ) {
         self.core = core

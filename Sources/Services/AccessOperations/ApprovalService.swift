@@ -15,9 +15,9 @@ package struct Approvals: Sendable {
 
 /// Names approvers, lists requests for approval, and takes votes.
 package struct ApprovalService: Sendable {
-    let core: ServiceCore
+    let core: NodeCore
 
-    package init(core: ServiceCore) { self.core = core }
+    package init(core: NodeCore) { self.core = core }
 
     /// Names the approvers of a placement, or none. Once there are some, this needs their approval.
     package func setApprovers(

@@ -7,9 +7,9 @@ import Sovereignty
 
 /// Creates, revokes and lists the grants on keys.
 package struct GrantService: Sendable {
-    let core: ServiceCore
+    let core: NodeCore
 
-    package init(core: ServiceCore) { self.core = core }
+    package init(core: NodeCore) { self.core = core }
 
     /// Stores a grant, whose id and issuer are set here. Callers who may not change the placement's policies pass on
     /// only what those allow themselves.

@@ -5,9 +5,9 @@ package import ServiceCore
 
 /// Sets, removes and lists the rate limits of placements.
 package struct LimitService: Sendable {
-    let core: ServiceCore
+    let core: NodeCore
 
-    package init(core: ServiceCore) { self.core = core }
+    package init(core: NodeCore) { self.core = core }
 
     /// Stores or replaces a rate limit.
     package func setLimit(

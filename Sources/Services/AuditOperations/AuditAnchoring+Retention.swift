@@ -121,7 +121,7 @@ extension AuditArchive {
 
 extension AuditKeeper {
     /// Of the placements that this node holds, the one that keeps the oldest records.
-    static func strictest(at core: ServiceCore) -> AuditKeeper? {
+    static func strictest(at core: NodeCore) -> AuditKeeper? {
         let now = core.wallClock()
         let keepers = core.placements.all.map { AuditKeeper($0.name, $0.view.auditRetention, at: now, isHeld: true) }
         return keepers.min { $0.keptFrom < $1.keptFrom }

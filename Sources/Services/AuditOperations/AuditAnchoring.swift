@@ -20,7 +20,7 @@ struct AuditAnchoring: Sendable {
         var pending: (anchor: AuditAnchor, head: HeadStatement, waitingSince: Int64?)?
     }
 
-    let core: ServiceCore
+    let core: NodeCore
     let archive: AuditArchive
     let key: HybridSigningKey
     var series: [String: Series] = [:]

@@ -26,7 +26,7 @@ package final class AuditService: Sendable {
 
     /// How far exporters have read.
     package let exports = ExportProgress()
-    let core: ServiceCore
+    let core: NodeCore
     let archive: AuditArchive
     let continuations = Mutex(ReadContinuations())
     /// The placement that this node has left and that last kept a file from the schedule, with when it was asked.
@@ -35,7 +35,7 @@ package final class AuditService: Sendable {
     private let anchoring: Mutex<AuditAnchoring?>
     private let waitingSince = Mutex<Int64?>(nil)
 
-    package init(core: ServiceCore, directory: String, key: HybridSigningKey) {
+    package init(core: NodeCore, directory: String, key: HybridSigningKey) {
         self.core = core
         archive = AuditArchive(directory: directory)
         anchoring = Mutex(AuditAnchoring(core: core, archive: archive, key: key))

@@ -34,14 +34,14 @@ package final class AnomalyDetector: Sendable {
     private static let maximumRecords = 32_768
     private static let kinds = Dictionary(uniqueKeysWithValues: ActionGroup.use.actions.map { ($0.rawValue, $0.kind) })
 
-    private let core: ServiceCore
+    private let core: NodeCore
     private let timing: AnomalyScorer.Timing
     private let observe: @Sendable (Event) -> Void
     private let watches = Mutex<[PlacementName: Watch]>([:])
     private let backlog = Mutex(Backlog())
     private let wakeUp = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
-    package init(core: ServiceCore, timing: AnomalyScorer.Timing, observe: @escaping @Sendable (Event) -> Void) {
+    package init(core: NodeCore, timing: AnomalyScorer.Timing, observe: @escaping @Sendable (Event) -> Void) {
         self.core = core
         self.timing = timing
         self.observe = observe

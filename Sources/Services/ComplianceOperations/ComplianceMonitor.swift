@@ -21,13 +21,13 @@ package final class ComplianceMonitor: Sendable {
     /// How long a pass reads keys, of all placements together. Those that got no turn come first in the next.
     private static let readingTime = Duration.milliseconds(30)
 
-    private let core: ServiceCore
+    private let core: NodeCore
     private let anomalies: AnomalyDetector
     private let observe: @Sendable (Change) -> Void
     private let published = Mutex<[PlacementName: [Check: Int]]>([:])
 
     /// `anomalies` is told in which regions principals were served, since the usage rows are walked here anyway.
-    package init(core: ServiceCore, anomalies: AnomalyDetector, observe: @escaping @Sendable (Change) -> Void) {
+    package init(core: NodeCore, anomalies: AnomalyDetector, observe: @escaping @Sendable (Change) -> Void) {
         self.core = core
         self.anomalies = anomalies
         self.observe = observe

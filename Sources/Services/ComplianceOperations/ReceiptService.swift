@@ -8,12 +8,12 @@ package import ServiceCore
 
 /// Writes destruction receipts as documents, and signs them with the keys that sign reports.
 package struct ReceiptService: Sendable {
-    private let core: ServiceCore
+    private let core: NodeCore
     private let lifecycle: LifecycleService
     private let signingKey: HybridSigningKey
     private let clusterName: String
 
-    package init(core: ServiceCore, lifecycle: LifecycleService, signingKey: HybridSigningKey, clusterName: String) {
+    package init(core: NodeCore, lifecycle: LifecycleService, signingKey: HybridSigningKey, clusterName: String) {
         self.core = core
         self.lifecycle = lifecycle
         self.signingKey = signingKey

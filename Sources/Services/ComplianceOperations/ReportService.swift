@@ -40,14 +40,14 @@ package final class ReportService: Sendable {
     private static let maximumJobs = 4
     private static let patience = Duration.seconds(60)
 
-    private let core: ServiceCore
+    private let core: NodeCore
     private let signingKey: HybridSigningKey
     private let clusterName: String
     private let jobs = Mutex<[[UInt8]: Job]>([:])
     /// One report at a time, and on no thread that serves calls: a large one takes seconds.
     private let queue = DispatchQueue(label: "claviger.reports", qos: .utility)
 
-    package init(core: ServiceCore, signingKey: HybridSigningKey, clusterName: String = "") {
+    package init(core: NodeCore, signingKey: HybridSigningKey, clusterName: String = "") {
         self.core = core
         self.signingKey = signingKey
         self.clusterName = clusterName

@@ -21,13 +21,13 @@ extension PeerService {
 /// and wraps its first byte only after a majority of them in two failure domains has returned durable receipts. A
 /// holder that lacks a key fetches it from another. The key itself is never in the log.
 package final class EpochKeyDistributor: Sendable {
-    private let core: ServiceCore
+    private let core: NodeCore
     private let keys: NodeKeys
     private let network: any PeerNetwork
     private let observe: @Sendable (any Error, PlacementName) -> Void
 
     package init(
-        core: ServiceCore, keys: NodeKeys, network: any PeerNetwork,
+        core: NodeCore, keys: NodeKeys, network: any PeerNetwork,
         observe: @escaping @Sendable (any Error, PlacementName) -> Void
     ) {
         self.core = core

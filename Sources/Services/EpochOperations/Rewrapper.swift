@@ -8,14 +8,14 @@ package struct Rewrapper {
     /// The most log entries that are proposed together.
     private static let maximumEntries = 4
 
-    private let core: ServiceCore
+    private let core: NodeCore
     private let runtime: PlacementRuntime
     private let observe: @Sendable (any Error, PlacementName) -> Void
     private var planner = RewrapPlanner(batchBytes: 6 * 1024)
     private var retryAt = ContinuousClock.now
 
     package init(
-        core: ServiceCore, runtime: PlacementRuntime, observe: @escaping @Sendable (any Error, PlacementName) -> Void
+        core: NodeCore, runtime: PlacementRuntime, observe: @escaping @Sendable (any Error, PlacementName) -> Void
     ) {
         self.core = core
         self.runtime = runtime

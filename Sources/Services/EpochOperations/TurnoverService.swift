@@ -34,9 +34,9 @@ package struct TurnoverStatus: Sendable {
 
 /// Shows and configures the turnover of a placement's epochs.
 package struct TurnoverService: Sendable {
-    let core: ServiceCore
+    let core: NodeCore
 
-    package init(core: ServiceCore) { self.core = core }
+    package init(core: NodeCore) { self.core = core }
 
     /// As a quorum confirms it.
     package func turnoverStatus(of placement: String, in context: RequestContext) async throws(KMSError)

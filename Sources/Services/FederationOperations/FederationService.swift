@@ -9,7 +9,7 @@ package import ServiceCore
 
 /// The use cases of the cluster itself: what it is, what it should be, who leads, who leaves and who comes back.
 package final class FederationService: Sendable {
-    package let core: ServiceCore
+    package let core: NodeCore
     package let controller: DirectoryController
     let network: any PeerNetwork
     private let hints: LeaderHints
@@ -18,7 +18,7 @@ package final class FederationService: Sendable {
     package let isolation: NodeIsolation
 
     package init(
-        core: ServiceCore, controller: DirectoryController, network: any PeerNetwork, hints: LeaderHints,
+        core: NodeCore, controller: DirectoryController, network: any PeerNetwork, hints: LeaderHints,
         startDrain: @escaping @Sendable () -> Void, isolation: NodeIsolation
     ) {
         self.core = core

@@ -9,7 +9,7 @@ package struct KeyServices: Sendable {
     package let imports: ImportService
     package let exports: ExportService
 
-    package init(core: ServiceCore) {
+    package init(core: NodeCore) {
         let uses = KeyUses(core: core)
         keys = KeyService(core: core)
         crypto = CryptoService(uses: uses)

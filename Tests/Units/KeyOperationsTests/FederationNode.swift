@@ -32,7 +32,7 @@ final class FederationNode: Sendable {
     let epochs: EpochStore
     let audit: AuditLog
     private let changes: ChangeAuditor?
-    let core: ServiceCore
+    let core: NodeCore
     private let services: KeyServices
     let distributor: EpochKeyDistributor
     let rotationController: RotationController
@@ -93,7 +93,7 @@ final class FederationNode: Sendable {
             clocks.wallReads.add(1, ordering: .relaxed)
             return Int64(Date().timeIntervalSince1970 * 1000) + clocks.wall.load(ordering: .relaxed)
         }
-        core = ServiceCore(
+        core = NodeCore(
             node: name, region: region, clusterID: Federation.cluster, cluster: cluster, placements: placements,
             directory: view, materials: try KeyUnwrapper(cluster: Federation.cluster, epochs: epochs), audit: audit,
             changes: changes, locks: locks, resourceCatalog: .withSamples,

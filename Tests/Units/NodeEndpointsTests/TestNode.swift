@@ -34,7 +34,7 @@ final class TestNode: Sendable {
 
     static let methods = ["Encrypt", "Decrypt", "EncryptBatch", "DecryptBatch"]
 
-    let core: ServiceCore
+    let core: NodeCore
     let services: KeyServices
     let runner: CallRunner
     var keys: KeyService { services.keys }
@@ -101,7 +101,7 @@ final class TestNode: Sendable {
         audit = try AuditLog(configuration)
         let wallClock: @Sendable () -> Int64 = { Int64(Date().timeIntervalSince1970 * 1000) }
         let view = DirectoryView()
-        core = ServiceCore(
+        core = NodeCore(
             node: "node-1", region: region, clusterID: clusterID, cluster: cluster, placements: PlacementTable(),
             directory: view, materials: try KeyUnwrapper(cluster: clusterID, epochs: epochs), audit: audit,
             random: { count in (0..<count).map { _ in UInt8.random(in: .min ... .max) } }, wallClock: wallClock)
@@ -123,7 +123,7 @@ final class TestNode: Sendable {
     }
 
     private static func server(
-        of services: KeyServices, core: ServiceCore, runner: CallRunner, handlers: [any NativeHandler]
+        of services: KeyServices, core: NodeCore, runner: CallRunner, handlers: [any NativeHandler]
     ) -> UnaryServer {
         let own: [any NativeHandler] = [
             OperationsHandler(service: services.crypto, imports: services.imports, exports: services.exports),

@@ -23,13 +23,13 @@ package final class CryptoHandler: UnaryService {
     }
 
     private let service: CryptoService
-    private let core: ServiceCore
+    private let core: NodeCore
     private let runner: CallRunner
     /// In the order of `methods`.
     private let operations: [ServedOperation]
     private var scheduler: FairScheduler { runner.scheduler }
 
-    package init(service: CryptoService, core: ServiceCore, runner: CallRunner) {
+    package init(service: CryptoService, core: NodeCore, runner: CallRunner) {
         self.service = service
         self.core = core
         self.runner = runner

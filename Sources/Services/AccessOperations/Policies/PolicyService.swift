@@ -41,9 +41,9 @@ enum PolicyOwner {
 
 /// Stores, reads and explains the policies of placements and of the federation.
 package struct PolicyService: Sendable {
-    let core: ServiceCore
+    let core: NodeCore
 
-    package init(core: ServiceCore) { self.core = core }
+    package init(core: NodeCore) { self.core = core }
 
     /// Stores a policy. Takes effect at every holder when it has applied it. Refused where nobody could change policies
     /// afterwards. `text` is what the policy was read from, for the audit log; a long one is not kept in the policy.

@@ -29,7 +29,7 @@ package final class AddressBook: Sendable {
         }
     }
 
-    private let core: ServiceCore
+    private let core: NodeCore
     private let own: PeerAddress
     private let configured: [PeerAddress]
     private let update: @Sendable ([PeerAddress]) -> Void
@@ -41,7 +41,7 @@ package final class AddressBook: Sendable {
 
     /// `own` and `configured` are the nodes of the topology file; `update` gives the network another list.
     package init(
-        core: ServiceCore, own: PeerAddress, configured: [PeerAddress],
+        core: NodeCore, own: PeerAddress, configured: [PeerAddress],
         update: @escaping @Sendable ([PeerAddress]) -> Void
     ) {
         self.core = core

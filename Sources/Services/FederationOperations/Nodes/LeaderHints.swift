@@ -14,7 +14,7 @@ extension PeerService {
 /// Who leads the groups that this node does not hold, as their holders say, so that every node can direct clients to
 /// the leader.
 package final class LeaderHints: Sendable {
-    private let core: ServiceCore
+    private let core: NodeCore
     private let network: any PeerNetwork
     private let known = Mutex<[UInt64: UInt64]>([:])
     private let trigger = Trigger()
@@ -22,7 +22,7 @@ package final class LeaderHints: Sendable {
     /// How long holders are asked once a second after a hint was read, a peer came or went, or the directory changed.
     private static let activeTime = Duration.seconds(15)
 
-    package init(core: ServiceCore, network: any PeerNetwork) {
+    package init(core: NodeCore, network: any PeerNetwork) {
         self.core = core
         self.network = network
         let cluster = core.cluster

@@ -29,7 +29,7 @@ package struct GroupReport: Hashable, Sendable {
     }
 
     /// The first report of a holder inside the placement; nil if none gives one.
-    package static func ask(about group: DirectoryGroup, closing: Bool = false, from core: ServiceCore) async
+    package static func ask(about group: DirectoryGroup, closing: Bool = false, from core: NodeCore) async
         -> GroupReport?
     {
         let state = core.directory.state
@@ -65,14 +65,14 @@ package struct GroupReport: Hashable, Sendable {
         return nil
     }
 
-    static func serve(at core: ServiceCore) {
+    static func serve(at core: NodeCore) {
         core.cluster.network.serve(.groupReport) { [weak core] peer, body in
             guard let core else { throw KMSError(.overloaded, "the node is shutting down") }
             return try await answer(body, to: peer.replica, at: core)
         }
     }
 
-    private static func answer(_ bytes: [UInt8], to caller: ReplicaID, at core: ServiceCore) async throws -> [UInt8] {
+    private static func answer(_ bytes: [UInt8], to caller: ReplicaID, at core: NodeCore) async throws -> [UInt8] {
         var reader = try PeerBodyReader(bytes)
         let name = try PlacementName(try reader.text(limit: 64))
         let group = GroupID(try reader.number())

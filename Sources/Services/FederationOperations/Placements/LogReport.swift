@@ -30,7 +30,7 @@ package struct LogReport: Hashable, Sendable {
     }
 
     /// Asks a replica for its report. Returns nil if it does not answer, does not exist, or has stopped.
-    package static func ask(_ replica: ReplicaID, about group: GroupID, from core: ServiceCore) async -> LogReport? {
+    package static func ask(_ replica: ReplicaID, about group: GroupID, from core: NodeCore) async -> LogReport? {
         let cluster = core.cluster
         if replica == cluster.replica { return await own(group, at: core) }
         let body = PeerBodyWriter(numbers: [group.rawValue]).bytes
@@ -48,7 +48,7 @@ package struct LogReport: Hashable, Sendable {
     }
 
     /// Answers `ask` of other nodes.
-    package static func serve(at core: ServiceCore) {
+    package static func serve(at core: NodeCore) {
         core.cluster.network.serve(.logReport) { [weak core] _, body in
             var reader = try PeerBodyReader(body)
             let group = GroupID(try reader.number())
@@ -64,7 +64,7 @@ package struct LogReport: Hashable, Sendable {
     }
 
     /// The report of this node's replica; nil if it has none that works or is fenced.
-    package static func own(_ group: GroupID, at core: ServiceCore) async -> LogReport? {
+    package static func own(_ group: GroupID, at core: NodeCore) async -> LogReport? {
         guard let status = core.cluster.publishedStatus(of: group), !status.isStopped || status.isFenced else {
             return nil
         }

@@ -10,7 +10,7 @@ import Synchronization
 /// Makes this node's groups what the directory says they should be: creates and wipes replicas, and takes the
 /// steps of the groups that it leads.
 package final class PlacementController: Sendable {
-    private let core: ServiceCore
+    private let core: NodeCore
     private let didWipe: @Sendable (PlacementName) -> Void
     /// By group: the departure whose wipe has its audit record, so that a confirmation which fails adds no second one.
     private let recorded = Mutex<[UInt64: Departure]>([:])
@@ -22,7 +22,7 @@ package final class PlacementController: Sendable {
     private static let pause = Duration.milliseconds(200)
 
     package init(
-        core: ServiceCore, didWipe: @escaping @Sendable (PlacementName) -> Void = { _ in },
+        core: NodeCore, didWipe: @escaping @Sendable (PlacementName) -> Void = { _ in },
         observe: @escaping @Sendable (KMSError) -> Void
     ) {
         self.didWipe = didWipe

@@ -13,7 +13,7 @@ package final class CryptoLane {
     /// By a hash of placement and key id, so that a ciphertext is not parsed twice. A key never changes its tenant.
     var flows: [Int: Flow] = [:]
 
-    init(core: ServiceCore) throws(KMSError) {
+    init(core: NodeCore) throws(KMSError) {
         do {
             cipher = try MessageCipher(incarnation: UInt32(truncatingIfNeeded: core.cluster.replica.rawValue))
         } catch {
@@ -29,10 +29,10 @@ final class CryptoLanePool: Sendable {
         let lane: CryptoLane
     }
 
-    private let core: ServiceCore
+    private let core: NodeCore
     private let idle = Mutex<[Entry]>([])
 
-    init(core: ServiceCore) { self.core = core }
+    init(core: NodeCore) { self.core = core }
 
     func withLane<Value>(_ body: (CryptoLane) throws(KMSError) -> Value) throws(KMSError) -> Value {
         let entry: Entry

@@ -10,7 +10,7 @@ import Synchronization
 /// Uses keys: it encrypts, decrypts, signs and makes data keys.
 package struct CryptoService: Sendable {
     let uses: KeyUses
-    var core: ServiceCore { uses.core }
+    var core: NodeCore { uses.core }
 
     /// The calls that a compromised version has served.
     package var compromisedUseCount: UInt64 { uses.compromisedUses.load(ordering: .relaxed) }

@@ -25,12 +25,12 @@ struct OpenVersion: Sendable {
 
 /// The steps of every use of a key: `admit`, `unwrap`, and after the work `noteUse`.
 final class KeyUses: Sendable {
-    let core: ServiceCore
+    let core: NodeCore
     let lanes: CryptoLanePool
     /// The calls that a compromised version has served.
     let compromisedUses = Atomic<UInt64>(0)
 
-    init(core: ServiceCore) {
+    init(core: NodeCore) {
         self.core = core
         lanes = CryptoLanePool(core: core)
     }
@@ -46,7 +46,7 @@ final class KeyUses: Sendable {
         }
     }
 
-    /// As `ServiceCore.serve`, with the errors of the primitives as callers see them.
+    /// As `NodeCore.serve`, with the errors of the primitives as callers see them.
     func serve<Value>(
         _ actions: [Action], in context: RequestContext, _ body: (inout [Call]) async throws -> Value
     ) async throws(KMSError) -> Value {

@@ -7,7 +7,7 @@ package import ServiceCore
 package struct KeyService: Sendable {
     private static let maximumPageSize = 1000
 
-    let core: ServiceCore
+    let core: NodeCore
     var writer: KeyWriter { KeyWriter(core: core) }
 
     /// Makes a key with its first version. Everything random happens here, before the log.

@@ -6,7 +6,7 @@ import ServiceCore
 
 /// Proposes the commands that make or change one key, for a call that has been admitted.
 struct KeyWriter: Sendable {
-    let core: ServiceCore
+    let core: NodeCore
 
     /// A key that is to be made.
     struct NewKey {

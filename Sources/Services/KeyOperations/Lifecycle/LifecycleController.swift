@@ -9,7 +9,7 @@ import ServiceCore
 /// moves them out from under old epochs.
 package final class LifecycleController: Sendable {
     private let rotations: RotationService
-    private var core: ServiceCore { rotations.core }
+    private var core: NodeCore { rotations.core }
     private let monotonicMilliseconds: @Sendable () -> Int64
     private let observe: @Sendable (any Error, PlacementName) -> Void
 

@@ -14,7 +14,7 @@ package struct UsageSurvey: Sendable {
 
 /// Deactivates and destroys versions, sets floors and rotation policies, and reports usage and receipts.
 package struct LifecycleService: Sendable {
-    let core: ServiceCore
+    let core: NodeCore
 
     /// Changes the state of a version, or of all versions that allow it. `reason` goes into the audit record.
     package func changeState(

@@ -12,7 +12,7 @@ extension PeerService {
 
 /// Puts a node's uses of keys into the log of their placement, seldom enough that using a key costs no consensus.
 struct UsageReporter: Sendable {
-    let core: ServiceCore
+    let core: NodeCore
     let runtime: PlacementRuntime
     /// Keys that were used since they were looked at, the oldest first.
     private var arrived: ArraySlice<KeyID> = []
@@ -31,7 +31,7 @@ struct UsageReporter: Sendable {
     /// The bytes after which a log entry ends.
     private static let entryBytes = 12 * 1024
 
-    init(core: ServiceCore, runtime: PlacementRuntime) {
+    init(core: NodeCore, runtime: PlacementRuntime) {
         self.core = core
         self.runtime = runtime
     }
@@ -159,7 +159,7 @@ struct UsageReporter: Sendable {
     }
 
     /// Answers `collect` of other holders.
-    static func serve(at core: ServiceCore) {
+    static func serve(at core: NodeCore) {
         core.cluster.network.serve(.reportUsage) { [weak core] peer, body in
             var reader = try PeerBodyReader(body)
             let name = try PlacementName(try reader.text(limit: 64))

@@ -14,7 +14,7 @@ extension PeerService {
 struct AppliedIndexQuery: Sendable {
     var placement: PlacementName
     var index: UInt64
-    var core: ServiceCore
+    var core: NodeCore
 
     /// Longest time in which a holder that is behind catches up before it answers.
     private static let catchUpLimit = Duration.milliseconds(500)
@@ -43,7 +43,7 @@ struct AppliedIndexQuery: Sendable {
     }
 
     /// A holder's answer to another holder of the same placement.
-    static func answer(_ bytes: [UInt8], to peer: PeerIdentity, at core: ServiceCore) async throws -> [UInt8] {
+    static func answer(_ bytes: [UInt8], to peer: PeerIdentity, at core: NodeCore) async throws -> [UInt8] {
         var reader = try PeerBodyReader(bytes)
         let name = try PlacementName(try reader.text(limit: 64))
         let index = try reader.number()

@@ -10,7 +10,7 @@ import ServiceCore
 /// group activates what waits, once every holder has it or cannot be fresh without it.
 package final class RotationController: Sendable {
     private let rotations: RotationService
-    private var core: ServiceCore { rotations.core }
+    private var core: NodeCore { rotations.core }
     private let observe: @Sendable (any Error, PlacementName) -> Void
 
     /// A call that rotates completes what it began; this long nobody else needs to, in nanoseconds.

@@ -18,7 +18,7 @@ struct RotationScheduler {
     private static let spareVersions = 10
 
     private let rotations: RotationService
-    private var core: ServiceCore { rotations.core }
+    private var core: NodeCore { rotations.core }
     private let runtime: PlacementRuntime
     private let observe: @Sendable (any Error, PlacementName) -> Void
     private var work = Work()

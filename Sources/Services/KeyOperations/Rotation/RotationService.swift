@@ -7,7 +7,7 @@ package import ServiceCore
 
 /// Rotates keys in two steps: one entry adds a version, and a second one makes it the primary version.
 package struct RotationService: Sendable {
-    let core: ServiceCore
+    let core: NodeCore
     let pending = PendingRotations()
     private var writer: KeyWriter { KeyWriter(core: core) }
 

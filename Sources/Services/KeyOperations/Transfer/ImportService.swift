@@ -27,7 +27,7 @@ package struct WrappedImport: Sendable {
 package struct ImportService: Sendable {
     let uses: KeyUses
     let rotations: RotationService
-    private var core: ServiceCore { uses.core }
+    private var core: NodeCore { uses.core }
     private var writer: KeyWriter { KeyWriter(core: core) }
 
     /// Makes a key of material that is wrapped to a key of its placement.

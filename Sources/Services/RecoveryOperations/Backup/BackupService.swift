@@ -38,12 +38,12 @@ package final class BackupService: Sendable {
         }
     }
 
-    private let core: ServiceCore
+    private let core: NodeCore
     private let federation: FederationBackup
     private let sessions = Sessions<Source>()
     private let dates = BackupDates()
 
-    package init(core: ServiceCore, federation: FederationBackup) {
+    package init(core: NodeCore, federation: FederationBackup) {
         self.core = core
         self.federation = federation
     }

@@ -6,9 +6,9 @@ package import ServiceCore
 
 /// Keeps the settings of backups: their custodians, destinations and interval, and the state of shares.
 package struct CustodianService: Sendable {
-    let core: ServiceCore
+    let core: NodeCore
 
-    package init(core: ServiceCore) { self.core = core }
+    package init(core: NodeCore) { self.core = core }
 
     /// As many as the status lists.
     private static let maximumReportedShares = 1000

@@ -8,7 +8,7 @@ import ServiceCore
 extension RecoveryPlan {
     /// No log can take votes now, so they are judged here, by the approvers that this replica knows.
     mutating func count(
-        _ votes: [ApprovalVote], at runtime: PlacementRuntime, of core: ServiceCore, requester: String
+        _ votes: [ApprovalVote], at runtime: PlacementRuntime, of core: NodeCore, requester: String
     ) {
         let approvers = runtime.view.approvers
         guard !approvers.isEmpty, let best = survivors.first else { return }

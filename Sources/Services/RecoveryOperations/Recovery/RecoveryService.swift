@@ -16,7 +16,7 @@ package final class RecoveryService: Sendable {
 
     private let federation: FederationService
     private let started = ContinuousClock.now
-    private var core: ServiceCore { federation.core }
+    private var core: NodeCore { federation.core }
     private var hasClaims: Bool { federation.directory.cluster?.featureLevel ?? 0 >= FeatureLevel.safeRestores }
 
     package init(federation: FederationService) {

@@ -17,7 +17,7 @@ struct SurvivorSurvey {
     private(set) var hasMajority = false
 
     /// `name` names the group in errors.
-    init(of group: GroupID, named name: String, at core: ServiceCore) async throws(KMSError) {
+    init(of group: GroupID, named name: String, at core: NodeCore) async throws(KMSError) {
         let cluster = core.cluster
         let state = core.directory.state
         let isKept = cluster.publishedStatus(of: group)?.isFenced == true

@@ -23,7 +23,7 @@ package struct FederationRestorePlan: Sendable {
 /// Brings the revocations and policies of a backup into the directory, before the placement serves.
 struct FederationRestore: Sendable {
     let federation: FederationService
-    private var core: ServiceCore { federation.core }
+    private var core: NodeCore { federation.core }
 
     /// Makes every check, and changes nothing. The right to restore a placement gives none over the federation.
     func plan(

@@ -9,7 +9,7 @@ import Synchronization
 /// Gives a restore a working group. Where all replicas are empty, one of them begins the history anew, and the
 /// directory decides which.
 struct GroupFounder: Sendable {
-    let core: ServiceCore
+    let core: NodeCore
 
     /// Makes every check that `prepare` makes, and changes nothing.
     func check(_ runtime: PlacementRuntime, for backup: HistoryPosition) async throws(KMSError) {

@@ -22,7 +22,7 @@ struct PartialResourceRestore: Sendable {
         let parts: [ResourcePart]
     }
 
-    let core: ServiceCore
+    let core: NodeCore
     let runtime: PlacementRuntime
     let scope: PartialRestore
     let isRehearsal: Bool
@@ -31,7 +31,7 @@ struct PartialResourceRestore: Sendable {
 
     init(
         _ scope: PartialRestore, changes: [RepeatedChange], isRehearsal: Bool, at runtime: PlacementRuntime,
-        of core: ServiceCore
+        of core: NodeCore
     ) {
         self.core = core
         self.runtime = runtime

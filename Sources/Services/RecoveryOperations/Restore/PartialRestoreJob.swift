@@ -39,7 +39,7 @@ actor PartialRestoreJob {
     private let changes: [KeyID?: [RepeatedChange]]
     private let resources: PartialResourceRestore
     private let isRehearsal: Bool
-    private let core: ServiceCore
+    private let core: NodeCore
     /// Nil after the last chunk, so that the backup's epoch keys do not stay in memory.
     private var source: RestoreSource?
     private var progress = Progress()
@@ -49,7 +49,7 @@ actor PartialRestoreJob {
 
     init(
         _ source: RestoreSource, scope: PartialRestore, changes: [RepeatedChange], isRehearsal: Bool,
-        at runtime: PlacementRuntime, of core: ServiceCore
+        at runtime: PlacementRuntime, of core: NodeCore
     ) {
         self.source = source
         self.scope = scope

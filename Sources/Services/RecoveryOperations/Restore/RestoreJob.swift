@@ -16,7 +16,7 @@ actor RestoreJob {
     let options: RestoreOptions
     /// Nil in a rehearsal, and below the feature level that counts attempts.
     let attempt: UInt64?
-    private let core: ServiceCore
+    private let core: NodeCore
     /// With the key of its one epoch.
     private var scratch: (group: ScratchGroup, key: SharedSecret)?
     private var federationBytes: [UInt8] = []
@@ -26,7 +26,7 @@ actor RestoreJob {
 
     init(
         _ source: RestoreSource, options: RestoreOptions, attempt: UInt64?, into placement: Placement,
-        at runtime: PlacementRuntime, of core: ServiceCore
+        at runtime: PlacementRuntime, of core: NodeCore
     ) throws {
         self.source = source
         self.runtime = runtime

@@ -63,7 +63,7 @@ package struct RestoredProtections: Sendable {
 
 /// Restores backups, and rehearses that. Shares come together here, inside the jurisdiction, and nowhere else.
 package final class RestoreService: Sendable {
-    let core: ServiceCore
+    let core: NodeCore
     let keys: NodeKeys
     let partialSessions = Sessions<PartialRestoreJob>()
     private let founder: GroupFounder
@@ -184,7 +184,7 @@ package final class RestoreService: Sendable {
         }
     }
 
-    /// As `ServiceCore.serve`, and what is wrong with a backup is the caller's error.
+    /// As `NodeCore.serve`, and what is wrong with a backup is the caller's error.
     func serve<Value: Sendable>(
         _ action: Action, in context: RequestContext, _ body: (inout Call) async throws -> Value
     ) async throws(KMSError) -> Value {
@@ -219,7 +219,7 @@ package final class RestoreService: Sendable {
         return placement
     }
 
-    /// As `ServiceCore.requireOpen`, with a refusal that clients do not retry: these calls have minutes of time.
+    /// As `NodeCore.requireOpen`, with a refusal that clients do not retry: these calls have minutes of time.
     func requireOperator(in stage: Restoration.Stage?, call: inout Call) throws(KMSError) {
         do {
             try core.requireOpen(in: stage, call: &call)

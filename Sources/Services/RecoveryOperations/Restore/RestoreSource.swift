@@ -16,7 +16,7 @@ struct RestoreSource: Sendable {
     /// Opens a backup by released shares, or without any by the epoch keys that this node still has.
     init(
         _ file: [UInt8], shares: [EpochShare], for placement: Placement, at runtime: PlacementRuntime,
-        of core: ServiceCore, nodeKeys: NodeKeys
+        of core: NodeCore, nodeKeys: NodeKeys
     ) throws {
         let claimed = try BackupManifest(file: file)
         guard claimed.cluster == Hexadecimal.encode(core.clusterID) else {
@@ -43,7 +43,7 @@ struct RestoreSource: Sendable {
     }
 
     private static func ownKey(
-        of epoch: BackupManifest.Epoch, in manifest: BackupManifest, at core: ServiceCore
+        of epoch: BackupManifest.Epoch, in manifest: BackupManifest, at core: NodeCore
     ) -> SharedSecret? {
         let store = core.materials.epochs
         let isStored = store.list().contains {

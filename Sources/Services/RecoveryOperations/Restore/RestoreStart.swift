@@ -23,13 +23,13 @@ struct RestoreStart: Sendable {
     private let origin: Restoration.Origin
     private let options: RestoreOptions
     private let runtime: PlacementRuntime
-    private let core: ServiceCore
+    private let core: NodeCore
     /// Nil in a replica without rows.
     private let present: PlacementRecord?
 
     /// Throws where the backup cannot be restored now, and says what to do.
     init(
-        _ origin: Restoration.Origin, _ options: RestoreOptions, at runtime: PlacementRuntime, of core: ServiceCore,
+        _ origin: Restoration.Origin, _ options: RestoreOptions, at runtime: PlacementRuntime, of core: NodeCore,
         in context: RequestContext
     ) async throws(KMSError) {
         self.origin = origin

@@ -30,7 +30,7 @@ final class ResolvedName: Sendable {
 }
 
 /// A name that stands for a key gives no right. To a caller who lacks the right on that key, it is the name of nothing.
-extension ServiceCore {
+extension NodeCore {
     /// Checks 3 and 4 for a call that may name a key which does not exist. Returns the key's own name, its tags, and
     /// the key if there is one.
     package func authorizeName(_ name: KeyName, call: inout Call) throws(KMSError) -> (target: AccessTarget, key: Key?)

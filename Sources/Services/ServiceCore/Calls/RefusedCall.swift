@@ -21,7 +21,7 @@ package struct RefusedCall: Sendable {
     }
 }
 
-extension ServiceCore {
+extension NodeCore {
     /// Writes the record of a refusal. The completion comes once, from any thread, with the error that the caller is to
     /// get: the refusal, or `auditUnavailable`.
     package func record(

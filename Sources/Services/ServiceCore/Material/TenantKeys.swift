@@ -4,7 +4,7 @@ import KeyReplication
 
 /// Gives tenants their first key, under which all their material is wrapped.
 package struct TenantKeys: Sendable {
-    let core: ServiceCore
+    let core: NodeCore
 
     /// Runs a write that wraps material under the tenant's newest key. Runs it again if a turnover has replaced that
     /// key before the entry was applied.

@@ -5,9 +5,9 @@ import Raft
 
 /// Answers what the judgement of a node's health asks about its placements. Nothing here waits or leaves a record.
 package struct NodeHealth: Sendable {
-    private let core: ServiceCore
+    private let core: NodeCore
 
-    package init(core: ServiceCore) { self.core = core }
+    package init(core: NodeCore) { self.core = core }
 
     /// The placements that this node holds, and those that the directory has assigned to it, by name.
     package var assignedPlacements: [PlacementName] {

@@ -10,7 +10,7 @@ import Raft
 /// A command is proposed until it has one outcome or the time is up. Its idempotency key gives it that one outcome
 /// however often it stands in the log. Every function throws the state machine's refusal.
 package struct Proposer: Sendable {
-    let core: ServiceCore
+    let core: NodeCore
 
     /// Proposes a caller's command to the placement that the call was admitted to. The entry carries the call's record,
     /// so that one sync of the log makes both durable. An `expectedGeneration` of zero stands for any.

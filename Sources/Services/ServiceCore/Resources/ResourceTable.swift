@@ -7,10 +7,10 @@ import Storage
 /// The resources of one placement, as services read and write them. It checks no rights: a service admits its call
 /// first. Reads see this node's replica, and treat an expired resource as absent.
 package struct ResourceTable: Sendable {
-    let core: ServiceCore
+    let core: NodeCore
     let runtime: PlacementRuntime
 
-    package init(of runtime: PlacementRuntime, at core: ServiceCore) {
+    package init(of runtime: PlacementRuntime, at core: NodeCore) {
         self.core = core
         self.runtime = runtime
     }

@@ -14,7 +14,7 @@ extension ClusterNode {
     }
 }
 
-extension ServiceCore {
+extension NodeCore {
     /// Runs a control loop for each placement while this node holds it, until cancelled. Its trigger fires when the
     /// placement's group changes, and with `followsDirectory` also when the directory's does.
     package func controlEach(

@@ -23,7 +23,7 @@ package enum Consistency: Sendable {
 }
 
 /// The second check of a call, and the waits that it consists of.
-extension ServiceCore {
+extension NodeCore {
     /// The longest wait for a quorum that a call can do without.
     private static let optionalQuorumTimeout = Duration.seconds(1)
 

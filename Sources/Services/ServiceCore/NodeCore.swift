@@ -8,7 +8,7 @@ package import Raft
 ///
 /// A service runs each call inside `serve`, which writes the audit record. It begins with `admit`, which makes the
 /// checks in their one order, and changes replicated state through `proposer`.
-package final class ServiceCore: Sendable {
+package final class NodeCore: Sendable {
     package let node: String
     package let region: Region
     package let clusterID: [UInt8]

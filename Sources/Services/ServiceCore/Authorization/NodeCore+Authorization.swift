@@ -4,7 +4,7 @@ import KeyReplication
 import Synchronization
 
 /// The last check of a call. The decision goes into the record, and the caller learns only that it was refused.
-extension ServiceCore {
+extension NodeCore {
     /// Decides by the policies of the placement that the call has entered. `action` replaces the call's own.
     package func authorize(
         _ target: AccessTarget, as action: Action? = nil, context: [ContextEntry] = [], call: inout Call

@@ -2,7 +2,7 @@ import Audit
 package import KeyModel
 
 /// The frame of every call: `begin`, the service's work, `finish`, and a durable audit record before the reply.
-extension ServiceCore {
+extension NodeCore {
     /// Runs a call, and returns only when its record is durable: in the audit log, or in the log entry of its change.
     package func serve<Value>(
         _ action: Action, in context: RequestContext, _ body: (inout Call) async throws -> Value

@@ -34,7 +34,7 @@ package enum KeyAddress: Sendable {
 ///
 /// `admit` and `admitToKey` make all of them. A service that derives its target from the placement's rows calls
 /// `enter` for the first two, and then `authorize`.
-extension ServiceCore {
+extension NodeCore {
     /// Admits a call that is about the subject as a whole.
     package func admit(
         to subject: CallSubject, reading consistency: Consistency = .local, call: inout Call
@@ -149,5 +149,5 @@ extension ServiceCore {
 }
 
 extension KMSError {
-    static func noKey(_ name: KeyName) -> KMSError { KMSError(.keyNotFound, "there is no key \(name)") }
+    static func noKey(_ name: KeyName) -> KMSError { KMSError(reason: .notFound(.key), "there is no key \(name)") }
 }
