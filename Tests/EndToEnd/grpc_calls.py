@@ -19,7 +19,7 @@ from local_federation.waiting import PATIENCE_SECONDS
 grpc = pytest.importorskip("grpc", reason="SKIPPED: there is no grpcio; make deps-interop")
 
 Record = dict[str, Any]
-PROTOS = ("key_service.proto", "crypto_service.proto", "lifecycle_service.proto", "access_service.proto")
+PROTOS = tuple(f"{name}_service.proto" for name in ("key", "crypto", "lifecycle", "access", "alias"))
 # It only parses the caller's own text, so it needs no right and leaves no record.
 UNRECORDED = "CheckPolicy"
 
@@ -33,7 +33,7 @@ class Method:
 
 @cache
 def methods() -> dict[str, Method]:
-    """Returns every method about keys, policies, grants, limits and approvals, by its name."""
+    """Returns every method about keys, aliases, policies, grants, limits and approvals, by its name."""
     from google.protobuf.message_factory import GetMessageClass
 
     sys.path.append(str(ROOT / "Sources/Protocols/ClientAPI/Protos"))

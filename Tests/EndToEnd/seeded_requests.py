@@ -42,7 +42,7 @@ class Requests:
         self._grants: list[Request] = []
         self._imported: list[str] = []
         self._scheduled: list[str] = []
-        self._makers = self._uses() | self._keys() | self._lifecycle() | self._access()
+        self._makers = self._uses() | self._keys() | self._lifecycle() | self._access() | self._aliases()
 
     def make(self, method: str) -> Request | bytes:
         """A method that is new in the protocol gets empty requests until it has a line here."""
@@ -84,7 +84,8 @@ class Requests:
         return self._mostly(sound, *wrong, self._pick(*self._changeable[-8:]))
 
     def _aes(self) -> Any:
-        return self._key(self._pick("eu/fixed/aes", "eu/fixed/other", "eu/slow/aes", *self._changeable[-2:]))
+        names = ["eu/fixed/aes", "eu/fixed/other", "eu/fixed/alias", "eu/slow/aes", *self._changeable[-2:]]
+        return self._key(self._pick(*names))
 
     def _changed(self) -> Any:
         return self._mostly(self._pick(*self._changeable[-6:]), "eu/acme/missing", "eu", "")
@@ -239,6 +240,16 @@ class Requests:
                 "epoch_period_ms": self._mostly(86_400_000, -1),
             },
             "AttestWipe": lambda: {"placement": self._placement(), "node": "a", "incarnation": 1},
+        }
+
+    def _aliases(self) -> dict[str, Callable[[], Request]]:
+        def name() -> Any:
+            return self._mostly("eu/fixed/alias", "eu/fixed/aes", "eu/acme/alias", "eu", "mars/acme/a")
+
+        return {
+            "SetAlias": lambda: {"name": name(), "key": self._key(self._pick("eu/fixed/aes", "eu/fixed/other"))},
+            "ListAliases": lambda: {"prefix": self._placement(), "key": self._mostly("", "eu/fixed/aes", "eu")},
+            "RemoveAlias": lambda: {"name": name()},
         }
 
     def _access(self) -> dict[str, Callable[[], Request]]:

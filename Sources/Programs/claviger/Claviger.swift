@@ -15,7 +15,7 @@ struct Claviger: AsyncParsableCommand {
         version: ProgramVersion.line(of: "claviger"),
         subcommands: [
             AuthorityCommand.self, LocalCommand.self, TopologyCommand.self, FederationCommand.self,
-            PlacementCommand.self, KeyCommand.self,
+            PlacementCommand.self, KeyCommand.self, AliasCommand.self,
         ] + CryptoCommands.all + [PolicyCommand.self] + AccessCommands.all + [
             NodeCommand.self, SealCommand.self, LeadershipCommand.self, DoctorCommand.self, DrillCommand.self,
             BackupCommand.self, CustodianCommand.self, RestoreCommand.self,

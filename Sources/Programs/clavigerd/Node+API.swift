@@ -10,7 +10,7 @@ import UnaryGRPC
 /// The gRPC services of the API port.
 extension Node {
     /// What finds keys by other names than their own.
-    static let keyNameResolvers: [KeyNameResolver] = []
+    static let keyNameResolvers: [KeyNameResolver] = [.aliases]
 
     /// The handlers of keys, and of who may use them.
     static func keyHandlers(_ keys: KeyServices, core: NodeCore) -> [any NativeHandler] {
@@ -18,6 +18,7 @@ extension Node {
             KeyHandler(keys: keys.keys, rotations: keys.rotations, policies: PolicyService(core: core)),
             OperationsHandler(service: keys.crypto, imports: keys.imports, exports: keys.exports),
             LifecycleHandler(service: keys.lifecycle, turnover: TurnoverService(core: core)),
+            AliasHandler(service: AliasService(core: core)),
             AccessHandler(
                 approvals: ApprovalService(core: core), grants: GrantService(core: core),
                 limits: LimitService(core: core)),

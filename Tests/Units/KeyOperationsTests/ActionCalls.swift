@@ -147,7 +147,7 @@ struct ActionCalls: Sendable {
             .exportKey:
             [Row(level: .key, hasContext: true, call: Self.done { try await use(action, $0, in: $1) })]
         case .rotateKey, .disableKey, .enableKey, .tagKey, .deactivateKey, .compromiseKey, .setKeyFloor, .getKeyUsage,
-            .scheduleDestruction, .cancelDestruction, .destroyKey, .createGrant, .revokeGrant:
+            .scheduleDestruction, .cancelDestruction, .destroyKey, .createGrant, .revokeGrant, .setAlias:
             [Row(level: .key, call: Self.done { try await manage(action, $0.key, in: $1) })]
         case .createKey, .importKey, .describeKey, .generateRandom, .setRotation: rowsOfNames(action)
         case .listKeys, .listGrants, .listLimits, .readAudit, .createReport: rowsOfLists(action)
@@ -331,6 +331,9 @@ struct ActionCalls: Sendable {
         case .setKeyFloor:
             return try await node.lifecycle.setFloor(.first, of: key, isDryRun: true, idempotencyKey: [], in: context)
         case .getKeyUsage: return try await node.lifecycle.usage(of: key, in: context)
+        case .setAlias:
+            return try await node.aliases.setAlias(
+                key + "-alias", to: key, expected: Self.stale, idempotencyKey: [], in: context)
         case .createGrant:
             let ended = Grant(principal: Federation.workload, actions: [.encrypt], expiresAt: 1)
             return try await node.grants.createGrant(ended, on: key, idempotencyKey: [], in: context)

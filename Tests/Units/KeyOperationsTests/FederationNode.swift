@@ -96,7 +96,7 @@ final class FederationNode: Sendable {
         core = NodeCore(
             node: name, region: region, clusterID: Federation.cluster, cluster: cluster, placements: placements,
             directory: view, materials: try KeyUnwrapper(cluster: Federation.cluster, epochs: epochs), audit: audit,
-            changes: changes, locks: locks, resourceCatalog: .withSamples,
+            changes: changes, locks: locks, resourceCatalog: .withSamples, nameResolvers: [.aliases],
             random: { count in (0..<count).map { _ in UInt8.random(in: .min ... .max) } }, wallClock: wallClock)
         services = KeyServices(core: core)
         distributor = EpochKeyDistributor(core: core, keys: nodeKeys, network: network) { _, _ in }
@@ -123,6 +123,7 @@ final class FederationNode: Sendable {
     var policies: PolicyService { PolicyService(core: core) }
     var grants: GrantService { GrantService(core: core) }
     var limits: LimitService { LimitService(core: core) }
+    var aliases: AliasService { AliasService(core: core) }
     var approvals: ApprovalService { ApprovalService(core: core) }
     var turnover: TurnoverService { TurnoverService(core: core) }
     var custodians: CustodianService { CustodianService(core: core) }

@@ -12,6 +12,7 @@ package struct ResourceKind: Hashable, Sendable {
     /// The kinds that this program has, one on each line.
     package static let shipped: [ResourceKind] = [
         // A kind that is added after a release requires a new feature level.
+        ResourceKind(1, "alias", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .sharesKeyNames])
     ]
 
     /// How replication treats the resources of a kind.

@@ -47,7 +47,7 @@ private enum RecordedMethod {
         "DescribeBackupRetention": .createBackup, "DescribeRestore": .restoreBackup, "AbandonRestore": .restoreBackup,
         "RepeatChanges": .restoreBackup, "FinishRedo": .restoreBackup, "OpenPlacement": .restoreBackup,
         "Recover": .recoverPlacement, "ListPublicKeys": .getPublicKey, "ImportKeyVersion": .importKey,
-        "SignReceipt": .describeKey,
+        "SignReceipt": .describeKey, "SetAlias": .setAlias, "RemoveAlias": .setAlias, "ListAliases": .listKeys,
     ]
 
     private static let nested: [String: Action] = [

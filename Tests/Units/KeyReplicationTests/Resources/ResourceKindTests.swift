@@ -147,7 +147,9 @@ struct ResourceKindTests {
     }
 
     @Test func `the declarations of shipped kinds never change`() {
-        let pinned: [String] = []
+        let pinned: [String] = [
+            "1 alias level 5 traits 78"
+        ]
         let declared = ResourceKind.shipped.map {
             "\($0.number) \($0.name) level \($0.featureLevel) traits \($0.traits.rawValue)"
         }
