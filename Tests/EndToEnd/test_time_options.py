@@ -40,7 +40,7 @@ def test_days_are_a_number_or_a_duration(nowhere: Federation) -> None:
     nowhere.claviger("ca", "init", "--dir", "ca", "--trust-domain", "claviger.local")
     issue = ["ca", "issue", "--ca", "ca", "--uri", OPERATOR]
     for place, days in enumerate(("14", "14d", "2w", "14 days")):
-        assert re.search("valid for 1[34] days", nowhere.claviger(*issue, "--out", f"{place}", "--days", days).text)
+        assert "valid for 14 days" in nowhere.claviger(*issue, "--out", f"{place}", "--days", days).text
     assert "whole days" in nowhere.claviger(*issue, "--out", "half", "--days", "36h", check=False).stderr
 
 

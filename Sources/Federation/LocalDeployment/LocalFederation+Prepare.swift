@@ -6,7 +6,7 @@ import Topology
 
 extension LocalFederation {
     /// Makes what is missing: the authority, an identity for each node, operator and placement's Kubernetes plugin, and
-    /// each node's passphrase. What is there and still good is left alone.
+    /// the passphrase of each node that has sealed nothing yet. What is there and still good is left alone.
     package func prepare() throws(LocatedError) {
         try PrivateFile.makeDirectory(layout.root)
         let authority = try loadOrCreateAuthority()
@@ -22,7 +22,7 @@ extension LocalFederation {
             let files = layout.node(node.name)
             try PrivateFile.makeDirectory(files.dataPath)
             try provide(topology.identity(of: node), in: files.identity, from: authority)
-            if !TextFile.exists(files.passphrasePath) {
+            if !TextFile.exists(files.passphrasePath), !files.hasSealedData {
                 try PrivateFile.write(Self.randomPassphrase(), to: files.passphrasePath)
             }
         }

@@ -13,7 +13,8 @@ extension LocalFederation {
     /// Starts nodes and waits until each is ready. Nodes that already run are left alone, and only waited for; one that
     /// was on its way out, as after `claviger node drain`, is started when it has ended.
     ///
-    /// Throws when a node ends or is not ready in time, with the last lines of its log. The others run on.
+    /// Throws when a node ends or is not ready in time, with the last lines of its log. The others run on. After
+    /// a timeout, the error also has the reason that each late node gives.
     ///
     /// - Parameters:
     ///   - isReady: asked about every 50 ms; `/readyz` of the node unless a test says otherwise.
@@ -44,7 +45,13 @@ extension LocalFederation {
         }
         guard let late = waiting.first else { return }
         let names = waiting.map(\.node.name).joined(separator: ", ")
-        throw failure(of: late.node, "not ready after \(DurationText.describe(timeout)): \(names)")
+        let withLog = failure(of: late.node, "not ready after \(DurationText.describe(timeout)): \(names)")
+        let reasons = waiting.map { "  \($0.node.name): \(Self.readiness(of: $0.node))" }
+        let advice =
+            "Run 'claviger doctor' for the next step. If all holders of a placement have lost their disks, they stay "
+            + "unready until 'claviger restore' has restored it."
+        let lines = [withLog.problem, "The nodes keep running. Their /readyz says:"] + reasons + [advice]
+        throw LocatedError(withLog.place, lines.joined(separator: "\n"))
     }
 
     private func begin(
@@ -74,11 +81,23 @@ extension LocalFederation {
                 "node \(node.name)", "port \(port) of \(host), meant for \(use), is in use by another program")
         }
         let files = layout.node(node.name)
+        try checkPassphrase(of: files)
         let started = try DetachedProcess.spawn(
             daemon, arguments: files.daemonArguments(topologyPath: topologyPath), environment: environment,
             log: files.logPath)
         try process(of: node).keep(started.pid)
         return started
+    }
+
+    /// A new passphrase would not open what the node has sealed with the former one.
+    private func checkPassphrase(of files: LocalNodeFiles) throws(LocatedError) {
+        guard files.hasSealedData, !TextFile.exists(files.passphrasePath) else { return }
+        let otherSeals =
+            TextFile.exists(files.sealsPath) ? " If a seal in \(files.sealsPath) opens the node, create it empty." : ""
+        throw LocatedError(
+            files.passphrasePath,
+            "is missing, and node \(files.name) has sealed data: put the file back.\(otherSeals) If it is lost, set "
+                + "\(files.dataPath) aside, start the node with an empty disk, and run 'claviger doctor'")
     }
 
     /// Throws when a process that we started has ended: the next one would fare no better.

@@ -47,4 +47,12 @@ package struct LocalFederation: Sendable {
         let host = LoopbackProbe.loopbackAddress(of: node.host) ?? node.host
         return LoopbackProbe.status(host: host, port: node.metricsPort, path: "/readyz") == 200
     }
+
+    /// What the node's `/readyz` says, in one line.
+    static func readiness(of node: FederationTopology.Node) -> String {
+        let host = LoopbackProbe.loopbackAddress(of: node.host) ?? node.host
+        let answer = LoopbackProbe.response(
+            host: host, port: node.metricsPort, path: "/readyz", timeoutMilliseconds: 1000)
+        return answer?.body.split(separator: "\n").joined(separator: "; ") ?? "no answer at port \(node.metricsPort)"
+    }
 }

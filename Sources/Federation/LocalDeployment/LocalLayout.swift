@@ -78,6 +78,9 @@ package struct LocalNodeFiles: Sendable, Hashable {
     package var logPath: String { "\(path)/log" }
     package var pidPath: String { "\(path)/pid" }
 
+    /// Whether the node has sealed its own key, which is the first thing that it seals.
+    var hasSealedData: Bool { TextFile.exists("\(dataPath)/secrets/node-key.sealed") }
+
     /// The command line that starts the node, without the program.
     package func daemonArguments(topologyPath: String) -> [String] {
         ["--topology", topologyPath, "--node", name, "--data", dataPath, "--identity", identity.path]

@@ -12,11 +12,19 @@ package enum LoopbackProbe {
 
     /// The body of `GET path` by plain HTTP/1.1, as it was sent; `nil` unless the status is 200. At most 16 MiB.
     package static func text(host: String, port: UInt16, path: String, timeoutMilliseconds: Int32 = 3000) -> String? {
+        let answer = response(host: host, port: port, path: path, timeoutMilliseconds: timeoutMilliseconds)
+        return answer?.status == 200 ? answer?.body : nil
+    }
+
+    /// The status and the body of `GET path`; `nil` if nobody answers in time. At most 16 MiB.
+    static func response(
+        host: String, port: UInt16, path: String, timeoutMilliseconds: Int32
+    ) -> (status: Int, body: String)? {
         let reply = exchange(host: host, port: port, path: path, timeoutMilliseconds) { $0.count >= 16 << 20 }
-        guard let reply, status(of: reply) == 200 else { return nil }
+        guard let reply, let code = status(of: reply) else { return nil }
         let separator = Array("\r\n\r\n".utf8)
         guard let end = reply.indices.first(where: { reply[$0...].starts(with: separator) }) else { return nil }
-        return String(decoding: reply[(end + separator.count)...], as: UTF8.self)
+        return (code, String(decoding: reply[(end + separator.count)...], as: UTF8.self))
     }
 
     private static func status(of reply: [UInt8]) -> Int? {

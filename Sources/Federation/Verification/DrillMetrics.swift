@@ -96,7 +96,8 @@ package struct RestoreOutcome: Encodable, Sendable {
     }
 
     package var text: String {
-        "PASS: backup \(backup), \(keys) keys, \(versions) versions opened; "
+        "PASS: backup \(backup), \(keys) \(keys == 1 ? "key" : "keys"), "
+            + "\(versions) \(versions == 1 ? "version" : "versions") opened; "
             + "RTO \(recoverySeconds) s, RPO \(dataLossSeconds) s"
     }
 }

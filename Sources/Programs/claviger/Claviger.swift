@@ -25,7 +25,7 @@ struct Claviger: AsyncParsableCommand {
 
     @OptionGroup var options: GlobalOptions
 
-    static func main() async { await Program().run(Self.self) }
+    static func main() async { await Program(suggestion: { CommandSuggestion.text(for: $0) }).run(Self.self) }
 }
 
 /// The options that every command takes, before or after its name. Commands that call nodes have them in their

@@ -60,6 +60,9 @@ package struct ObjectLocation: Hashable, Sendable, CustomStringConvertible {
 
     package var isDirectory: Bool { if case .machine = root { true } else { false } }
 
+    /// The path of a directory on this machine; nil for any other location.
+    package var localPath: String? { root == .machine(Self.machine) ? "/" + parts.joined(separator: "/") : nil }
+
     /// Whether the other location is this one or lies below it.
     package func contains(_ other: ObjectLocation) -> Bool {
         guard other.parts.starts(with: parts, by: { $0.utf8.elementsEqual($1.utf8) }) else { return false }

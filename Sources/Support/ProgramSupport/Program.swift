@@ -9,14 +9,18 @@ package struct Program: Sendable {
     private let isUsage: @Sendable (any Error) -> Bool
     /// Undoes what must not outlive the program when a command fails.
     private let cleanUp: @Sendable () -> Void
+    /// What may have been meant by arguments that cannot be parsed.
+    private let suggestion: @Sendable ([String]) -> String?
 
     package init(
         usageCode: Int32 = 2, isUsage: @escaping @Sendable (any Error) -> Bool = { _ in false },
-        cleanUp: @escaping @Sendable () -> Void = {}
+        cleanUp: @escaping @Sendable () -> Void = {},
+        suggestion: @escaping @Sendable ([String]) -> String? = { _ in nil }
     ) {
         self.usageCode = usageCode
         self.isUsage = isUsage
         self.cleanUp = cleanUp
+        self.suggestion = suggestion
     }
 
     /// Does what the command line asks for.
@@ -24,8 +28,10 @@ package struct Program: Sendable {
         StandardStreams.reserve()
         // A closed pipe is an error of a write like any other, so that what must be undone is undone first.
         signal(SIGPIPE, SIG_IGN)
+        var parsed: (any ParsableCommand.Type)?
         do {
             var command = try Self.parse(root)
+            parsed = type(of: command)
             if var waiting = command as? any AsyncParsableCommand {
                 try await waiting.run()
             } else {
@@ -35,7 +41,7 @@ package struct Program: Sendable {
             exit(0)
         } catch {
             cleanUp()
-            end(root, error)
+            end(root, error, in: parsed)
         }
     }
 
@@ -62,7 +68,10 @@ package struct Program: Sendable {
         }
     }
 
-    private func end<Root: ParsableCommand>(_ root: Root.Type, _ error: any Error) -> Never {
+    /// - Parameter command: the one that has thrown the error; nil if the command line could not be parsed.
+    private func end<Root: ParsableCommand>(
+        _ root: Root.Type, _ error: any Error, in command: (any ParsableCommand.Type)?
+    ) -> Never {
         let code = root.exitCode(for: error)
         if let error = error as? OutputError { Self.end(root, output: error) }
         if code == .success {
@@ -77,12 +86,38 @@ package struct Program: Sendable {
             exit(0)
         }
         if code == .validationFailure {
-            Console.complain(root.fullMessage(for: error))
+            Console.complain(usageMessage(root, error, in: command))
             exit(usageCode)
         }
         if let code = error as? ExitCode { exit(code.rawValue) }
         Console.complain("\(root._commandName): \(error)")
         exit(isUsage(error) ? usageCode : 1)
+    }
+
+    /// The parser does not know which command has thrown an error while it ran, and would show the root's usage.
+    private func usageMessage<Root: ParsableCommand>(
+        _ root: Root.Type, _ error: any Error, in command: (any ParsableCommand.Type)?
+    ) -> String {
+        guard let command else {
+            var lines = root.fullMessage(for: error).split(separator: "\n", omittingEmptySubsequences: false)
+            if let meant = suggestion(Array(CommandLine.arguments.dropFirst())) { lines.insert(meant[...], at: 1) }
+            return lines.joined(separator: "\n")
+        }
+        guard error is ValidationError, let words = Self.name(of: command, below: root) else {
+            return root.fullMessage(for: error)
+        }
+        return """
+            Error: \(root.message(for: error))
+            Usage: \(root.usageString(for: command))
+              See '\(words) --help' for more information.
+            """
+    }
+
+    /// The words that name a command, beginning with the group's.
+    private static func name(of command: any ParsableCommand.Type, below group: any ParsableCommand.Type) -> String? {
+        if ObjectIdentifier(command) == ObjectIdentifier(group) { return group._commandName }
+        let rest = group.configuration.subcommands.compactMap { name(of: command, below: $0) }.first
+        return rest.map { "\(group._commandName) \($0)" }
     }
 
     /// A reader that has enough ends a program as it ends any other: by SIGPIPE, without a word.

@@ -447,4 +447,4 @@ def test_records_that_are_missing_from_an_export_are_found_by_its_heads(site: Re
     site.lose_everything()
     plan = f"{site.release()} --dry-run --audit"
     assert "GAP" not in site.claviger(f"{plan} eu.jsonl").stderr
-    assert "GAP: 1 records are missing" in site.claviger(f"{plan} cut.jsonl").stderr
+    assert "GAP: 1 record is missing" in site.claviger(f"{plan} cut.jsonl").stderr

@@ -19,7 +19,7 @@ struct LifecycleCommandTests {
                 let end = try await OperatorCommand.run(line.split(separator: " ").map(String.init), in: federation)
                 #expect(end.code == code && end.text.contains(says), "\(line): \(end)")
             }
-            try await run("key auto-rotate eu/acme --age 90d --uses 1", says: "after 90d or 1 uses")
+            try await run("key auto-rotate eu/acme --age 90d --uses 1", says: "after 90d or 1 use")
             _ = try await client.encrypt(key: key, plaintext: [1])
             try await eventually("the key rotates") { try await client.describeKey(key).primaryVersion == 2 }
             let versions = try await client.describeKey(key).versions

@@ -27,6 +27,24 @@ import Verification
         }
     }
 
+    @Test("The steps of a restore read as a sentence") func restoreSteps() {
+        let advice = SampleFederation(down: ["n0", "n1", "n2"]).advice(.quorum, "eu")
+        #expect(advice.contains("permanently lost, start the holders with empty disks, run 'claviger node rejoin"))
+    }
+
+    @Test("Voters that run without a leader are counted as running") func leaderlessVoters() {
+        var federation = SampleFederation(down: ["n1", "n2"])
+        federation.changeReplicas(of: 0) { $0.leader = "" }
+        let finding = federation.findings().first { $0.check == .quorum }
+        #expect(finding?.text.hasPrefix("1 of 3 voters run, 1 of them without a confirmed leader: ") == true)
+    }
+
+    @Test("The advice to read a log also names the log of a local node") func localLog() {
+        var federation = SampleFederation()
+        federation.nodes[0].facts.isDraining = true
+        #expect(federation.advice(.node, "n0").contains("nodes/NODE/log"))
+    }
+
     @Test("Voters that run and elect nobody are not recovered") func partition() {
         var split = SampleFederation()
         for index in 0..<3 { split.changeReplicas(of: index) { $0.leader = "" } }

@@ -151,7 +151,9 @@ extension Diagnosis {
         // No threshold is below two.
         guard left.count >= (escrow.hasFormerCustodians ? 2 : required) else {
             return report(
-                .failure, "the newest backup cannot be opened with the \(left.count) shares that are left\(lost)",
+                .failure,
+                "the newest backup cannot be opened with the "
+                    + "\(left.count == 1 ? "1 share that is" : "\(left.count) shares that are") left\(lost)",
                 advice: renew)
         }
         guard !escrow.hasFormerCustodians else {

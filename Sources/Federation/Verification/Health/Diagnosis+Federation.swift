@@ -162,7 +162,16 @@ extension Diagnosis {
             }
         add(
             margin < 0 ? .failure : margin == 0 || !absent.isEmpty ? .warning : .ok, .quorum, group.name,
-            "\(group.voters.count - absent.count) of \(group.voters.count) voters work: \(outlook)", advice: advice)
+            "\(Self.census(of: group)): \(outlook)", advice: advice)
+    }
+
+    /// A voter that runs without a leader does not work, but must not read as a node that is down.
+    private static func census(of group: GroupHealth) -> String {
+        let working = group.voters.count - group.absent.count
+        let leaderless = group.absent.count { voter in group.running.contains { $0.node == voter } }
+        guard leaderless > 0 else { return "\(working) of \(group.voters.count) voters work" }
+        return "\(working + leaderless) of \(group.voters.count) voters run, \(leaderless) of them without a confirmed "
+            + "leader"
     }
 
     private mutating func examineHistory(of group: GroupHealth) {

@@ -75,17 +75,22 @@ struct RecoveryAdvice {
         let away = (hasOnlyEmptyReplicas ? group.absent : stopped).filter { !group.survivors.contains($0) }
         let names = away.joined(separator: ", ")
         let bringBack =
-            away.isEmpty
-            ? "run " : "bring back \(names) with their disks. Only if those disks are permanently lost, run "
-        guard !group.isDirectory else { return bringBack + "'claviger placement recover --directory'" }
-        var steps = isDirectoryDown ? ["'claviger placement recover --directory'"] : []
-        steps += group.fencedCopies.map { "'claviger node rejoin \($0) --keep-stores'" }
+            away.isEmpty ? "" : "bring back \(names) with their disks. Only if those disks are permanently lost, "
+        return bringBack + recovery(of: group)
+    }
+
+    /// The steps that do without the absent voters, as a sentence that begins with a verb.
+    private func recovery(of group: GroupHealth) -> String {
+        let recoverDirectory = "'claviger placement recover --directory'"
+        guard !group.isDirectory else { return "run \(recoverDirectory)" }
         if group.survivors.isEmpty, group.fencedCopies.isEmpty {
-            steps.append("start the holders with empty disks and 'claviger node rejoin NODE'")
-            steps.append("'claviger restore \(group.name)'")
-        } else {
-            steps.append("'claviger placement recover \(group.name)'")
+            let first = isDirectoryDown ? "run \(recoverDirectory), then " : ""
+            return "\(first)start the holders with empty disks, run 'claviger node rejoin NODE' for each, and then run "
+                + "'claviger restore \(group.name)'"
         }
-        return bringBack + steps.joined(separator: ", then ")
+        var commands = isDirectoryDown ? [recoverDirectory] : []
+        commands += group.fencedCopies.map { "'claviger node rejoin \($0) --keep-stores'" }
+        commands.append("'claviger placement recover \(group.name)'")
+        return "run " + commands.joined(separator: ", then ")
     }
 }

@@ -190,7 +190,9 @@ extension AuditEvidence.Log {
                 if later.time > time { missing &+= max(0, later.end.count - earlier.end.count - count) }
             }
         }
-        if missing != 0 { found.append("\(missing) records are missing between its signed heads") }
+        if missing != 0 {
+            found.append("\(missing.counted("record is", "records are")) missing between its signed heads")
+        }
         return found
     }
 }

@@ -37,7 +37,7 @@ struct BackupArchive: Sendable {
     /// A manifest with the bytes of its file.
     func manifest(_ id: String) async throws -> (manifest: BackupManifest, file: [UInt8]) {
         guard Self.isID(id), let file = try await file(ofManifest: id) else {
-            throw CommandFailure("\(location): there is no such backup of placement \(placement)")
+            throw location.lacks("such backup of placement \(placement)")
         }
         do throws(BackupError) {
             return (try parse(file, as: id), file)
@@ -91,16 +91,15 @@ struct BackupArchive: Sendable {
     func newest(in all: BackupCatalog, ofCluster cluster: String?, upTo bound: Int64?) throws -> BackupSummary? {
         let own = cluster.map(all.of(cluster:)) ?? all
         if own.backups.count < all.backups.count {
-            Console.complain(
-                "warning: \(location): \(all.backups.count - own.backups.count) backups belong to another federation, "
-                    + "and are skipped")
+            let foreign = (all.backups.count - own.backups.count).counted("backup belongs", "backups belong")
+            Console.complain("warning: \(location): \(foreign) to another federation, and will be skipped")
         }
         do throws(BackupError) {
             let newest = try own.newest(upTo: bound, now: Self.now)
             if let first = own.damaged.first {
                 Console.complain(
-                    "warning: \(own.damaged.count) damaged manifests are skipped because of their dates; the first is "
-                        + "\(first.id)")
+                    "warning: \(own.damaged.count.counted("damaged manifest is", "damaged manifests are")) skipped "
+                        + "because of the date; the first is \(first.id)")
             }
             return newest
         } catch {

@@ -19,7 +19,7 @@ struct BackupComparison: Encodable {
     ) async throws {
         if let location {
             guard let manifest = try await Self.newest(of: placement, in: cluster, at: location) else {
-                throw CommandFailure("\(location): there is no backup of placement \(placement)")
+                throw location.lacks("backup of placement \(placement)")
             }
             self.init(manifest, at: location, survivor, confirmed)
             return

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Backup
+import Files
 import ObjectStorage
 import Sovereignty
 
@@ -39,7 +40,7 @@ struct BackupChoice: ParsableArguments {
         let bound = at.map { max(0, $0.end) }
         guard let newest = try archive.newest(in: catalog, ofCluster: cluster, upTo: bound) else {
             let wanted = at == nil ? "backup" : "such backup"
-            throw CommandFailure("\(archive.location): there is no \(wanted) of placement \(archive.placement)")
+            throw archive.location.lacks("\(wanted) of placement \(archive.placement)")
         }
         let (manifest, file) = try await archive.manifest(newest.id)
         return (manifest, file, at == nil ? [] : catalog.ids(after: newest.id))
@@ -73,6 +74,17 @@ struct BackupPlacement: ParsableArguments {
 extension ObjectLocation {
     init(argument: String) throws {
         do { try self.init(parsing: argument) } catch { throw ValidationError(error.description) }
+    }
+
+    /// Nil unless the location is a directory of this machine that is not there, which lists as an empty one.
+    var absence: String? {
+        guard let localPath, !TextFile.exists(localPath) else { return nil }
+        return "the directory \(localPath) does not exist; check the path"
+    }
+
+    /// The failure of a command that has not found `wanted` here.
+    func lacks(_ wanted: String) -> CommandFailure {
+        CommandFailure("\(self): there is no \(wanted)" + (absence.map { ": \($0)" } ?? ""))
     }
 
     /// Whether neither location is the other, or lies below it.

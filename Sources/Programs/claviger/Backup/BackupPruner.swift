@@ -28,15 +28,17 @@ struct BackupPruner {
 
         var text: String {
             let lines = [
-                "\(dryRun ? "would remove" : "removed") \(removed.count) backups older than \(retention), and "
-                    + "\(chunksRemoved) chunks of \(bytesRemoved) bytes; \(kept) backups remain, and \(newest) is "
-                    + "intact",
+                "\(dryRun ? "would remove" : "removed") \(removed.count.counted("backup")) older than \(retention), "
+                    + "and \(chunksRemoved.counted("chunk")) of \(bytesRemoved) bytes; "
+                    + "\(kept.counted("backup remains", "backups remain")), and \(newest) is intact",
                 shares,
-                locked == 0 ? nil : "\(locked) files are still locked by the bucket; a later prune removes them",
+                locked == 0
+                    ? nil
+                    : "\(locked.counted("file is", "files are")) still locked by the bucket, and left to a later prune",
                 chunksDeferred == 0
                     ? nil
-                    : "\(chunksDeferred) chunks are kept, because a backup has started and no backup has finished "
-                        + "since then",
+                    : "\(chunksDeferred.counted("chunk is", "chunks are")) kept, because a backup has started and no "
+                        + "backup has finished since then",
             ]
             return ((dryRun ? removed : []) + lines.compactMap(\.self)).joined(separator: "\n")
         }
@@ -67,9 +69,10 @@ struct BackupPruner {
         let own = all.of(cluster: terms.clusterID).joining(where: terms.knows)
         let isShared = own.backups.count < all.backups.count
         if isShared {
+            let foreign = (all.backups.count - own.backups.count).counted("backup belongs", "backups belong")
             Console.complain(
-                "warning: \(archive.location): \(all.backups.count - own.backups.count) backups belong to another "
-                    + "federation. They are kept, and so are chunks whose owner is unknown")
+                "warning: \(archive.location): \(foreign) to another "
+                    + "federation. Its backups are kept, and so are chunks whose owner is unknown")
         }
         let anchor = try await newestWhole(in: own, knownTo: terms)
         // An older backup may be the last one that opens.

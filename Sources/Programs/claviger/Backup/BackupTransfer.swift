@@ -22,8 +22,8 @@ struct BackupTransfer {
         var sharesReadBack = true
 
         var text: String {
-            "backup \(backup): \(keys) keys up to entry \(index); \(chunksWritten) of \(chunks) chunks written, "
-                + "\(bytesWritten) bytes"
+            "backup \(backup): \(keys.counted("key")) up to entry \(index); \(chunksWritten) of "
+                + "\(chunks.counted("chunk")) written, \(bytesWritten) bytes"
                 + (sharesReadBack ? "" : "; the shares were not read back, since their location is write-only")
         }
     }
@@ -34,8 +34,11 @@ struct BackupTransfer {
     let client: FailoverClient
     let archive: BackupArchive
     let timeout: TimeAmount
+    /// Where the operator has specified the archive's location, such as `--to`.
+    let setting: String
 
-    init(_ client: FailoverClient, _ archive: BackupArchive, options: FederationOptions) {
+    init(_ client: FailoverClient, _ archive: BackupArchive, setting: String, options: FederationOptions) {
+        self.setting = setting
         self.client = client
         self.archive = archive
         timeout = .seconds(Int64(options.seconds ?? 120))
@@ -46,7 +49,7 @@ struct BackupTransfer {
     /// - Parameter interval: that of a schedule in milliseconds, or zero. The nodes learn it before anything can fail,
     ///   so that they complain about a schedule that never succeeds.
     static func backUp(
-        _ placement: String, to location: ObjectLocation, shares: ObjectLocation, interval: Int64,
+        _ placement: String, to location: ObjectLocation, setting: String, shares: ObjectLocation, interval: Int64,
         by client: FailoverClient, options: FederationOptions
     ) async throws -> Written {
         if interval > 0 {
@@ -61,7 +64,8 @@ struct BackupTransfer {
         }
         return try await BackupArchive.using(location, placement: placement) { archive in
             try await BackupArchive.usingShares(shares, placement: placement) {
-                try await BackupTransfer(client, archive, options: options).create(shares: $0, interval: interval)
+                try await BackupTransfer(client, archive, setting: setting, options: options)
+                    .create(shares: $0, interval: interval)
             }
         }
     }
@@ -127,10 +131,10 @@ struct BackupTransfer {
             "\(archive.location) has backups of placement \(archive.placement) of another federation, whose ID is "
             + "\(other)"
         guard found.clusters.contains(cluster) else {
-            throw LastingFailure("\(problem): use a separate --to for each federation")
+            throw LastingFailure("\(problem): use a separate \(setting) for each federation")
         }
         // They are mixed already, and refusing would only end backups that have worked until now.
-        Console.complain("warning: \(problem): use a separate --to for each federation")
+        Console.complain("warning: \(problem): use a separate \(setting) for each federation")
         return found.of(cluster: cluster)
     }
 
@@ -138,9 +142,9 @@ struct BackupTransfer {
     private func check(_ backup: BackupSummary, follows present: BackupCatalog) throws {
         if let newest = present.backups.last, backup.wouldBury(newest) {
             throw LastingFailure(
-                "\(archive.location) has backup \(newest.id) with \(newest.keys) keys, and placement "
+                "\(archive.location) has backup \(newest.id) with \(newest.keys.counted("key")), and placement "
                     + "\(archive.placement) does not descend from that backup: the placement was created again. "
-                    + "Restore that backup with `claviger restore`, or use another --to")
+                    + "Restore that backup with `claviger restore`, or use another \(setting)")
         }
         guard backup.generation != nil,
             let ahead = present.backups.last(where: { $0.generation != nil && backup.sortsBefore($0) })
@@ -148,7 +152,7 @@ struct BackupTransfer {
         throw LastingFailure(
             "\(archive.location) has backup \(ahead.id) at \(ahead.place), and placement \(archive.placement) is only "
                 + "at \(backup.place): the placement was created again, or was restored or recovered without that "
-                + "backup. Restore that backup, or use another --to")
+                + "backup. Restore that backup, or use another \(setting)")
     }
 
     private func unlisted(_ chunks: [String]) async throws -> [String] {

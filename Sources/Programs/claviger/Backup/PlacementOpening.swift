@@ -14,7 +14,9 @@ struct PlacementOpening {
         /// The stage that the placement is in now: `open` or `held`.
         var stage = RestoreStage.open
 
-        var text: String { "repeated \(repeated) changes of keys and grants, and \(revoked.count) revocations" }
+        var text: String {
+            "repeated \(repeated.counted("change")) of keys and grants, and \(revoked.count.counted("revocation"))"
+        }
     }
 
     private let client: FailoverClient

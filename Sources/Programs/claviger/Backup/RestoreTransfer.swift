@@ -114,7 +114,9 @@ struct RestoreTransfer {
     private static func files(of shares: [EpochShare], for manifest: BackupManifest) throws -> [Data] {
         let files = try shares.filter { manifest.epochs.contains($0.label.epoch) }.map { Data(try $0.file()) }
         guard shares.isEmpty || !files.isEmpty else {
-            throw CommandFailure("none of the shares belongs to an epoch of backup \(manifest.id)")
+            throw CommandFailure(
+                "none of the shares belongs to an epoch of backup \(manifest.id), so they were released for another "
+                    + "backup: have the custodians run `claviger custodian release` again, and pass the new files")
         }
         return files
     }

@@ -113,7 +113,7 @@ struct ApprovalCommand: ParsableCommand {
             }
             try federation.output.item(
                 ["required": Int(required), "approvers": members.count],
-                text: off ? "\(name): no approvers" : "\(name): \(required) of \(members.count) approvers")
+                text: off ? "\(name): no approvers" : "\(name): \(required) of \(members.count.counted("approver"))")
         }
     }
 
@@ -138,7 +138,7 @@ struct ApprovalCommand: ParsableCommand {
                 required: answer.threshold, version: answer.version,
                 approvers: rows.map { ["principal": $0[0], "fingerprint": $0[1]] })
             let text =
-                "\(name): \(answer.threshold) of \(rows.count) approvers, version \(answer.version)\n"
+                "\(name): \(answer.threshold) of \(rows.count.counted("approver")), version \(answer.version)\n"
                 + Output.table(["approver", "fingerprint"], rows)
             try federation.output.item(result, text: rows.isEmpty ? "\(name): no approvers" : text)
         }
@@ -232,7 +232,7 @@ private struct ApprovalRow: Encodable {
     var status: String {
         let next = state == "approved" ? "; \(requester) can now retry the call" : ""
         let votes = approvedBy.map { "\n  approved by \($0)" } + rejectedBy.map { "\n  rejected by \($0)" }
-        return "\(state): \(approvedBy.count) of \(required) approvals\(next)\(votes.joined())"
+        return "\(state): \(approvedBy.count) of \(required.counted("approval"))\(next)\(votes.joined())"
     }
 }
 

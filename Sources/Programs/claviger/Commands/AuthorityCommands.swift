@@ -1,5 +1,7 @@
 import ArgumentParser
 import Authority
+import Files
+import FoundationEssentials
 import Identity
 import KeyModel
 import ProgramSupport
@@ -54,10 +56,10 @@ struct AuthorityCommand: ParsableCommand {
         func run() throws {
             let scope = jurisdiction.map(AuthorityScope.jurisdiction) ?? (callersOnly ? .callers : .federation)
             try CertificateAuthority.create(trustDomain: trustDomain, scope: scope).save(to: directory)
-            let daysLeft = try CertificateSummary(path: "\(directory)/ca.pem").daysLeft()
+            let summary = try CertificateSummary(path: "\(directory)/ca.pem")
             try Output(options.output).item(
-                Result(directory: directory, trustDomain: trustDomain, daysLeft: daysLeft),
-                text: "authority of \(trustDomain) in \(directory), valid for \(daysLeft) days; keep ca-key.pem offline"
+                Result(directory: directory, trustDomain: trustDomain, daysLeft: summary.daysLeft()),
+                text: "authority of \(trustDomain) in \(directory), \(summary.validity); keep ca-key.pem offline"
             )
         }
     }
@@ -98,14 +100,34 @@ struct AuthorityCommand: ParsableCommand {
 
         func run() throws {
             let directory = IdentityDirectory(out)
-            let issuer = try CertificateAuthority.load(from: authority)
+            let issuer = try CertificateAuthority.load(option: authority)
             try issuer.issue(SPIFFEID(uri), hostNames: hosts.names(), days: days).save(to: directory)
             let summary = try directory.summary()
             let names = summary.hostNames
-            let daysLeft = summary.daysLeft()
             try Output(options.output).item(
-                Result(identity: uri, hostNames: names.all, directory: out, daysLeft: daysLeft),
-                text: "\(uri) in \(out), valid for \(daysLeft) days\(names.remark)")
+                Result(identity: uri, hostNames: names.all, directory: out, daysLeft: summary.daysLeft()),
+                text: "\(uri) in \(out), \(summary.validity)\(names.remark)")
         }
     }
+}
+
+extension CertificateAuthority {
+    /// Loads the authority that `--ca` names. If a file is missing, the error says what the option must name.
+    static func load(option directory: String) throws -> CertificateAuthority {
+        func isAuthority(_ path: String) -> Bool {
+            TextFile.exists("\(path)/ca.pem") && TextFile.exists("\(path)/ca-key.pem")
+        }
+        do {
+            return try load(from: directory)
+        } catch {
+            guard !isAuthority(directory) else { throw error }
+            let example = isAuthority("\(directory)/ca") ? "\(directory)/ca" : "one that 'claviger ca init' has created"
+            throw CommandFailure("\(error); --ca must name a directory with ca.pem and ca-key.pem, such as \(example)")
+        }
+    }
+}
+
+extension CertificateSummary {
+    /// As `valid for 365 days`. The minute since the certificate was issued does not cost it a whole day.
+    var validity: String { "valid for \(daysLeft(at: Date() - 60).counted("day"))" }
 }

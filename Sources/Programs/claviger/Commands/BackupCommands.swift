@@ -126,7 +126,8 @@ struct BackupTarget: ParsableArguments {
         let written = try await job.recording(.backup, of: placement.name) {
             try await federation.use { client in
                 try await BackupTransfer.backUp(
-                    placement.name, to: to, shares: shares, interval: interval, by: client, options: federation)
+                    placement.name, to: to, setting: "--to", shares: shares, interval: interval, by: client,
+                    options: federation)
             }
         }
         try federation.output.item(written, text: written.text)

@@ -108,12 +108,10 @@ extension BackupCommand {
                 }
             }
             // Destinations come first: one outside the placement is refused before any key is replaced.
-            for place in [setup.backups, setup.shares] where !present.vouches(for: place) {
+            for (section, place) in [("backups", setup.backups), ("shares", setup.shares)]
+            where !present.vouches(for: place) {
                 try await change("destination \(place.location) under \(place.jurisdictions.joined(separator: ", "))") {
-                    _ = try await client.backupSettings(of: name, .setDestination) {
-                        $0.location = place.location.description
-                        $0.jurisdictions = place.jurisdictions
-                    }
+                    try await vouch(for: place, of: section, by: client)
                 }
             }
             if let retention = setup.retention,
@@ -145,6 +143,28 @@ extension BackupCommand {
             return changed
         }
 
+        private func vouch(for place: BackupSetup.Destination, of section: String, by client: FailoverClient)
+            async throws
+        {
+            do throws(ClientError) {
+                _ = try await client.backupSettings(of: placement.name, .setDestination) {
+                    $0.location = place.location.description
+                    $0.jurisdictions = place.jurisdictions
+                }
+            } catch {
+                guard error.code == .sovereigntyViolation else { throw error }
+                throw CommandFailure(
+                    "\(error); \(place.location) is under \(place.jurisdictions.joined(separator: ", ")), according to "
+                        + "the \(setting("jurisdictions", of: section)): choose a location inside the placement's "
+                        + "jurisdictions")
+            }
+        }
+
+        /// Names a setting as the operator has specified it: in the file, or at the terminal.
+        private func setting(_ field: String, of section: String) -> String {
+            file.map { "'\(section).\(field)' in \($0)" } ?? "\(field) of the \(section)"
+        }
+
         /// The former custodians' epoch key encrypts no further backup. If the wait ends early, the backup says why.
         private func awaitTurnover(by client: FailoverClient) async throws {
             Console.progress("waiting for the turnover that the change of custodians has started")
@@ -159,7 +179,8 @@ extension BackupCommand {
         private func backUpAndTry(_ setup: BackupSetup, by client: FailoverClient, _ result: inout Result) async throws
         {
             let written = try await BackupTransfer.backUp(
-                placement.name, to: setup.backups.location, shares: setup.shares.location,
+                placement.name, to: setup.backups.location, setting: setting("location", of: "backups"),
+                shares: setup.shares.location,
                 interval: setup.every?.milliseconds ?? 0, by: client, options: federation)
             result.backup = written.backup
             result.checks = [written.text]
@@ -169,7 +190,7 @@ extension BackupCommand {
                 let versions = try await RestoreTransfer(client, archive, options: federation)
                     .restore(file, shares: [], node: nil, isRehearsal: true)
                 result.checks.append(
-                    "all \(manifest.chunks.count) chunks are intact; a drill opened \(versions) versions")
+                    "\(manifest.intactChunks); a drill opened \(versions.counted("version"))")
                 return manifest
             }
             do {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Backup
+import ObjectStorage
 import ProgramSupport
 
 /// The commands of `claviger backup` that read a location and ask no node.
@@ -43,6 +44,7 @@ extension BackupCommand {
 
         func run() async throws {
             let catalog = try await source.use { try await $0.catalog() }
+            if let absence = source.from.absence { Console.complain("warning: \(absence)") }
             let number = { @Sendable (value: UInt64?) in value.map { "\($0)" } ?? "-" }
             var columns: [Column<Row>] = [
                 Column("backup") { $0.backup }, Column("time") { $0.time ?? "-" },
@@ -86,7 +88,7 @@ extension BackupCommand {
             let shares = try await shareCheck.run(for: manifest)
             try federation.output.item(
                 Result(backup: manifest.id, sharesChecked: shares.found != nil, shares: shares.found),
-                text: "backup \(manifest.id): all \(manifest.chunks.count) chunks are intact; \(shares.text)")
+                text: "backup \(manifest.id): \(manifest.intactChunks); \(shares.text)")
         }
 
         static func checkChunks(of manifest: BackupManifest, in archive: BackupArchive) async throws {
@@ -96,5 +98,12 @@ extension BackupCommand {
                 "backup \(manifest.id): \(bad.count) of \(manifest.chunks.count) chunks are missing or damaged, the "
                     + "first is \(first)")
         }
+    }
+}
+
+extension BackupManifest {
+    /// What a command says after it has checked every chunk.
+    var intactChunks: String {
+        chunks.count == 1 ? "the only chunk is intact" : "all \(chunks.count) chunks are intact"
     }
 }

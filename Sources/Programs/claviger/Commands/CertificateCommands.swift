@@ -49,7 +49,7 @@ extension AuthorityCommand {
         func validate() throws { try checkDays(days) }
 
         func run() throws {
-            let issuer = try CertificateAuthority.load(from: authority)
+            let issuer = try CertificateAuthority.load(option: authority)
             let text = try TextFile.read(request, limit: CertificateFile.limit, droppingMark: true)
             let asked = try CertificateRequest(pem: text, for: uri, source: request)
             let leaf = try issuer.sign(asked.publicKey, as: uri, hostNames: hosts.names(), days: days)
@@ -149,7 +149,7 @@ extension AuthorityCommand {
                 isRenewed = try await SignerClient(signer, for: directory)
                     .renew(onlyIfDue: ifDue, jurisdictions: jurisdiction.map { [$0] } ?? [])
             } else if let authority {
-                let issuer = try CertificateAuthority.load(from: authority)
+                let issuer = try CertificateAuthority.load(option: authority)
                 let former = try CertificateFile.read(directory.certificatePath)[0]
                 let names = try hosts.names()
                 let leaf = try issuer.renew(former, hostNames: names.isEmpty ? nil : names, days: days)
@@ -257,7 +257,7 @@ extension GlobalOptions {
             key: summary.key,
             daysLeft: summary.daysLeft(), changed: note == nil)
         let text =
-            "\(result.identity) in \(directory.path), valid for \(result.daysLeft) days"
+            "\(result.identity) in \(directory.path), \(summary.validity)"
             + summary.hostNames.remark
         try Output(output).item(result, text: note.map { "\(text): \($0)" } ?? text)
     }

@@ -77,7 +77,7 @@ struct CustodianCommand: ParsableCommand {
             try PrivateFile.write(String(decoding: lines, as: UTF8.self), to: out)
             let epochs = shares.map(\.label.epoch.number).sorted()
             try custodian.federation.output.item(
-                ["epochs": epochs], text: "\(out): shares of \(epochs.count) epoch keys, for node \(node)")
+                ["epochs": epochs], text: "\(out): shares of \(epochs.count.counted("epoch key")), for node \(node)")
         }
     }
 

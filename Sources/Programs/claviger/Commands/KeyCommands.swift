@@ -45,7 +45,7 @@ struct KeyCommand: ParsableCommand {
                     repeat {
                         let page = try await client.listKeys(prefix: prefix, pageSize: pageSize, pageToken: token)
                         rows += page.keys.map(KeyRow.init)
-                        Console.progress("\(rows.count) keys")
+                        Console.progress(rows.count.counted("key"))
                         guard page.nextPageToken != token else { break }
                         token = page.nextPageToken
                     } while !token.isEmpty
@@ -205,8 +205,10 @@ struct KeyRow: Encodable {
         let bytes: UInt64
 
         var text: String {
-            let age = ageSeconds.isMultiple(of: 86_400) ? "\(ageSeconds / 86_400) days" : "\(ageSeconds) seconds"
-            let limits = [(ageSeconds > 0, age), (uses > 0, "\(uses) uses"), (bytes > 0, "\(bytes) bytes")].filter(\.0)
+            let age =
+                ageSeconds.isMultiple(of: 86_400) ? (ageSeconds / 86_400).counted("day") : ageSeconds.counted("second")
+            let limits = [(ageSeconds > 0, age), (uses > 0, uses.counted("use")), (bytes > 0, bytes.counted("byte"))]
+                .filter(\.0)
             return limits.isEmpty ? "never" : "after " + limits.map(\.1).joined(separator: " or ")
         }
     }

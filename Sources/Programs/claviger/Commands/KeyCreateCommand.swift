@@ -61,7 +61,8 @@ extension KeyCommand {
             let missing = summary.failures.count + summary.skipped
             guard missing == 0 else {
                 throw CommandFailure(
-                    "\(missing) of \(names.count) keys are not confirmed; it is safe to retry the command")
+                    "\(missing) of \(names.count.counted("key is", "keys are")) not confirmed; "
+                        + "it is safe to retry the command")
             }
         }
 

@@ -189,7 +189,8 @@ enum KeyLifecycleCommands {
                 age: found.ageMs == 0 ? nil : PeriodArgument(Int64(clamping: found.ageMs)).description,
                 uses: found.uses == 0 ? nil : found.uses, bytes: found.bytes == 0 ? nil : found.bytes,
                 inherited: found.inherited)
-            let bounds = [row.age, row.uses.map { "\($0) uses" }, row.bytes.map { "\($0) bytes" }].compactMap { $0 }
+            let bounds = [row.age, row.uses.map { $0.counted("use") }, row.bytes.map { $0.counted("byte") }].compactMap
+            { $0 }
             let rule = "after " + bounds.joined(separator: " or ") + (row.inherited ? ", by the tenant's default" : "")
             try federation.output.item(row, text: "\(name) rotates \(bounds.isEmpty ? "only manually" : rule)")
         }

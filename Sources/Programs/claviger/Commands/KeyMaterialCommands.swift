@@ -67,7 +67,7 @@ extension KeyCommand {
         var to: String
 
         func run() async throws {
-            let recipient = try Input.keyFile(to).publicKey().der
+            let recipient = try Input.publicKey(at: to).der
             try await key.federation.emit { try await $0.exportKey(use.reference(key.name), to: recipient) }
         }
     }

@@ -136,7 +136,8 @@ struct LocalOptions: ParsableArguments {
 
     func federation() throws -> LocalFederation {
         let layout = try directory.layout()
-        return try LocalFederation(topologyPath: topology ?? layout.topologyPath, layout: layout)
+        let path = try topology ?? layout.topologyPath(remedy: "specify a topology file with --topology")
+        return try LocalFederation(topologyPath: path, layout: layout)
     }
 
     /// Prints the state of the nodes named, or of all.

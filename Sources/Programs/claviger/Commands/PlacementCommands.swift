@@ -165,8 +165,9 @@ extension PlacementVerdict {
         }
         lines += FormerHolder.all(in: survey).map(\.text)
         let finding =
-            violations.isEmpty ? "all key material found is inside its placement" : "\(violations.count) violations"
-        lines.append("\(nodes.count - gaps.count) of \(nodes.count) nodes answered; \(finding)")
+            violations.isEmpty
+            ? "all key material found is inside its placement" : violations.count.counted("violation")
+        lines.append("\(nodes.count - gaps.count) of \(nodes.count.counted("node")) answered; \(finding)")
         return lines.joined(separator: "\n")
     }
 }

@@ -125,7 +125,7 @@ extension RestoreCommand {
         let others = resources == 0 ? "" : " and \(resources) resources"
         let text =
             if result.restored {
-                "\(table)\nrestored \(versions) versions\(others) from backup \(result.backup)"
+                "\(table)\nrestored \(versions.counted("version"))\(others) from backup \(result.backup)"
             } else if result.isChanged {
                 "nothing was changed"
             } else if isInVain {
@@ -170,7 +170,8 @@ private struct RestoredKeyRow: Encodable {
         }
         let titles = ["key", "added", "brought back", "gone for good", "differs", "present", "grants added"]
         let rest = keys.count - shown.count
-        return Output.table(titles, rows) + (rest == 0 ? "" : "\n\(rest) other keys are already complete")
+        return Output.table(titles, rows)
+            + (rest == 0 ? "" : "\n\(rest.counted("other key is", "other keys are")) already complete")
     }
 
     /// As `1-3,7`.

@@ -174,7 +174,8 @@ struct RestoreCommand: AsyncParsableCommand {
         }
         result.seconds = ((ContinuousClock.now - began) / .milliseconds(1)).rounded() / 1000
         let lines = [
-            "restored \(result.keys) keys in \(result.seconds) s; make a backup, and remove the released shares",
+            "restored \(result.keys.counted("key")) in \(result.seconds) s; make a backup, and "
+                + "remove the released shares",
             result.federation?.topologyFile.map { "the backup's topology was written to \($0), and was not applied" },
             result.redo?.text, result.stage == .open ? nil : result.stage?.text(of: placement.name),
         ]
@@ -186,20 +187,28 @@ struct RestoreCommand: AsyncParsableCommand {
         let unchecked =
             "the node runs an older release, which has not checked your permission, the holders or the approvers"
         let lines = [
-            "backup \(manifest.id) opens: \(manifest.keys) keys of placement \(manifest.placement)",
+            "backup \(manifest.id) opens: \(manifest.keys.counted("key")) of placement \(manifest.placement)",
             result.missingApprovals.map(Self.text(ofMissingApprovals:)) ?? unchecked,
             replace ? "the data of an unopened restore or recovery is removed from the placement first" : nil,
-            "\(result.laterBackups.count) later backups are skipped",
-            "writes after \(result.time ?? "-") (entry \(manifest.index)) are lost, so anything that they disabled, "
-                + "revoked or destroyed is usable again",
+            "\(result.laterBackups.count.counted("later backup is", "later backups are")) skipped",
+            "writes after \(result.time ?? "-") (entry \(manifest.index)) are lost, \(effectOfLoss)",
             result.protections?.text, result.federation?.text ?? FederationPart.absence, loss.text,
         ]
         return lines.compactMap(\.self).joined(separator: "\n")
     }
 
+    private var effectOfLoss: String {
+        redo
+            ? "but --redo repeats the disables, revocations and destructions in the audit files; only those that it "
+                + "does not repeat are undone"
+            : "so anything that they disabled, revoked or destroyed is usable again"
+    }
+
     static func text(ofMissingApprovals count: UInt32) -> String? {
         count == 0
-            ? nil : "the restore requires \(count) more approvals: running it opens the approval request and names it"
+            ? nil
+            : "the restore requires \(count.counted("more approval")): running it "
+                + "opens the approval request and names it"
     }
 
     private func giveUp() async throws {
@@ -216,7 +225,9 @@ struct RestoreCommand: AsyncParsableCommand {
             }
             guard state.abandonRefusal.isEmpty else { throw CommandFailure(state.abandonRefusal) }
             var result = Result(backup: state.backup, keys: state.keys)
-            let loss = "\(state.keys) keys and all policies of placement \(name) are removed; its backups stay"
+            let loss =
+                "\(state.keys.counted("key")) and all policies of placement \(name) are removed; "
+                + "its backups stay"
             guard try consent.isGiven(to: "Abandon", after: loss) else { return result }
             _ = try await client.restoreState(
                 of: name, .abandonRestore, attempt: state.attempt, timeout: .seconds(Int64(federation.seconds ?? 120)))

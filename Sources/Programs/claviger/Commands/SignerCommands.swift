@@ -96,7 +96,7 @@ extension NodeCommand {
         }
 
         func run() throws {
-            let issuer = try CertificateAuthority.load(from: authority)
+            let issuer = try CertificateAuthority.load(option: authority)
             let identity = SPIFFEID.node(trustDomain: issuer.trustDomain, region: region, name: name)
             try issuer.checkMayIssue(identity)
             if let topology { try check(identity, by: issuer.scope, against: topology) }

@@ -121,7 +121,23 @@ enum TurnoverCommands {
         var incarnation: UInt32 = 1
 
         func run() async throws {
-            try await placement.show { try await $0.attestWipe(of: node, incarnation: incarnation, in: placement.name) }
+            try await placement.show { client in
+                do throws(ClientError) {
+                    return try await client.attestWipe(of: node, incarnation: incarnation, in: placement.name)
+                } catch {
+                    guard error.code == .keyNotFound, let advice = await otherIncarnations(client) else { throw error }
+                    throw CommandFailure("\(error); \(advice)")
+                }
+            }
+        }
+
+        /// Nil unless the node is a former holder with other disks only.
+        private func otherIncarnations(_ client: FailoverClient) async -> String? {
+            guard let epochs = try? await client.epochs(of: placement.name) else { return nil }
+            let listed = Set(epochs.formerHolders.filter { $0.node == node }.map(\.incarnation))
+            guard !listed.isEmpty, !listed.contains(incarnation) else { return nil }
+            let options = listed.sorted().map { "--incarnation \($0)" }.joined(separator: " or ")
+            return "\(node) is listed, but not with incarnation \(incarnation): specify \(options)"
         }
     }
 }

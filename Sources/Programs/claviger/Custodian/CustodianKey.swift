@@ -47,7 +47,7 @@ struct CustodianKey {
     }
 
     static func publicKey(path: String) throws -> [UInt8] {
-        let encoded = try Input.keyFile(path).publicKey().der
+        let encoded = try Input.publicKey(at: path).der
         guard (try? KeyType.publicKey(parsing: encoded, as: type)) != nil else { throw unfit(path) }
         return encoded.suffix(NodeKeys.publicKeySize)
     }

@@ -81,7 +81,8 @@ struct BulkCreation: Sendable {
                 Self.count(answer, to: batch, in: &summary)
                 guard .now - shown > .seconds(1) else { continue }
                 shown = .now
-                Console.progress("\(summary.created + summary.existing + summary.failures.count) of \(total) keys")
+                Console.progress(
+                    "\(summary.created + summary.existing + summary.failures.count) of \(total.counted("key"))")
             }
             summary.failures.sort { $0.line < $1.line }
             return summary

@@ -78,9 +78,11 @@ struct FederationOptions: ParsableArguments {
             throw CommandFailure(
                 "\(layout.root): there is no local federation; use 'claviger local up', or --endpoint and --identity")
         }
+        let remedy = "run 'claviger local up --topology FILE'"
         return try await FailoverClient.connect(
             to: endpoints.isEmpty
-                ? try layout.endpoints(of: FederationTopology.load(from: layout.topologyPath)) : endpoints,
+                ? try layout.endpoints(of: FederationTopology.load(from: layout.topologyPath(remedy: remedy)))
+                : endpoints,
             as: identity ?? layout.identity(named: "admin"), preferredRegions: preferredRegions,
             timeout: .seconds(Int64(timeout)), attemptTimeout: attemptTimeout, asksOthers: !only)
     }
@@ -143,5 +145,16 @@ extension LocalLayout {
     }
 
     /// The topology that was last used in the directory, or the one that a checkout has.
-    var topologyPath: String { recordedTopologyPath() ?? "topology/local.yaml" }
+    ///
+    /// - Parameter remedy: how the command names another file, for the error if there is none.
+    func topologyPath(remedy: String) throws -> String {
+        let recorded = recordedTopologyPath()
+        let path = recorded ?? "topology/local.yaml"
+        if TextFile.exists(path) { return path }
+        let problem =
+            recorded == nil
+            ? "\(root) has no local federation, and the default topology \(path) is not in the current directory"
+            : "\(path), the topology of the local federation in \(root), cannot be found"
+        throw CommandFailure("\(problem): \(remedy), or specify another federation's directory with --dir")
+    }
 }

@@ -111,7 +111,7 @@ struct LocalApply {
                 progress: Console.progress)
             return nil
         }
-        Console.progress("topology applied: \(change.diff.count) changes")
+        Console.progress("topology applied: \(change.diff.count.counted("change"))")
     }
 
     private func wait(_ client: FailoverClient) async throws {

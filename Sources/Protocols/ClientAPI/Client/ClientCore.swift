@@ -58,10 +58,13 @@ final class ClientCore {
             ? map.candidates(for: route, preferring: configuration.preferredRegions) : configuration.endpoints
         guard let endpoints = candidates else {
             refreshSoon()
+            let unknown = map.unknownPlacement(in: route)
             if case .commonHolders(let first, let second) = route {
-                return .failure(ClientError(.sovereigntyViolation, "no node holds both \(first) and \(second)"))
+                let cause = unknown.map { ": \($0)" } ?? ""
+                return .failure(
+                    ClientError(.sovereigntyViolation, "no node holds both \(first) and \(second)\(cause)"))
             }
-            return .failure(ClientError(.invalidRequest, "no such placement"))
+            return .failure(ClientError(.invalidRequest, unknown ?? "no such placement"))
         }
         guard !endpoints.isEmpty else {
             refreshSoon()

@@ -72,6 +72,21 @@ struct FederationMap: Sendable {
         }
     }
 
+    /// A sentence that names the route's unknown placement and the known ones. Nil if all of its placements are known.
+    func unknownPlacement(in route: CallRoute) -> String? {
+        let names: [String] =
+            switch route {
+            case .anywhere, .node: []
+            case .holders(let placement, _): [placement]
+            case .commonHolders(let first, let second): [first, second]
+            }
+        guard let name = names.first(where: { placements[$0] == nil }) else { return nil }
+        // The name is the caller's input, and the sentence may reach a log.
+        let shown = name.unicodeScalars.prefix(64).map { (" "..."~").contains($0) ? String($0) : "?" }.joined()
+        let known = placements.keys.sorted().joined(separator: ", ")
+        return "no such placement '\(shown)'; " + (known.isEmpty ? "there are none yet" : "the placements are \(known)")
+    }
+
     private func order(_ endpoints: [ClientEndpoint], _ regions: [String]) -> [ClientEndpoint] {
         let ranked = endpoints.enumerated().map { (offset, endpoint) in
             (rank: regions.firstIndex(of: endpoint.region) ?? regions.count, offset: offset, endpoint: endpoint)
