@@ -410,7 +410,7 @@ let package = Package(
             name: "KubernetesKMSTests",
             dependencies: [
                 "Transport", "UnaryGRPC", "ClientAPI", "YAMLGuard", "Topology", "Identity", "Authority",
-                "KubernetesKMS", "TestSupport", nio, nioPosix, protobuf, crypto, logging,
+                "KubernetesKMS", "Telemetry", "TestSupport", nio, nioPosix, protobuf, crypto, logging,
             ],
             exclude: ["interop"]),
         .testTarget(

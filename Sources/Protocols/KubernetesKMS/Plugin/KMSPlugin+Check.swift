@@ -6,7 +6,7 @@ import Telemetry
 
 extension KMSPlugin {
     /// Looks at the key until it has been proved to work once; then the socket may be opened. The looks ask for what a
-    /// quorum confirms, so that a restarted plugin never gives out an older key_id than before.
+    /// quorum confirms, so that a restarted plugin never gives out the key_id of a holder that lags.
     package func prepare() async throws(CancellationError) {
         while !Task.isCancelled {
             await check(confirmed: true)
@@ -29,20 +29,25 @@ extension KMSPlugin {
     /// - Parameter caller: when the call that needs this stops waiting. That its time was short says nothing about the
     ///   key.
     package func check(confirmed: Bool, deadline caller: ContinuousClock.Instant? = nil) async {
-        let before = condition.withLock { $0 }
+        var before = condition.withLock { $0 }
         let own = ContinuousClock.now + timing.callTimeout
         let deadline = min(caller ?? own, own)
         do throws(UpstreamError) {
             let seen = try await upstream.describe(confirmed: confirmed, deadline: deadline)
+            if !confirmed, before.requiresQuorum(for: seen) { return await check(confirmed: true, deadline: caller) }
+            if before.isContradicted(by: seen) {
+                settle { $0.replace(with: seen, askedAt: before) }
+                before = condition.withLock { $0 }
+                guard before.isInUse(seen) else { return }
+            }
             guard seen.isEnabled else { throw UpstreamError(.disabled, "the key is disabled") }
-            let current = before.successor(seen)
             let isDue = before.verifiedAt.map { ContinuousClock.now - $0 >= timing.proof } ?? true
             var proof: ContinuousClock.Instant?
-            if before.isSurpassed(by: seen) || isDue || before.health != .good {
-                try await upstream.prove(current, sample: random(), deadline: deadline)
+            if !before.isInUse(seen) || isDue || before.health != .good {
+                try await upstream.prove(seen, sample: random(), deadline: deadline)
                 proof = .now
             }
-            settle { $0.found(current, provedAt: proof) }
+            settle { $0.found(seen, provedAt: proof, askedAt: before) }
         } catch {
             // The caller went away; that says nothing about the key.
             guard !Task.isCancelled, caller == nil || error.kind != .deadline else { return }
@@ -61,6 +66,7 @@ extension KMSPlugin {
             return (before, condition)
         }
         if after.identifier != before.identifier, let key = after.key {
+            if let former = before.key, !key.hasMaterial(of: former) { logLoss(of: former, successor: key) }
             logger.notice(
                 "key in use",
                 metadata: [
@@ -77,6 +83,27 @@ extension KMSPlugin {
         case .unusable(let reason):
             logger.error("the key must not be used", metadata: [LogKey.errorReason: "\(reason)"])
         }
+    }
+
+    private func logLoss(of lost: UpstreamKey, successor: UpstreamKey) {
+        let cause =
+            if successor.key != lost.key {
+                "the key was created again under the same name"
+            } else if successor.creationTimes[lost.version] != nil {
+                "the key was restored or recovered without version \(lost.version), and then rotated again"
+            } else {
+                "the key was restored or recovered without version \(lost.version), or that version was destroyed"
+            }
+        let nextStep =
+            "do not restart any API server: wait until each one has called Encrypt for a new seed, "
+            + "then rewrite all encrypted objects"
+        let identifier = KeyIdentifier.make(lost)
+        logger.error(
+            "the key version in use is lost; objects written with it are readable only until their API server restarts",
+            metadata: [
+                LogKey.errorReason: "\(cause)", "next.step": "\(nextStep)", "lost.key.id": "\(identifier)",
+                "lost.key.id.hash": "\(Self.hash(of: identifier))", "lost.key.version": "\(lost.version)",
+            ])
     }
 
     /// As the API server shows a key_id in its logs and metrics.

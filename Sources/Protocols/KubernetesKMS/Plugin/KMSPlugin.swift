@@ -61,10 +61,10 @@ package final class KMSPlugin: Sendable {
     package func status() throws(PluginRefusal) -> Status {
         let now = condition.withLock { $0 }
         switch now.health {
-        case .starting: throw PluginRefusal(.unavailable, "the plugin has not reached the federation yet")
+        case .starting: throw PluginRefusal(.unavailable, "the key has not passed a check yet")
         case .unusable(let reason): throw PluginRefusal(.failedPrecondition, reason)
         case .troubled(let reason) where now.key == nil:
-            throw PluginRefusal(.unavailable, "the plugin has not reached the federation yet: \(reason)")
+            throw PluginRefusal(.unavailable, "the key has not passed a check yet: \(reason)")
         case .troubled(let reason):
             return Status(healthz: upstream.certificateProblem ?? reason, keyID: now.identifier)
         case .good:
@@ -102,6 +102,7 @@ package final class KMSPlugin: Sendable {
     /// steps, and holders learn of it one after the other.
     private func wrap(_ plaintext: [UInt8], _ deadline: ContinuousClock.Instant) async throws(UpstreamError) -> Wrapped
     {
+        var refusal: UpstreamError?
         while true {
             let now = condition.withLock { $0 }
             do throws(UpstreamError) {
@@ -109,10 +110,13 @@ package final class KMSPlugin: Sendable {
                 settle { $0.worked(now.key) }
                 return wrapped
             } catch {
+                // When the time runs out over retries, the refusal that caused them is the reason.
+                if error.kind == .deadline, let refusal { throw refusal }
                 guard error.kind == .versionRetired, !Task.isCancelled, ContinuousClock.now < deadline else {
                     throw error
                 }
-                // Rotated since the last look: look now, and use what that finds.
+                refusal = error
+                // Rotated or restored since the last look: look now, and use what that finds.
                 let isChanged = await looks.share(0, isShared: \.self) {
                     await check(confirmed: true, deadline: deadline)
                     return condition.withLock { $0.identifier } != now.identifier
@@ -127,7 +131,7 @@ package final class KMSPlugin: Sendable {
     ) async throws(UpstreamError) -> Wrapped {
         if case .unusable(let reason) = now.health { throw UpstreamError(.disabled, reason) }
         guard let key = now.key else {
-            throw UpstreamError(.unavailable, "the plugin has not reached the federation yet")
+            throw UpstreamError(.unavailable, "the key has not passed a check yet")
         }
         let context = [(key: Self.contextKey, value: now.identifier)]
         let sealed = try await upstream.encrypt(plaintext, version: key.version, context: context, deadline: deadline)
@@ -177,7 +181,7 @@ package final class KMSPlugin: Sendable {
         guard case .failure(let error) = answer else { return true }
         return switch error.kind {
         case .refused, .disabled, .notFound, .rejectedCiphertext, .invalid: true
-        case .unavailable, .deadline, .versionRetired: false
+        case .unreachable, .unavailable, .deadline, .versionRetired: false
         }
     }
 }

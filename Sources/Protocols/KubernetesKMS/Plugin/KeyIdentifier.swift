@@ -4,7 +4,8 @@ import Crypto
 /// The public name of a key version towards the API server: `clv1-` and 40 hexadecimal digits.
 ///
 /// A hash of federation, key, version and activation: the same on every host and after every restart, never the same
-/// for two versions, and never taken back, because versions only grow (KMS v2, rules for `key_id`).
+/// for two versions (KMS v2, rules for `key_id`). An earlier name returns only when the federation itself has returned
+/// to that version, as after a restore. The name then still stands for the same material.
 package enum KeyIdentifier {
     /// The name of the version that `key` says is to be used.
     package static func make(_ key: UpstreamKey) -> String {

@@ -16,7 +16,7 @@ package struct PluginRefusal: Error, Hashable, Sendable {
     init(_ error: UpstreamError) {
         let kind: Kind =
             switch error.kind {
-            case .unavailable, .versionRetired: .unavailable
+            case .unreachable, .unavailable, .versionRetired: .unavailable
             case .refused: .denied
             case .disabled: .failedPrecondition
             case .notFound: .notFound

@@ -65,9 +65,11 @@ package final class ClientUpstream: KeyUpstream {
             }
             let isEnabled = found.enabled && primary.state == .active
             if isEnabled, !found.name.isEmpty { state.withLock { $0.ownName = $0.ownName ?? found.name } }
+            let creationTimes = found.versions.filter { $0.state != .destroyed }.map { ($0.number, $0.created) }
             return UpstreamKey(
                 cluster: cluster, key: Array(found.id), version: primary.number, activatedAt: primary.activated,
-                isEnabled: isEnabled)
+                isEnabled: isEnabled,
+                creationTimes: Dictionary(creationTimes, uniquingKeysWith: { first, _ in first }))
         } catch {
             throw UpstreamError(error)
         }
@@ -114,7 +116,7 @@ package final class ClientUpstream: KeyUpstream {
         let known = state.withLock { $0.cluster }
         guard known.isEmpty else { return known }
         let answer = try await client.describeFederation(timeout: try Self.left(until: deadline))
-        guard !answer.clusterID.isEmpty else { throw ClientError(.unreachable, "the federation has no ID yet") }
+        guard !answer.clusterID.isEmpty else { throw ClientError(.stale, "the federation has no ID yet") }
         let cluster = Array(answer.clusterID.utf8)
         state.withLock { $0.cluster = cluster }
         return cluster

@@ -8,13 +8,25 @@ package struct UpstreamKey: Hashable, Sendable {
     /// Milliseconds since 1970 at which that version became the one to use.
     package var activatedAt: Int64
     package var isEnabled: Bool
+    /// When each version that is not destroyed was created, by its number. A key that was restored from a backup gives
+    /// the numbers of its lost versions to new material, and only this time tells the two apart.
+    package var creationTimes: [UInt32: Int64]
 
-    package init(cluster: [UInt8], key: [UInt8], version: UInt32, activatedAt: Int64, isEnabled: Bool) {
+    package init(
+        cluster: [UInt8], key: [UInt8], version: UInt32, activatedAt: Int64, isEnabled: Bool,
+        creationTimes: [UInt32: Int64] = [:]
+    ) {
         self.cluster = cluster
         self.key = key
         self.version = version
         self.activatedAt = activatedAt
         self.isEnabled = isEnabled
+        self.creationTimes = creationTimes
+    }
+
+    /// Whether this key still has the material that `earlier` wrapped new data with.
+    func hasMaterial(of earlier: UpstreamKey) -> Bool {
+        key == earlier.key && creationTimes[earlier.version] == earlier.creationTimes[earlier.version]
     }
 }
 
@@ -22,7 +34,11 @@ package struct UpstreamKey: Hashable, Sendable {
 package struct UpstreamError: Error, Hashable, Sendable {
     /// What the plugin does about it, and tells the API server.
     package enum Kind: Hashable, Sendable {
-        case unavailable, refused, disabled, notFound, rejectedCiphertext, deadline, invalid
+        /// No connection to a node carried the call.
+        case unreachable
+        /// A node answered, but did not serve the call. A later call may succeed.
+        case unavailable
+        case refused, disabled, notFound, rejectedCiphertext, deadline, invalid
         /// The pinned version may not encrypt: it was rotated away, or the whole key is disabled. A look at the key
         /// tells.
         case versionRetired

@@ -56,7 +56,7 @@ import Testing
         await plugin.check(confirmed: false)
         let new = try plugin.status().keyID
         #expect(new != old.keyID)
-        upstream.state.withLock { $0.key = before }
+        upstream.state.withLock { $0.lagging = before }
         await plugin.check(confirmed: false)
         #expect(try plugin.status().keyID == new)
         #expect(try await open(old, plugin) == [1])
@@ -266,7 +266,7 @@ import Testing
         }
     }
 
-    @Test func `a key made anew under the same name is taken if it is later, and not taken back`() async throws {
+    @Test func `a key made anew under the same name is taken, and no lagging answer takes it back`() async throws {
         let plugin = try await ready()
         let before = upstream.state.withLock { $0.key }
         upstream.state.withLock {
@@ -275,7 +275,7 @@ import Testing
         await plugin.check(confirmed: false)
         let new = try plugin.status().keyID
         #expect(new != KeyIdentifier.make(before))
-        upstream.state.withLock { $0.key = before }
+        upstream.state.withLock { $0.lagging = before }
         await plugin.check(confirmed: false)
         #expect(try plugin.status().keyID == new)
     }

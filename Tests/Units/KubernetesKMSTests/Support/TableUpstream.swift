@@ -7,7 +7,16 @@ import TestSupport
 /// A federation in memory: one AES key for each version, the context bound as associated data.
 final class TableUpstream: KeyUpstream {
     struct State {
-        var key = UpstreamKey(cluster: [1], key: [2], version: 1, activatedAt: 10, isEnabled: true)
+        var key = UpstreamKey(
+            cluster: [1], key: [2], version: 1, activatedAt: 10, isEnabled: true, creationTimes: [1: 10])
+        /// What a holder that lags answers to looks that no quorum confirms.
+        var lagging: UpstreamKey?
+        /// Looks that a quorum must confirm fail with this.
+        var quorumFailure: UpstreamError?
+        /// Encrypts fail with this.
+        var encryptFailure: UpstreamError?
+        /// While true, looks that a quorum has confirmed wait with their answer.
+        var holdsConfirmedAnswers = false
         var failure: UpstreamError?
         var describes = 0
         var decrypts = 0
@@ -38,37 +47,49 @@ final class TableUpstream: KeyUpstream {
         state.withLock {
             $0.holds = false
             $0.holdsLooks = false
+            $0.holdsConfirmedAnswers = false
         }
     }
 
     /// Whether a call to decrypt came after the first `count`.
     func decrypts(after count: Int) async -> Bool { await eventually { state.withLock { $0.decrypts } > count } }
 
-    func rotate() {
+    func rotate(after milliseconds: Int64 = 10) {
         state.withLock {
             $0.key.version += 1
-            $0.key.activatedAt += 10
+            $0.key.activatedAt += milliseconds
+            $0.key.creationTimes[$0.key.version] = $0.key.activatedAt
         }
     }
 
     func describe(confirmed: Bool, deadline: ContinuousClock.Instant) async throws(UpstreamError) -> UpstreamKey {
-        state.withLock { $0.describes += 1 }
+        let early = state.withLock { state in
+            state.describes += 1
+            return confirmed && state.holdsConfirmedAnswers ? state.key : nil
+        }
+        if let early {
+            try await wait(until: deadline) { $0.holdsConfirmedAnswers }
+            return early
+        }
         try await wait(until: deadline) { $0.holdsLooks }
-        let (key, failure) = state.withLock { ($0.key, $0.failure) }
-        if let failure { throw failure }
-        return key
+        let now = state.withLock { $0 }
+        if let failure = now.failure { throw failure }
+        guard confirmed else { return now.lagging ?? now.key }
+        if let failure = now.quorumFailure { throw failure }
+        return now.key
     }
 
     func encrypt(
         _ plaintext: [UInt8], version: UInt32, context: [(key: String, value: String)],
         deadline: ContinuousClock.Instant
     ) async throws(UpstreamError) -> [UInt8] {
+        guard ContinuousClock.now < deadline else { throw UpstreamError(.deadline, "too late") }
         enter()
         defer { state.withLock { $0.running -= 1 } }
         let (key, failure, isLate) = state.withLock { state in
             let isLate = state.rotationsAhead > 0
             if isLate { state.rotationsAhead -= 1 }
-            return (state.key, state.failure, isLate)
+            return (state.key, state.failure ?? state.encryptFailure, isLate)
         }
         if isLate { rotate() }
         if let failure { throw failure }

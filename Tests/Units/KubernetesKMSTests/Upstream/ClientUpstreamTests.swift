@@ -15,6 +15,11 @@ import UnaryGRPC
     init() async throws { node = try await FakeNode() }
 
     private let seed = (0..<32).map { UInt8($0) }
+    private var patient: PluginTiming {
+        var timing = PluginTiming()
+        timing.callTimeout = .seconds(20)
+        return timing
+    }
     private var soon: ContinuousClock.Instant { .now + .seconds(20) }
 
     @Test func `the runtime makes its socket once the key is proved, serves, sees a rotation, and removes the socket`()
@@ -92,6 +97,38 @@ import UnaryGRPC
                 == (code == .invalidKeyState ? .versionRetired : kind))
         #expect(
             await found { _ = try await upstream.encrypt([1], version: 1, context: [], deadline: .now) } == .deadline)
+    }
+
+    @Test func `a plugin follows a node whose key has lost its newest version`() async throws {
+        let plugin = KMSPlugin(upstream: try await node.access().upstream, timing: patient)
+        try await plugin.prepare()
+        let restored = try plugin.status()
+        node.service.version.withLock { $0 = 2 }
+        await plugin.check(confirmed: false)
+        #expect(try plugin.status().keyID != restored.keyID)
+        node.service.version.withLock { $0 = 1 }
+        await plugin.check(confirmed: false)
+        #expect(try plugin.status() == restored)
+    }
+
+    @Test(arguments: [ClientError.Code.permissionDenied, .keyNotFound])
+    func `an answer that an empty placement gives names the restore`(code: ClientError.Code) async throws {
+        let plugin = KMSPlugin(upstream: try await node.access().upstream, timing: patient)
+        try await plugin.prepare()
+        node.service.failure.withLock { $0 = code }
+        await plugin.check(confirmed: false)
+        let refusal = try #require(throws: PluginRefusal.self) { try plugin.status() }
+        #expect(refusal.message.contains("awaits its restore"))
+        #expect(refusal.message.contains("`claviger restore`"))
+    }
+
+    @Test(arguments: [ClientError.Code.invalidRequest, .unsupported, .sealed, .stale, .unauthenticated])
+    func `a federation that answers is not called silent`(code: ClientError.Code) async throws {
+        let plugin = KMSPlugin(upstream: try await node.access().upstream)
+        try await plugin.prepare()
+        node.service.failure.withLock { $0 = code }
+        await plugin.check(confirmed: false)
+        #expect(try plugin.status().healthz.hasPrefix("the check of the key failed: \(code.rawValue)"))
     }
 
     @Test func `the uid of the API server's call names the calls to the nodes`() async throws {
