@@ -178,9 +178,7 @@ extension KeyService {
         -> KMSError
     {
         if error.code == .alreadyExists, runtime.view.resource(sharing: wanted.name) != nil {
-            var refusal = error
-            refusal.cause = DifferentKey()
-            return refusal
+            return KMSError(reason: .differentKeyExists, error.message)
         }
         guard error.code == .alreadyExists, let key = runtime.view.key(named: wanted.name)?.key else { return error }
         let isDestroyed = key.versions.allSatisfy { $0.state == .destroyed }

@@ -116,7 +116,8 @@ extension ConnectionFailure.Cause: CustomStringConvertible {
         case .authorityUnknown(let file):
             "its certificate was not issued by \(file.isEmpty ? "a trusted authority" : "an authority in \(file)")"
         case .authorityEnded(let file, let end, let today):
-            "\(file.isEmpty ? "the authorities" : file) expired on \(CertificateTerm.text(end)); \(Self.clockText(today))"
+            "\(file.isEmpty ? "the authorities" : file) expired on \(CertificateTerm.text(end)); "
+                + Self.clockText(today)
         case .certificateMissing: "it shows no certificate"
         case .certificateNameless: "its certificate does not have exactly one URI name"
         case .otherTrustDomain(let identity, let expected):
