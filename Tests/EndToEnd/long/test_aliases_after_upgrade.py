@@ -1,0 +1,40 @@
+"""Aliases wait for the end of an upgrade from 0.2, whose stores and backups still open afterwards."""
+
+from restore_site import RestoreSite
+
+from local_federation import ROOT, Federation, Programs
+from local_federation.federation import OPERATOR
+
+
+def test_no_alias_reaches_a_node_of_the_former_release(programs: Programs) -> None:
+    with Federation(Programs(ROOT / ".build/released/b57767f/bin")) as federation:
+        federation.up()
+        site = RestoreSite(federation)
+        site.create("orders")
+        site.back_up()
+        federation.programs = programs
+        for node in ["eu-west", "eu-central"]:
+            federation.kill(node)
+            federation.start(node)
+        upgraded = f"--endpoint {federation.endpoints()['eu-west']}"
+        policy = federation.folder / "aliases.yaml"
+        policy.write_text(f"statements: [{{id: a, effect: allow, principals: ['{OPERATOR}'], actions: [setAlias]}}]")
+
+        assert "finish the upgrade first" in site.refusal(f"alias set eu/acme/current eu/acme/orders {upgraded}")
+        assert "finish the upgrade first" in site.refusal(f"policy put eu aliases {policy} {upgraded}")
+
+        # The node of 0.2 has not halted: with one other node it is a majority.
+        federation.kill("eu-central")
+        site.insist("key create eu/acme/invoices")
+        federation.start("eu-central")
+        federation.kill("eu-north")
+        federation.start("eu-north")
+        site.insist("cluster upgrade")
+        site.insist("alias set eu/acme/current eu/acme/orders")
+        site.claviger(f"policy put eu aliases {policy}")
+        site.expect_opens("orders", "eu/acme/current")
+
+        site.lose_everything()
+        site.insist(f"{site.release()} --yes")
+        site.expect_opens("orders")
+        assert site.json("alias list eu") == []
