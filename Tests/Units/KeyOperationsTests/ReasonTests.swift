@@ -62,9 +62,10 @@ extension Operations {
 
         @Test func `a missing key is told from a missing placement`() async throws {
             try await run { _, node in
-                #expect(await refusal { try await node.encrypt([1], under: "eu/acme/none") }?.reason == .notFound(.key))
-                let error = await refusal { try await node.encrypt([1], under: "mars/acme/orders") }
-                #expect(error?.reason == .notFound(.placement))
+                let ofKey = await refusal { try await node.encrypt([1], under: "eu/acme/none") }
+                let ofPlacement = await refusal { try await node.encrypt([1], under: "mars/acme/orders") }
+                #expect(ofKey?.reason == .notFound(.key))
+                #expect(ofPlacement?.reason == .notFound(.placement))
             }
         }
 

@@ -46,7 +46,7 @@ struct RefusalLogTests {
         try await eventually("they name it") { theirs.has("the certificate expired on 20", "peer.id=node-1") }
         // Both go on trying.
         try await eventually("more are refused") { good.statistics.refusals[.tls, default: 0] > 5 }
-        #expect(ours.all.count { $0.contains("its certificate ended") && $0.contains("peer.id=node-2") } == 1)
+        #expect(ours.all.count { $0.contains("its certificate expired") && $0.contains("peer.id=node-2") } == 1)
         for network in [good, old] { await network.shutdown(goodbye: true) }
     }
 
