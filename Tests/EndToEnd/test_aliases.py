@@ -30,6 +30,9 @@ class Site:
     def json(self, line: str) -> Any:
         return self.federation.json(*self.words(line))
 
+    def warnings(self, line: str) -> str:
+        return self.federation.claviger(*self.words(line)).stderr
+
     def refusal(self, line: str, stdin: bytes = b"") -> str:
         result = self.federation.claviger(*self.words(line), stdin=stdin, check=False)
         assert result.code == 1, result
@@ -162,7 +165,8 @@ def test_pointing_an_alias_elsewhere_requires_its_own_right_on_both_keys(site: S
         refusal = site.refusal(f"alias set @/current @/new {caller}")
         assert "permissionDenied" in refusal and "/old" not in refusal
         if lacking != "new":
-            assert "permissionDenied" in site.refusal(f"alias remove @/current {caller}")
+            code = "permissionDenied" if lacking == "current" else "keyNotFound"
+            assert code in site.refusal(f"alias remove @/current {caller}")
     assert site.aliases() == {"current": "old"}
 
     site.run(f"alias set @/current @/new {site.caller('keeper', ['setAlias'], names)}")
@@ -177,6 +181,106 @@ def test_pointing_an_alias_elsewhere_requires_its_own_right_on_both_keys(site: S
     )
 
 
+def test_a_generation_of_a_key_requires_its_own_name(site: Site) -> None:
+    site.run("alias set @/current @/new")
+    before = site.json("key show @/new")
+    changes = ["compromise", "deactivate", "schedule-destroy", "disable", "enable", "rotate"]
+    others = ["tag @/current a=b", "floor @/current --version 1"]
+    for line in [f"{change} @/current" for change in changes] + others:
+        refusal = site.refusal(f"key {line} --generation {before['generation']}")
+        assert "invalidRequest" in refusal and f"{site.tenant}/new" in refusal
+    assert site.json("key show @/new") == before
+    stranger = site.caller("stranger", ["manage"], ["current"])
+    assert "/new" not in site.refusal(f"key disable @/current --generation 1 {stranger}")
+    site.run(f"key disable @/new --generation {before['generation']}")
+
+
+def test_commands_print_what_they_changed(site: Site) -> None:
+    old = f"{site.tenant}/old"
+    grant = site.run(f"grant create @/current --principal {site.principal('app')} --action encrypt --until 2028-01-01")
+    assert grant.decode().startswith(old)
+    assert site.json(f"grant revoke @/current {grant.split()[2].decode()}")["key"] == old
+    assert site.run("key auto-rotate @/current").decode().startswith(old)
+
+    site.run("limit set eu key @/early --rate 500")
+    site.run("alias set @/early @/old")
+    assert site.json("limit set eu key @/early --rate 1000")["name"] == old
+    marked = [line for line in site.run("limit list eu").decode().splitlines() if "no effect" in line]
+    assert len(marked) == 1 and f"{site.tenant}/early" in marked[0]
+    assert f"{site.tenant}/early: removed" in site.run("limit remove eu key @/early").decode()
+    assert f"{old}: removed" in site.run("limit remove eu key @/early").decode()
+
+
+def test_setting_an_alias_names_the_earlier_key_and_warns_of_an_unfit_one(site: Site) -> None:
+    assert site.json("alias set @/current @/new")["earlierKey"] == f"{site.tenant}/old"
+    assert site.warnings("alias set @/current @/old") == ""
+    site.run("key disable @/new")
+    assert "is disabled" in site.warnings("alias set @/current @/new")
+    site.run("key create @/signer --algorithm ed25519")
+    assert "algorithm ed25519" in site.warnings("alias set @/current @/signer")
+
+
+def test_both_keys_have_a_record_of_a_move_and_a_repetition_changes_nothing(site: Site) -> None:
+    (before,) = site.json("alias list @")
+    assert site.json("alias set @/current @/old") == before
+    site.run("alias set @/current @/new")
+
+    def moves() -> dict[str, str]:
+        return {row["keyName"]: row["effect"] for row in site.records("setAlias") if "moved" in row["effect"]}
+
+    wait_for("both keys have a record", lambda: len(moves()) == 2)
+    assert moves()["old"] == "alias current moved to another key"
+
+
+def test_a_right_on_the_name_alone_does_not_reveal_the_alias(site: Site) -> None:
+    caller = site.caller("by-name", ["setAlias"], ["current", "unknown", "new"])
+    for line in ["alias remove @/NAME", "alias set @/NAME @/new --generation 7"]:
+        unknown = site.refusal(f"{line.replace('NAME', 'unknown')} {caller}")
+        assert site.refusal(f"{line.replace('NAME', 'current')} {caller}") == unknown.replace("/unknown", "/current")
+
+
+def test_explain_also_decides_for_the_name_of_the_alias(site: Site) -> None:
+    site.caller("by-key", ["setAlias"], ["old"])
+    site.caller("by-both", ["setAlias"], ["old", "current"])
+    for name, is_refused in [("by-key", True), ("by-both", False)]:
+        words = site.words(f"policy explain @/current --principal {site.principal(name)} --action setAlias")
+        assert ("not on the alias's name" in site.federation.claviger(*words, check=False).text) == is_refused
+
+
+def test_mistakes_are_named(site: Site) -> None:
+    assert "is a key, not an alias" in site.refusal("alias remove @/old")
+    for line, text in [
+        ("alias remove @/current --generation 0", "at least 1"),
+        ("alias set alias/foo @/old", "three parts"),
+        ("alias set @/ @/old", "three parts"),
+        ("alias set @/other 0123456789abcdef0123456789abcdef", "three parts"),
+    ]:
+        result = site.federation.claviger(*site.words(line), check=False)
+        assert result.code == 2 and text in result.stderr
+
+
+def test_a_partial_restore_names_the_aliases_that_need_attention(federation: Federation) -> None:
+    site = RestoreSite(federation)
+    site.create("orders")
+    early = site.back_up()
+    site.create("late")
+    site.claviger("alias set eu/acme/pointer eu/acme/late")
+    late = site.back_up()
+    site.lose_everything()
+    site.insist(f"{site.release()} --backup {early} --yes")
+    site.insist("alias set eu/acme/late eu/acme/orders")
+    site.claviger("alias set eu/acme/other eu/acme/orders")
+    restore = f"{site.release()} --backup {late} --yes"
+
+    assert "is an alias of eu/acme/orders" in site.refusal(f"{restore} --key eu/acme/other")
+    assert "`claviger alias remove eu/acme/late`" in site.refusal(f"{restore} --key eu/acme/late")
+    assert "keys were not restored: eu/acme/pointer" in site.claviger(f"{restore} --tenant acme").stderr
+
+    site.claviger("alias remove eu/acme/late")
+    site.claviger(f"{restore} --key eu/acme/late")
+    site.expect_opens("late", "eu/acme/pointer")
+
+
 def call_plugin(plugin: Plugin, method: str, **fields: Any) -> Any:
     sys.path.append(str(ROOT / "Sources/Protocols/KubernetesKMS/Protos"))
     messages, services = grpc.protos_and_services("kmsv2.proto")
@@ -188,6 +292,8 @@ def call_plugin(plugin: Plugin, method: str, **fields: Any) -> Any:
 def test_the_plugin_moves_to_the_new_key_at_its_restart_and_reads_what_both_keys_wrapped(site: Site) -> None:
     plugin = site.federation.start_plugin(f"{site.tenant}/current")
     first = call_plugin(plugin, "Encrypt", plaintext=b"seed")
+    (logged,) = [line for line in plugin.server.log.read_text().splitlines() if "alias resolved" in line]
+    assert f"{site.tenant}/current" in logged and f"{site.tenant}/old" in logged
     site.run("alias set @/current @/new")
     assert call_plugin(plugin, "Encrypt", plaintext=b"seed").key_id == first.key_id
 

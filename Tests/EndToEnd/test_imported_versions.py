@@ -32,6 +32,14 @@ def test_a_new_version_protects_and_the_old_one_still_verifies(site: KeySite) ->
     assert "version 1, which is compromised" in site.refusal(site.import_line(name, first, "--new-version"))
 
 
+def test_a_generation_is_refused_through_an_alias(site: KeySite) -> None:
+    name = site.imported(os.urandom(32), "aes-256")
+    alias = f"{site.tenant}/current"
+    site.claviger(f"alias set {alias} {name}")
+    option = f"--new-version --generation {site.json(f'key show {name}')['generation']}"
+    assert f"stands for {name}" in site.refusal(site.import_line(alias, os.urandom(32), option))
+
+
 def test_a_version_needs_an_imported_key_its_algorithm_and_both_rights(site: KeySite) -> None:
     secret = os.urandom(32)
     name = site.imported(os.urandom(32), "aes-256")

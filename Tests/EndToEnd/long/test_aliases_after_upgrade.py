@@ -21,6 +21,8 @@ def test_no_alias_reaches_a_node_of_the_former_release(programs: Programs) -> No
         policy.write_text(f"statements: [{{id: a, effect: allow, principals: ['{OPERATOR}'], actions: [setAlias]}}]")
 
         assert "finish the upgrade first" in site.refusal(f"alias set eu/acme/current eu/acme/orders {upgraded}")
+        former = f"--endpoint {federation.endpoints()['eu-north']}"
+        assert "finish the upgrade first" in site.refusal(f"alias set eu/acme/current eu/acme/orders {former}")
         assert "finish the upgrade first" in site.refusal(f"policy put eu aliases {policy} {upgraded}")
 
         # The node of 0.2 has not halted: with one other node it is a majority.

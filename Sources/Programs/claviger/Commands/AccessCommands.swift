@@ -53,9 +53,12 @@ struct GrantCommand: ParsableCommand {
             grant.actions = action.flatMap { $0.split { $0 == "," || $0 == " " }.map(String.init) }
             grant.context = try NamedValue.dictionary(context)
             grant.contextExact = exactContext
-            let answer = try await target.federation.use { try await $0.createGrant(grant, key: target.key) }
-            for row in answer.grants.map(GrantRow.init) {
-                try target.federation.output.item(row, text: "\(target.key): grant \(row.id) until \(row.until ?? "-")")
+            try await target.federation.use { client in
+                let answer = try await client.createGrant(grant, key: target.key)
+                let key = await client.ownName(of: target.key)
+                for row in answer.grants.map(GrantRow.init) {
+                    try target.federation.output.item(row, text: "\(key): grant \(row.id) until \(row.until ?? "-")")
+                }
             }
         }
     }
@@ -94,9 +97,11 @@ struct GrantCommand: ParsableCommand {
         var id: String
 
         func run() async throws {
-            _ = try await target.federation.use { try await $0.revokeGrant(id.lowercased(), key: target.key) }
-            try target.federation.output.item(
-                ["key": target.key, "revoked": id], text: "\(target.key): grant \(id) revoked")
+            let key = try await target.federation.use { client in
+                _ = try await client.revokeGrant(id.lowercased(), key: target.key)
+                return await client.ownName(of: target.key)
+            }
+            try target.federation.output.item(["key": key, "revoked": id], text: "\(key): grant \(id) revoked")
         }
     }
 }
@@ -171,7 +176,17 @@ struct LimitCommand: ParsableCommand {
             help: "Selects the default limit, which applies to every subject of the scope without a limit of its own.")
         var isDefault = false
 
-        var title: String { "\(placement.name.text) \(scope.rawValue) \(subject?.text ?? "(default)")" }
+        func title(of name: String?) -> String { "\(placement.name.text) \(scope.rawValue) \(name ?? "(default)")" }
+
+        /// The key that the subject is an alias of, with the limits of keys. Nil unless the subject is known to be an
+        /// alias. The limits are empty if the caller may not list them.
+        func aliasedKey(by client: FailoverClient) async -> (name: String, limits: [Claviger_V1_Limit])? {
+            guard scope == .key, let sent = subject?.text else { return nil }
+            let name = await client.ownName(of: sent)
+            guard name != sent else { return nil }
+            let limits = (try? await client.listLimits(placement: placement.name.text))?.limits ?? []
+            return (name, limits.filter { $0.scope == scope.rawValue })
+        }
 
         func validate() throws {
             guard isDefault == (subject == nil) else { throw ValidationError("specify either a name or --default") }
@@ -195,13 +210,25 @@ struct LimitCommand: ParsableCommand {
         var burst: UInt32?
 
         func run() async throws {
-            let row = Row(scope: target.scope.rawValue, name: target.subject?.text, rate: rate, burst: burst ?? rate)
-            _ = try await target.federation.use {
-                try await $0.setLimit(
-                    placement: target.placement.name.text, scope: row.scope, subject: row.name ?? "", rate: rate,
-                    burst: row.burst)
+            let row = try await target.federation.use { try await store(by: $0) }
+            let text = "\(target.title(of: row.name)): \(rate) a second, burst \(row.burst)\(row.remark)"
+            try target.federation.output.item(row, text: text)
+        }
+
+        private func store(by client: FailoverClient) async throws -> Row {
+            var row = Row(scope: target.scope.rawValue, name: target.subject?.text, rate: rate, burst: burst ?? rate)
+            _ = try await client.setLimit(
+                placement: target.placement.name.text, scope: row.scope, subject: row.name ?? "", rate: rate,
+                burst: row.burst)
+            guard let key = await target.aliasedKey(by: client) else { return row }
+            // The node stores the limit under the alias's name if the caller may not limit the key.
+            let subjects = key.limits.filter { $0.rate == rate && $0.burst == row.burst }.map(\.subject)
+            if subjects.contains(row.name ?? ""), !subjects.contains(key.name) {
+                row.isAlias = true
+            } else {
+                row.name = key.name
             }
-            try target.federation.output.item(row, text: "\(target.title): \(rate) a second, burst \(row.burst)")
+            return row
         }
     }
 
@@ -213,10 +240,16 @@ struct LimitCommand: ParsableCommand {
         @OptionGroup var placement: PlacementArgument
 
         func run() async throws {
-            let answer = try await federation.use { try await $0.listLimits(placement: placement.name.text) }
-            if answer.partial { PartialNotice.give(about: "limits") }
-            let rows = answer.limits.map {
-                Row(scope: $0.scope, name: $0.subject.unlessEmpty, rate: $0.rate, burst: $0.burst)
+            let rows: [Row] = try await federation.use { client in
+                let answer = try await client.listLimits(placement: placement.name.text)
+                if answer.partial { PartialNotice.give(about: "limits") }
+                let keys = answer.limits.filter { $0.scope == Scope.key.rawValue }.compactMap(\.subject.unlessEmpty)
+                let aliases = await client.aliases(among: keys)
+                return answer.limits.map {
+                    Row(
+                        scope: $0.scope, name: $0.subject.unlessEmpty, rate: $0.rate, burst: $0.burst,
+                        isAlias: aliases.contains($0.subject) ? true : nil)
+                }
             }
             try federation.output.list(rows, Row.columns)
         }
@@ -228,13 +261,23 @@ struct LimitCommand: ParsableCommand {
         @OptionGroup var target: Target
 
         func run() async throws {
-            _ = try await target.federation.use {
-                try await $0.removeLimit(
-                    placement: target.placement.name.text, scope: target.scope.rawValue,
-                    subject: target.subject?.text ?? "")
+            let sent = target.subject?.text
+            let removal: Removal = try await target.federation.use { client in
+                let key = await target.aliasedKey(by: client)
+                _ = try await client.removeLimit(
+                    placement: target.placement.name.text, scope: target.scope.rawValue, subject: sent ?? "")
+                // The node removes a limit under the alias's name before that of the key.
+                guard let key, !key.limits.contains(where: { $0.subject == sent }) else { return Removal() }
+                return Removal(key: key.name)
             }
-            try target.federation.output.item(["removed": true], text: "\(target.title): removed")
+            try target.federation.output.item(removal, text: "\(target.title(of: removal.key ?? sent)): removed")
         }
+    }
+
+    private struct Removal: Encodable {
+        let removed = true
+        /// Present if an alias has led to the limit of its key.
+        var key: String?
     }
 
     private struct Row: Encodable {
@@ -242,9 +285,14 @@ struct LimitCommand: ParsableCommand {
         @Nullable var name: String?
         let rate: UInt32
         let burst: UInt32
+        /// Present if the name is an alias. Calls count under the key's own name, so such a limit has no effect.
+        var isAlias: Bool?
+
+        var remark: String { isAlias == true ? " (no effect: the name is an alias)" : "" }
 
         static let columns: [Column<Row>] = [
-            Column("scope") { $0.scope }, Column("name") { $0.name ?? "(default)" }, Column("rate") { "\($0.rate)" },
+            Column("scope") { $0.scope }, Column("name") { ($0.name ?? "(default)") + $0.remark },
+            Column("rate") { "\($0.rate)" },
             Column("burst") { "\($0.burst)" },
         ]
     }

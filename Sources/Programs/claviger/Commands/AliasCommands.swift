@@ -2,16 +2,37 @@ import ArgumentParser
 import Bytes
 import ClientAPI
 import FoundationEssentials
+import ProgramSupport
 
 /// `claviger alias`
 struct AliasCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "alias", abstract: "Gives keys second names that can be pointed to other keys.",
         discussion: """
-            Every command accepts an alias in place of a key's name. An alias gives no right: a call is decided for \
+            Commands accept an alias in place of a key's name, except `key list`, `audit search --key`, \
+            `restore --key` and a change of a key with --generation. An alias gives no right: a call is decided for \
             the key that the alias points to.
             """,
         subcommands: [Set.self, List.self, Remove.self])
+
+    private static func requireThreeParts(_ name: String, of noun: String) throws {
+        let parts = name.split(separator: "/", omittingEmptySubsequences: false)
+        guard parts.count != 3 || parts.contains("") else { return }
+        throw ValidationError("the name of \(noun) has three parts, as PLACEMENT/TENANT/NAME")
+    }
+
+    /// A node of 0.2 has no alias service, and says only that it does not know the method.
+    private static func explainingOldNodes<Value>(_ call: () async throws -> Value) async throws -> Value {
+        do {
+            return try await call()
+        } catch let error as ClientError {
+            guard error.code == .unsupported, error.message.hasSuffix("unknown method") else { throw error }
+            throw ClientError(
+                .unsupported,
+                "the node runs a release without aliases: finish the upgrade first, by upgrading every node and "
+                    + "running `claviger federation upgrade`")
+        }
+    }
 
     struct Set: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
@@ -34,9 +55,53 @@ struct AliasCommand: ParsableCommand {
                 "Fails unless the alias has this generation. With 0 the alias must not exist.", valueName: "number"))
         var generation: UInt64?
 
+        func validate() throws {
+            try AliasCommand.requireThreeParts(alias, of: "an alias")
+            try AliasCommand.requireThreeParts(key, of: "a key")
+        }
+
         func run() async throws {
-            let row = Row(try await federation.use { try await $0.setAlias(alias, key: key, generation: generation) })
-            try federation.output.item(row, text: "\(row.name) points to \(row.key ?? "-")")
+            try await AliasCommand.explainingOldNodes { try await federation.use { try await point(by: $0) } }
+        }
+
+        private func point(by client: FailoverClient) async throws {
+            let before = await client.aliasIfVisible(alias)
+            let after = try await client.setAlias(alias, key: key, generation: generation)
+            var row = Row(after)
+            var text = "\(row.name) points to \(after.key)"
+            if let before, before.keyID == after.keyID {
+                text += ", as it did before"
+            } else if let before {
+                row.earlierKey = before.key.unlessEmpty
+                text += ", and no longer to \(row.earlierKey ?? "a missing key")"
+            }
+            try federation.output.item(row, text: text)
+            guard let target = await client.keyIfVisible(after.key) else { return }
+            var earlier: Claviger_V1_Key?
+            if let name = row.earlierKey { earlier = await client.keyIfVisible(name) }
+            for warning in Self.warnings(about: target, after: earlier) { Console.complain("warning: \(warning)") }
+        }
+
+        private static func warnings(about key: Claviger_V1_Key, after earlier: Claviger_V1_Key?) -> [String] {
+            var warnings: [String] = []
+            let state = KeyRow(key).state
+            if key.state == .destroyed || key.state == .pendingDestruction || !key.enabled {
+                let condition =
+                    switch key.state {
+                    case .destroyed: "destroyed"
+                    case .pendingDestruction: "pending destruction"
+                    default: "disabled"
+                    }
+                warnings.append("\(key.name) is \(condition), so it cannot be used through the alias")
+            } else if key.state != .active {
+                warnings.append("\(key.name) is in the state \(state), so it cannot protect new data")
+            }
+            if let earlier, earlier.algorithm != key.algorithm || earlier.purpose != key.purpose {
+                warnings.append(
+                    "\(key.name) has the algorithm \(key.algorithm) and the purpose \(key.purpose), but "
+                        + "\(earlier.name) has \(earlier.algorithm) and \(earlier.purpose)")
+            }
+            return warnings
         }
     }
 
@@ -66,7 +131,9 @@ struct AliasCommand: ParsableCommand {
         }
 
         func run() async throws {
-            let aliases = try await federation.use { try await $0.listAliases(prefix: prefix, key: key ?? "") }
+            let aliases = try await AliasCommand.explainingOldNodes {
+                try await federation.use { try await $0.listAliases(prefix: prefix, key: key ?? "") }
+            }
             try federation.output.list(aliases.map(Row.init), Row.columns)
         }
     }
@@ -87,8 +154,15 @@ struct AliasCommand: ParsableCommand {
         @Option(help: ArgumentHelp("Fails unless the alias has this generation.", valueName: "number"))
         var generation: UInt64?
 
+        func validate() throws {
+            try AliasCommand.requireThreeParts(alias, of: "an alias")
+            guard generation != 0 else { throw ValidationError("--generation must be at least 1: see `alias list`") }
+        }
+
         func run() async throws {
-            try await federation.use { try await $0.removeAlias(alias, generation: generation) }
+            try await AliasCommand.explainingOldNodes {
+                try await federation.use { try await $0.removeAlias(alias, generation: generation) }
+            }
             try federation.output.item(["removed": alias], text: "\(alias): removed")
         }
     }
@@ -96,6 +170,8 @@ struct AliasCommand: ParsableCommand {
     private struct Row: Encodable {
         let name: String
         @Nullable var key: String?
+        /// Only `alias set` has it, if it has pointed the alias away from a key that the caller may list.
+        var earlierKey: String?
         let keyID: String
         let generation: UInt64
         @Nullable var created: String?

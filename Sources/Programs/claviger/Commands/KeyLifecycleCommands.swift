@@ -182,8 +182,11 @@ enum KeyLifecycleCommands {
             wanted.uses = uses ?? 0
             wanted.bytes = bytes ?? 0
             wanted.inherited = inherit
-            let found = try await federation.use {
-                try await choices == 0 ? $0.autoRotation(of: name) : $0.setAutoRotation(wanted, of: name)
+            let (found, subject) = try await federation.use { client in
+                let found =
+                    try await choices == 0 ? client.autoRotation(of: name) : client.setAutoRotation(wanted, of: name)
+                let subject = await client.ownName(of: name)
+                return (found, subject)
             }
             let row = Row(
                 age: found.ageMs == 0 ? nil : PeriodArgument(Int64(clamping: found.ageMs)).description,
@@ -192,7 +195,7 @@ enum KeyLifecycleCommands {
             let bounds = [row.age, row.uses.map { $0.counted("use") }, row.bytes.map { $0.counted("byte") }].compactMap
             { $0 }
             let rule = "after " + bounds.joined(separator: " or ") + (row.inherited ? ", by the tenant's default" : "")
-            try federation.output.item(row, text: "\(name) rotates \(bounds.isEmpty ? "only manually" : rule)")
+            try federation.output.item(row, text: "\(subject) rotates \(bounds.isEmpty ? "only manually" : rule)")
         }
     }
 }

@@ -2,6 +2,7 @@ import ArgumentParser
 import Backup
 import ClientAPI
 import KeyModel
+import ProgramSupport
 import SwiftProtobuf
 
 /// `claviger restore --key` and `--tenant`
@@ -62,9 +63,7 @@ extension RestoreCommand {
                 options.rehearsal = true
                 let plan = try await transfer.restorePart(file, shares: shares, node: released.node, as: options)
                 guard !plan.restored.keys.isEmpty || !plan.restored.resources.isEmpty else {
-                    let subject = key.map { "key \($0)" } ?? "key of tenant \(part.tenant)"
-                    throw CommandFailure(
-                        "backup \(manifest.id) has no \(subject): choose another with --backup or --at")
+                    throw await absence(of: part, in: manifest, by: client)
                 }
                 var result = PartResult(
                     backup: manifest.id, time: Timestamp.text(manifest.time),
@@ -89,7 +88,43 @@ extension RestoreCommand {
                 return result
             }
         }
+        let warnings = try? await federation.use { await aliasWarnings(about: result, of: part, by: $0) }
+        defer { for warning in warnings ?? [] { Console.complain("warning: \(warning)") } }
         try report(result)
+    }
+
+    private func absence(of part: Part, in manifest: BackupManifest, by client: FailoverClient) async -> CommandFailure
+    {
+        if let key, let alias = await client.aliasIfVisible(key) {
+            let target = alias.key.unlessEmpty.map { " of \($0)" } ?? ""
+            return CommandFailure(
+                "\(key) is an alias\(target), and backup \(manifest.id) has no key of that name: --key requires a "
+                    + "key's own name")
+        }
+        let subject = key.map { "key \($0)" } ?? "key of tenant \(part.tenant)"
+        return CommandFailure("backup \(manifest.id) has no \(subject): choose another with --backup or --at")
+    }
+
+    /// Names the aliases that keep a key from being restored, and those that were added without their key.
+    private func aliasWarnings(about result: PartResult, of part: Part, by client: FailoverClient) async -> [String] {
+        let differing = Set(result.keys.filter { !$0.differing.isEmpty }.map(\.name))
+        let addedAliases = result.resources.filter { result.restored && $0.added && $0.kind == "alias" }
+        let added = Set(addedAliases.map { "\(placement.name)/\($0.name)" })
+        guard !differing.isEmpty || !added.isEmpty else { return [] }
+        guard let aliases = try? await client.listAliases(prefix: "\(placement.name)/\(part.tenant)/") else {
+            return added.isEmpty ? [] : ["the added aliases may lack their keys: check them with `claviger alias list`"]
+        }
+        var warnings = aliases.map(\.name).filter(differing.contains).map {
+            "the key \($0) cannot be restored, because an alias has its name: run `claviger alias remove \($0)`, "
+                + "and then this command again"
+        }
+        let withoutKey = aliases.filter { $0.key.isEmpty && added.contains($0.name) }.map(\.name)
+        if !withoutKey.isEmpty {
+            warnings.append(
+                "these aliases were added, but their keys were not restored: \(withoutKey.joined(separator: ", ")). "
+                    + "Point each to a key with `claviger alias set`, or remove it with `claviger alias remove`")
+        }
+        return warnings
     }
 
     /// Whether a write may be about a key of the part. The record of an earlier redo names no key.

@@ -67,6 +67,10 @@ extension KMSPlugin {
         }
         if after.identifier != before.identifier, let key = after.key {
             if let former = before.key, !key.hasMaterial(of: former) { logLoss(of: former, successor: key) }
+            if before.key == nil, let resolved = key.resolvedAlias {
+                logger.notice(
+                    "alias resolved", metadata: ["key.alias": "\(resolved.alias)", "key.name": "\(resolved.keyName)"])
+            }
             logger.notice(
                 "key in use",
                 metadata: [

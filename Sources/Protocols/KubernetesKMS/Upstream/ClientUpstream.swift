@@ -66,10 +66,14 @@ package final class ClientUpstream: KeyUpstream {
             let isEnabled = found.enabled && primary.state == .active
             if isEnabled, !found.name.isEmpty { state.withLock { $0.ownName = $0.ownName ?? found.name } }
             let creationTimes = found.versions.filter { $0.state != .destroyed }.map { ($0.number, $0.created) }
-            return UpstreamKey(
+            var described = UpstreamKey(
                 cluster: cluster, key: Array(found.id), version: primary.number, activatedAt: primary.activated,
                 isEnabled: isEnabled,
                 creationTimes: Dictionary(creationTimes, uniquingKeysWith: { first, _ in first }))
+            if !found.name.isEmpty, found.name != configuredName {
+                described.resolvedAlias = UpstreamKey.ResolvedAlias(alias: configuredName, keyName: found.name)
+            }
+            return described
         } catch {
             throw UpstreamError(error)
         }

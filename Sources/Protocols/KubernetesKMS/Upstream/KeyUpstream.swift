@@ -11,6 +11,13 @@ package struct UpstreamKey: Hashable, Sendable {
     /// When each version that is not destroyed was created, by its number. A key that was restored from a backup gives
     /// the numbers of its lost versions to new material, and only this time tells the two apart.
     package var creationTimes: [UInt32: Int64]
+    /// Set if the configured name is an alias.
+    var resolvedAlias: ResolvedAlias?
+
+    struct ResolvedAlias: Hashable, Sendable {
+        let alias: String
+        let keyName: String
+    }
 
     package init(
         cluster: [UInt8], key: [UInt8], version: UInt32, activatedAt: Int64, isEnabled: Bool,

@@ -25,21 +25,37 @@ package struct AliasService: Sendable {
             try authorize(name: name, for: key, call: &call)
             let now = core.wallClock()
             var alias = Alias(key: key.id, createdAt: now, updatedAt: now)
+            var earlier: StoredResource<Alias>?
             let request = "set alias\0\(name)\0\(asked)\0\(expected.map { "\($0)" } ?? "")"
             let table = ResourceTable(of: runtime, at: core)
             let written = try await table.write(request: request, idempotencyKey: idempotencyKey, call: &call) {
                 transaction, call in
+                earlier = nil
                 let present = try transaction.read(Alias.self, tenant: name.tenant, name: name.key)
-                if let present { try authorize(losing: name, present.value, in: runtime.view, call: &call) }
+                if let present, try !isAllowed(onKeyOf: present.value, in: runtime.view, call: &call) {
+                    // A call that cannot create the alias gets the answer that it would get if there were none.
+                    guard (expected ?? 0) == 0 else { throw Self.notFound(name) }
+                    throw KMSError.denied(.setAlias, on: AccessTarget(name, tags: []), to: context.principal)
+                }
                 try Self.check(expected, against: present, named: name)
+                earlier = present
+                if let present, present.value.key == key.id {
+                    alias = present.value
+                    transaction.summary = "alias \(name.key) unchanged"
+                    return
+                }
                 alias = Alias(key: key.id, createdAt: present?.value.createdAt ?? now, updatedAt: now)
                 try transaction.put(alias, tenant: name.tenant, name: name.key)
                 // The former key is named by its id, because this key's auditor may have no right to its name.
                 let change = present.map { "moved here from the key with id \($0.value.key)" } ?? "created"
                 transaction.summary = "alias \(name.key) \(change)"
             }
-            return Written(
-                AliasDescription(name, alias, key: key.name, generation: written.value), token: written.token)
+            // A retry gets the generation of its first attempt, and has moved nothing.
+            if let earlier, written.value > earlier.generation {
+                try await recordLoss(of: name, by: earlier.value.key, in: runtime.view, call: call)
+            }
+            let generation = written.value == 0 ? earlier?.generation ?? 0 : written.value
+            return Written(AliasDescription(name, alias, key: key.name, generation: generation), token: written.token)
         }
     }
 
@@ -49,6 +65,7 @@ package struct AliasService: Sendable {
     ) async throws(KMSError) -> ConsistencyToken {
         try await core.serve(.setAlias, in: context) { call in
             let name = try KeyName(parsing: text)
+            guard expected != 0 else { throw KMSError(.invalidRequest, "an existing alias never has generation 0") }
             let runtime = try await core.enter(.newKey(name, tags: []), reading: .quorum, call: &call)
             let request = "remove alias\0\(name)\0\(expected.map { "\($0)" } ?? "")"
             let table = ResourceTable(of: runtime, at: core)
@@ -56,12 +73,16 @@ package struct AliasService: Sendable {
                 transaction, call in
                 let present = try transaction.read(Alias.self, tenant: name.tenant, name: name.key)
                 let key = present.flatMap { runtime.view.key($0.value.key)?.key }
-                try authorize(name: name, for: key, call: &call)
-                guard let present else { throw Self.notFound(name) }
+                guard let present, try isAllowed(AccessTarget(name, tags: key?.tags ?? []), call: &call) else {
+                    if present == nil { try authorize(name: name, for: nil, call: &call) }
+                    throw try absence(of: name, in: runtime.view, call: call)
+                }
                 call.record.describe(key?.name ?? name)
                 call.record.keyID = present.value.key.bytes
                 call.record.effect = "alias \(name.key)"
-                try authorize(losing: name, present.value, in: runtime.view, call: &call)
+                guard try isAllowed(onKeyOf: present.value, in: runtime.view, call: &call) else {
+                    throw try absence(of: name, in: runtime.view, call: call)
+                }
                 try Self.check(expected, against: present, named: name)
                 try transaction.delete(Alias.self, tenant: name.tenant, name: name.key)
                 transaction.summary = "alias \(name.key) removed"
@@ -76,14 +97,44 @@ package struct AliasService: Sendable {
     }
 
     /// Without this check, whoever has the right on one key could redirect the callers of any other key to it.
-    private func authorize(losing name: KeyName, _ alias: Alias, in view: KeyView, call: inout Call) throws(KMSError) {
-        guard let key = view.key(alias.key)?.key else { return }
+    private func isAllowed(onKeyOf alias: Alias, in view: KeyView, call: inout Call) throws(KMSError) -> Bool {
+        guard let key = view.key(alias.key)?.key else { return true }
+        return try isAllowed(AccessTarget(key.name, tags: key.tags), call: &call)
+    }
+
+    /// The decision goes into the record either way.
+    private func isAllowed(_ target: AccessTarget, call: inout Call) throws(KMSError) -> Bool {
         do {
-            try core.authorizeAlso(AccessTarget(key.name, tags: key.tags), call: &call)
+            try core.authorizeAlso(target, call: &call)
+            return true
         } catch {
             guard error.code == .permissionDenied else { throw error }
-            throw KMSError.denied(.setAlias, on: AccessTarget(name, tags: []), to: call.context.principal)
+            return false
         }
+    }
+
+    /// The answer to the removal of an alias that does not exist, which is also the answer to a caller who may not
+    /// remove one that does. Throws if the caller lacks the right on the name. The call's record stays as it is.
+    private func absence(of name: KeyName, in view: KeyView, call: Call) throws(KMSError) -> KMSError {
+        var asIfAbsent = call
+        try authorize(name: name, for: nil, call: &asIfAbsent)
+        guard let key = view.key(named: name)?.key,
+            try isAllowed(AccessTarget(name, tags: key.tags), call: &asIfAbsent)
+        else { return Self.notFound(name) }
+        return KMSError(reason: .notFound(.resource(kind: Alias.kindName)), "\(name) is a key, not an alias")
+    }
+
+    /// Writes a second record, under the key that has lost the alias. It does not name the key that has gained it,
+    /// because this key's auditor may have no right to that name.
+    private func recordLoss(of name: KeyName, by keyID: KeyID, in view: KeyView, call: Call) async throws(KMSError) {
+        var record = call.record
+        record.describe(view.key(keyID)?.key.name ?? name)
+        record.keyID = keyID.bytes
+        record.effect = "alias \(name.key) moved to another key"
+        record.notes = []
+        // A redo must find each log entry once.
+        record.change = nil
+        try await core.recorder.write([record])
     }
 
     private static func notFound(_ name: KeyName) -> KMSError {

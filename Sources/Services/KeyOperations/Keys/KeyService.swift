@@ -63,6 +63,7 @@ package struct KeyService: Sendable {
         let action: Action = isEnabled ? .enableKey : .disableKey
         return try await core.serve(action, in: context) { call in
             let (runtime, key) = try await core.admitToKey(text, reading: .localForChange, call: &call)
+            try key.requireOwnName(text, ifExpecting: expected)
             let generation = try await generationForCommand(expected, of: key, at: runtime, in: context) {
                 $0.isEnabled == isEnabled
             }
@@ -80,6 +81,7 @@ package struct KeyService: Sendable {
     ) async throws(KMSError) -> Written<Key> {
         try await core.serve(.tagKey, in: context) { call in
             let (runtime, key) = try await core.admitToKey(text, reading: .localForChange, call: &call)
+            try key.requireOwnName(text, ifExpecting: expected)
             let generation = try await generationForCommand(expected, of: key, at: runtime, in: context) {
                 $0.tags == tags.sorted()
             }

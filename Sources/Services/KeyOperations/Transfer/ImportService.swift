@@ -61,6 +61,7 @@ package struct ImportService: Sendable {
         try await uses.serve([.importKey, .importKey], in: context) { calls in
             let (runtime, seen) = try await core.admitToKey(text, reading: .localForChange, call: &calls[0])
             try core.authorizeAlso(AccessTarget(seen.name, tags: seen.tags), as: .rotateKey, call: &calls[0])
+            try seen.requireOwnName(text, ifExpecting: expected)
             try seen.checkTakesImportedVersion(featureLevel: runtime.view.featureLevel)
             guard algorithm == nil || algorithm == seen.algorithm else {
                 throw KMSError(
