@@ -43,7 +43,7 @@ def test_the_words_that_the_code_writes_can_be_searched(programs: Programs) -> N
     code = "\n".join(path.read_text() for path in (ROOT / "Sources").rglob("*.swift"))
     # The literals in `action: "…"`, `action = "…"` and calls such as `ownRecord("…", …)`.
     actions = set(re.findall(r'(?:\baction(?::| =) |[rR]ecord\(\s*)"([a-z][\w.]+)"', code))
-    actions |= set(re.findall(r"(?:\baudited|\brecord)\(\s*\.(\w+), in:", code))
+    actions |= set(re.findall(r"\b(?:serve|serveOwnStep|begin)\(\s*\.(\w+), (?:in|of|at):", code))
     # This one names a field of the node's log.
     actions.discard("action")
     seal_methods = re.findall(r'= "(\w+)"', code.partition("enum SealMethod")[2].partition("\n\n")[0])
