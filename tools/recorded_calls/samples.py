@@ -117,6 +117,15 @@ def _grant_to_revoke(scene: Scene) -> Fields:
     return {"key": key, "id": created.grants[0].id if created else "0" * 32}
 
 
+def _alias(scene: Scene) -> Fields:
+    return {"name": scene.new_name(), "key": scene.spare_key()}
+
+
+def _alias_to_remove(scene: Scene) -> Fields:
+    scene.prepare("SetAlias", **_alias(scene))
+    return {"name": scene.new_name()}
+
+
 def _limit(scene: Scene) -> Fields:
     return {"placement": scene.placement, "limit": {"scope": "tenant", "subject": TENANT, "rate": 9999, "burst": 9999}}
 
@@ -231,6 +240,9 @@ _ACCESS = {
     "ListApprovals": _of_placement(flaw={"id": b"junk"}),
     "Vote": Sample(Names.PLACEMENT, lambda s: vote(s.placement, bytes(32)), {"signature": b"junk"}),
     "AdoptRule": _of_placement(),
+    "SetAlias": Sample(Names.KEY, _alias, {"key": "no name"}),
+    "ListAliases": Sample(Names.PLACEMENT, lambda s: {"prefix": f"{s.placement}/{TENANT}/"}, {"key": "no name"}),
+    "RemoveAlias": Sample(Names.NEW_KEY, _alias_to_remove, {"name": "no name"}),
     "CreateGrant": Sample(Names.KEY, lambda s: _grant(s.own_key()), {"grant": {"actions": ["fly"]}}),
     "ListGrants": Sample(Names.KEY, lambda s: {"key": s.spare_key()}, {"page_token": b"junk"}),
     "RevokeGrant": Sample(Names.KEY, _grant_to_revoke, {"id": "Bad Name"}),
