@@ -11,10 +11,10 @@ package struct AuditedResult<Value> {
     /// after this placement was confirmed, and this result forgotten.
     package let placementToConfirm: PlacementName?
 
-    init(_ result: Result<Value, KMSError>, of call: Call) {
+    init(_ result: Result<Value, KMSError>, of call: consuming Call) {
         self.result = result
-        record = call.record
         placementToConfirm = call.placementToConfirm
+        record = call.record
     }
 
     /// Whether policies or grants let the caller use the key, whatever came of it.

@@ -33,7 +33,9 @@ package struct Call: Sendable {
     /// When the call began, in milliseconds since 1970.
     package var time: Int64 { record.time / 1_000_000 }
 
-    package var isAllowed: Bool { record.decision == .allow }
+    package var isAllowed: Bool {
+        if case .allow = record.decision { true } else { false }
+    }
 
     /// Whether a log entry carries the call's record.
     package var isRecordInLog: Bool {
