@@ -16,12 +16,12 @@ def test_no_alias_reaches_a_node_of_the_former_release(programs: Programs) -> No
         for node in ["eu-west", "eu-central"]:
             federation.kill(node)
             federation.start(node)
-        upgraded = f"--endpoint {federation.endpoints()['eu-west']}"
+        upgraded = f"--only --endpoint {federation.endpoints()['eu-west']}"
         policy = federation.folder / "aliases.yaml"
         policy.write_text(f"statements: [{{id: a, effect: allow, principals: ['{OPERATOR}'], actions: [setAlias]}}]")
 
         assert "finish the upgrade first" in site.refusal(f"alias set eu/acme/current eu/acme/orders {upgraded}")
-        former = f"--endpoint {federation.endpoints()['eu-north']}"
+        former = f"--only --endpoint {federation.endpoints()['eu-north']}"
         assert "finish the upgrade first" in site.refusal(f"alias set eu/acme/current eu/acme/orders {former}")
         assert "finish the upgrade first" in site.refusal(f"policy put eu aliases {policy} {upgraded}")
 
