@@ -62,8 +62,7 @@ package struct KeyService: Sendable {
     ) async throws(KMSError) -> Written<Key> {
         let action: Action = isEnabled ? .enableKey : .disableKey
         return try await core.serve(action, in: context) { call in
-            let (runtime, key) = try await core.admitToKey(text, reading: .localForChange, call: &call)
-            try key.requireOwnName(text, ifExpecting: expected)
+            let (runtime, key) = try await core.admitToChange(of: text, expecting: expected, call: &call)
             let generation = try await generationForCommand(expected, of: key, at: runtime, in: context) {
                 $0.isEnabled == isEnabled
             }
@@ -80,8 +79,7 @@ package struct KeyService: Sendable {
         _ tags: [KeyTag], key text: String, expected: UInt64 = 0, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> Written<Key> {
         try await core.serve(.tagKey, in: context) { call in
-            let (runtime, key) = try await core.admitToKey(text, reading: .localForChange, call: &call)
-            try key.requireOwnName(text, ifExpecting: expected)
+            let (runtime, key) = try await core.admitToChange(of: text, expecting: expected, call: &call)
             let generation = try await generationForCommand(expected, of: key, at: runtime, in: context) {
                 $0.tags == tags.sorted()
             }

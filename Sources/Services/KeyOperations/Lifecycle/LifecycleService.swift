@@ -22,8 +22,7 @@ package struct LifecycleService: Sendable {
         expected: UInt64 = 0, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> Written<Key> {
         try await core.serve(change.action, in: context) { call in
-            let (runtime, key) = try await core.admitToKey(text, reading: .localForChange, call: &call)
-            try key.requireOwnName(text, ifExpecting: expected)
+            let (runtime, key) = try await core.admitToChange(of: text, expecting: expected, call: &call)
             call.record.keyVersion = version?.rawValue ?? 0
             try await core.requireFeatureLevel(FeatureLevel.keyLifecycle, at: runtime, in: context)
             var notes = reason.isEmpty ? "" : "; reason: \(reason)"
@@ -50,8 +49,7 @@ package struct LifecycleService: Sendable {
         in context: RequestContext
     ) async throws(KMSError) -> (written: Written<Key>?, survey: UsageSurvey) {
         try await core.serve(.setKeyFloor, in: context) { call in
-            let (runtime, seen) = try await core.admitToKey(text, reading: .localForChange, call: &call)
-            try seen.requireOwnName(text, ifExpecting: expected)
+            let (runtime, seen) = try await core.admitToChange(of: text, expecting: expected, call: &call)
             let all = try await self.survey(seen, at: runtime, in: context)
             try KeyStateMachine.checkFloor(floor, of: all.key)
             let hit = all.usage.callers.filter { $0.version < floor && $0.version >= all.key.floor }

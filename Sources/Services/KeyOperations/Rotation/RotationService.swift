@@ -19,8 +19,7 @@ package struct RotationService: Sendable {
         async throws(KMSError) -> Written<Key>
     {
         try await core.serve(.rotateKey, in: context) { call in
-            let (runtime, seen) = try await core.admitToKey(text, reading: .localForChange, call: &call)
-            try seen.requireOwnName(text, ifExpecting: expected)
+            let (runtime, seen) = try await core.admitToChange(of: text, expecting: expected, call: &call)
             // A version is made for its number, so this node must know of the last one.
             await core.tryQuorumRead(of: [runtime.name], in: context)
             if expected > runtime.view.key(seen.id)?.key.generation ?? 0 {

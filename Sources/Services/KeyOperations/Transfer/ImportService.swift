@@ -59,9 +59,8 @@ package struct ImportService: Sendable {
         in context: RequestContext
     ) async throws(KMSError) -> Written<Key> {
         try await uses.serve([.importKey, .importKey], in: context) { calls in
-            let (runtime, seen) = try await core.admitToKey(text, reading: .localForChange, call: &calls[0])
+            let (runtime, seen) = try await core.admitToChange(of: text, expecting: expected, call: &calls[0])
             try core.authorizeAlso(AccessTarget(seen.name, tags: seen.tags), as: .rotateKey, call: &calls[0])
-            try seen.requireOwnName(text, ifExpecting: expected)
             try seen.checkTakesImportedVersion(featureLevel: runtime.view.featureLevel)
             guard algorithm == nil || algorithm == seen.algorithm else {
                 throw KMSError(
