@@ -137,7 +137,7 @@ let package = Package(
         .target(
             name: "Peering",
             dependencies: [
-                "Addressing", "Transport", "Raft", "Telemetry", "Wire", nio, nioPosix, nioSSL, nioTLS, logging, deque,
+                "Addressing", "Transport", "Raft", "Telemetry", "Wire", nio, nioPosix, nioSSL, nioTLS, logging,
             ]),
 
         // 4 and 5: groups, and the key state machine on them

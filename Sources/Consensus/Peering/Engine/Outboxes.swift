@@ -1,4 +1,3 @@
-import DequeModule
 import Raft
 import Synchronization
 import Wire
@@ -8,7 +7,8 @@ final class Outboxes: Sendable {
     /// What waits for one peer.
     private struct Box {
         var replica: ReplicaID
-        var frames: Deque<PeerFrame> = []
+        /// An array, so that the shard's frames usually reach the event loop without being copied.
+        var frames: [PeerFrame] = []
         var bytes = 0
         /// Whether the event loop already knows that there is something to send.
         var isAnnounced = false
@@ -17,7 +17,7 @@ final class Outboxes: Sendable {
         mutating func put(_ new: [PeerFrame], limit: Int) -> Int {
             let size = new.reduce(0) { $0 + $1.estimatedBytes }
             if frames.isEmpty, size <= limit {
-                frames = Deque(new)
+                frames = new
                 bytes = size
                 return 0
             }
@@ -43,10 +43,12 @@ final class Outboxes: Sendable {
                 return batch
             }
             var batch = Batch(isLast: false)
-            while batch.bytes < wanted, let frame = frames.popFirst() {
+            for frame in frames {
+                guard batch.bytes < wanted else { break }
                 batch.frames.append(frame)
                 batch.bytes += frame.estimatedBytes
             }
+            frames.removeFirst(batch.frames.count)
             bytes -= batch.bytes
             return batch
         }
@@ -54,7 +56,7 @@ final class Outboxes: Sendable {
 
     /// Frames for one write, and their estimated bytes. After the last batch the next `put` announces the peer again.
     struct Batch {
-        var frames: Deque<PeerFrame> = []
+        var frames: [PeerFrame] = []
         var bytes = 0
         var isLast = true
     }

@@ -1,4 +1,3 @@
-import DequeModule
 import Logging
 import NIOCore
 import Raft
