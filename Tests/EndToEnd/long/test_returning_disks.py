@@ -113,7 +113,7 @@ def test_a_fenced_node_goes_on_only_when_the_survivor_is_gone_too(federation, ci
     launch(federation, WEST)
     await_fence(federation, WEST)
     from_west = ["placement", "recover", "--directory", "--from-fenced", WEST, "--yes", *at(federation, WEST)]
-    await_refusal(federation, f"node {NORTH} runs", *from_west)
+    await_refusal(federation, f"node {NORTH} is running", *from_west)
 
     lose(federation, NORTH)
     insist(federation, *from_west)

@@ -63,8 +63,14 @@ struct RecoveryTests {
             try await shell.insist("claviger encrypt \(TestFederation.key) <<< uninformed")
 
             for node in lost {
-                let refusal = await #expect(throws: ClientError.self) {
-                    try await client.encrypt(key: TestFederation.key, plaintext: [1], at: node, timeout: .seconds(5))
+                // One node answered the command. The other may still be starting, and the client has to reconnect.
+                var refusal: ClientError?
+                try await eventually("the client reaches \(node)") {
+                    refusal = await #expect(throws: ClientError.self) {
+                        try await client.encrypt(
+                            key: TestFederation.key, plaintext: [1], at: node, timeout: .seconds(5))
+                    }
+                    return refusal?.code != .unreachable
                 }
                 #expect(refusal?.code == .stale)
             }

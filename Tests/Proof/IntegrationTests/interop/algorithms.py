@@ -139,7 +139,7 @@ def encryption(bits, digest):
         claviger(f"key rotate {name}")
         claviger(f"encrypt {options}", bytes(191), "exceeds 190")
         claviger(f"encrypt {name}", MESSAGE, "OAEP")
-        claviger(f"sign {name}", MESSAGE, "needs purpose sign")
+        claviger(f"sign {name}", MESSAGE, "requires purpose sign")
     assert all(claviger(f"decrypt {options}", ciphertext) == MESSAGE for ciphertext in made)
     claviger(f"decrypt {options}", flipped(made[0]), "refused")
 
@@ -286,8 +286,9 @@ def exports():
     name, path = create("aes-256 --exportable"), file(spki(recipient.public_key()))
     claviger(f"key export {name} --to {path}", refusal="approvers")
     claviger(f"key export {create('aes-256')} --to {path}", refusal="exportable")
-    for weak in rsa.generate_private_key(65537, 1024), rsa.generate_private_key(3, 2048):
-        claviger(f"key export {name} --to {file(spki(weak.public_key()))}", refusal="size|exponent")
+    for exponent, bits, refusal in (65537, 1024, "has 1024 bits"), (3, 2048, "exponent"):
+        weak = rsa.generate_private_key(exponent, bits)
+        claviger(f"key export {name} --to {file(spki(weak.public_key()))}", refusal=refusal)
     run([PROGRAM, "ca", "issue", "--ca", "ca", "--uri", bob, "--out", "identities/bob"], b"", None)
     run([PROGRAM, "approval", "keygen", "approver"], b"", None)
     claviger(f"approval configure eu --required 1 --approver {bob}=approver.pub")
