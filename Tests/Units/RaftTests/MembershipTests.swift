@@ -99,6 +99,45 @@ struct MembershipTests {
         #expect(group[1].applied == [[1]])
     }
 
+    @Test("A late acknowledgement from before a wipe does not keep a returning replica from catching up")
+    func lateAcknowledgementOfFormerLog() throws {
+        var group = TestGroup(voters: 2, learners: 1)
+        let learner = ReplicaID(3)
+        group.elect(1)
+        let late = Message(
+            kind: .appendResponse, to: ReplicaID(1), from: learner, term: group[1].core.term,
+            index: group[3].core.lastIndex)
+        try group[1].core.propose(MembershipChange(changes: [.init(.removeReplica, learner)]))
+        group.settle()
+        group.wipe(3)
+        group.cut([3])
+        try group[1].core.propose(MembershipChange(changes: [.init(.addLearner, learner)]))
+        group.settle()
+        try group[1].core.step(late)
+        group.cut([])
+        group.pass(ticks: 5)
+        try group[1].core.propose([7])
+        group.pass(ticks: 5)
+        #expect(group[3].applied == [[7]])
+    }
+
+    @Test("A replica that returns with its log catches up, also when it gets one entry at a time")
+    func returnWithLog() throws {
+        var group = TestGroup(voters: 2, learners: 1) { $0.maxSizePerMessage = 1 }
+        let learner = ReplicaID(3)
+        group.elect(1)
+        group.cut([3])
+        for payload in 1...3 as ClosedRange<UInt8> { try group[1].core.propose([payload]) }
+        for kind in [.removeReplica, .addLearner] as [MembershipChange.Change.Kind] {
+            try group[1].core.propose(MembershipChange(changes: [.init(kind, learner)]))
+            group.settle()
+        }
+        group.cut([])
+        group.pass(ticks: 5)
+        #expect(group[3].applied == [[1], [2], [3]])
+        #expect(group[3].core.commitIndex == group[1].core.lastIndex)
+    }
+
     @Test("A removed leader with the longest log does not keep the others from an election")
     func removedLeaderTellsWhatIsCommitted() throws {
         var group = TestGroup(voters: 3)

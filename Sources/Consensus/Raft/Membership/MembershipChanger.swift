@@ -72,7 +72,7 @@ package struct MembershipChanger {
         membership.learnersNext = []
         for replica in membership.votersOutgoing
         where !membership.voters.contains(replica) && !membership.learners.contains(replica) {
-            progress.remove(replica)
+            progress.remove(replica, lastIndex: lastIndex)
         }
         membership.votersOutgoing = []
         membership.autoLeave = false
@@ -126,7 +126,7 @@ package struct MembershipChanger {
         membership.voters.removeSorted(replica)
         membership.learners.removeSorted(replica)
         membership.learnersNext.removeSorted(replica)
-        if !membership.votersOutgoing.contains(replica) { progress.remove(replica) }
+        if !membership.votersOutgoing.contains(replica) { progress.remove(replica, lastIndex: lastIndex) }
     }
 
     private mutating func setLearner(_ replica: ReplicaID, _ isLearner: Bool) {

@@ -25,6 +25,9 @@ struct Progress {
     private(set) var inflights: InflightWindow
     /// The highest commit index sent, as far as it can have taken effect.
     private var sentCommit = LogIndex.zero
+    /// Set for a replica that was removed and added again in this term. An acknowledgement up to this index may have
+    /// been sent before the removal, about a log that has been wiped since.
+    var doubtfulThrough: LogIndex?
 
     init(replica: ReplicaID, next: LogIndex, isLearner: Bool, limits: InflightLimits) {
         self.replica = replica
@@ -102,6 +105,20 @@ struct Progress {
         guard index > match else { return false }
         match = index
         next = max(next, index.next)
+        flowPaused = false
+        return true
+    }
+
+    /// Whether an acknowledgement of `index` may be about a log that the replica no longer has.
+    func doubts(_ index: LogIndex) -> Bool {
+        guard let doubtfulThrough else { return false }
+        return match == .zero && index <= doubtfulThrough
+    }
+
+    /// A doubtful acknowledgement of `index` only moves the probe, which a rejection can undo. False when it stays.
+    mutating func probeAfter(_ index: LogIndex) -> Bool {
+        guard state == .probe, index >= next else { return false }
+        next = index.next
         flowPaused = false
         return true
     }

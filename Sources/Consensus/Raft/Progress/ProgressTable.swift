@@ -2,6 +2,8 @@
 struct ProgressTable {
     let limits: InflightLimits
     var rows: [Progress] = []
+    /// For the replicas that were removed in this term: where the log ended then.
+    private var lastIndexAtRemoval: [ReplicaID: LogIndex] = [:]
 
     init(limits: InflightLimits) { self.limits = limits }
 
@@ -23,6 +25,8 @@ struct ProgressTable {
         var row = Progress(
             replica: replica, next: max(lastIndex, LogIndex(1)), isLearner: isLearner, limits: limits)
         row.recentActive = true
+        // The last entry always counts, or a replica of an idle group could never show that it has caught up.
+        row.doubtfulThrough = lastIndexAtRemoval[replica].map { min($0, row.next.previous) }
         insert(row)
     }
 
@@ -30,10 +34,15 @@ struct ProgressTable {
         rows.insert(row, at: rows.firstIndex { $0.replica > row.replica } ?? rows.count)
     }
 
-    mutating func remove(_ replica: ReplicaID) { rows.removeAll { $0.replica == replica } }
+    mutating func remove(_ replica: ReplicaID, lastIndex: LogIndex) {
+        guard let place = index(of: replica) else { return }
+        rows.remove(at: place)
+        lastIndexAtRemoval[replica] = lastIndex
+    }
 
     /// Everything unknown again, as at the start of a term; `own` is this replica, whose log is known.
     mutating func reset(lastIndex: LogIndex, own: ReplicaID) {
+        lastIndexAtRemoval = [:]
         for place in rows.indices {
             let old = rows[place]
             rows[place] = Progress(

@@ -30,6 +30,10 @@ extension RaftCore {
     }
 
     private mutating func handleAcknowledgement(_ message: Message, _ row: Int) {
+        if progress.rows[row].doubts(message.index) {
+            if progress.rows[row].probeAfter(message.index) { sendAppend(row) }
+            return
+        }
         let isNews = progress.rows[row].acknowledged(message.index)
         // An answer to a probe resumes replication even when it confirms only what was known.
         let endsProbe = progress.rows[row].state == .probe && progress.rows[row].match == message.index

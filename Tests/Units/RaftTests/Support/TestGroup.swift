@@ -40,6 +40,13 @@ struct TestGroup {
         nodes.append(Node(core: RaftCore(configuration: configuration, log: log), log: log))
     }
 
+    /// Replaces a replica by one with the same id that knows nothing.
+    mutating func wipe(_ id: UInt64) {
+        add(ReplicaID(id), membership: nil)
+        let empty = nodes.removeLast()
+        self[id] = empty
+    }
+
     subscript(_ id: UInt64) -> Node {
         get { nodes[Int(id) - 1] }
         set { nodes[Int(id) - 1] = newValue }
