@@ -33,8 +33,17 @@ struct ResourceHistory {
     var currentEpoch = EpochNumber.first
     /// By payload: the true time at which a write was asked for.
     var askedAt: [[UInt8]: UInt64] = [:]
+    /// By payload: whether a write that has an idempotency key was accepted.
+    var wasAccepted: [[UInt8]: Bool] = [:]
     /// Whether an entry has changed resources since stored bodies were last read.
     var areBodiesUnchecked = false
+
+    /// Notes an accepted entry. True if it only got the answer of an earlier entry with its idempotency key.
+    mutating func isRepeated(accepting payload: [UInt8]) -> Bool {
+        guard let wasAcceptedBefore = wasAccepted[payload] else { return false }
+        wasAccepted[payload] = true
+        return wasAcceptedBefore
+    }
 
     /// Notes that a resource is deleted, or gets `next` as its data key.
     mutating func dropDataKey(of id: ResourceID, for next: WrappedKeyMaterial? = nil) {

@@ -10,8 +10,15 @@ extension SimulatedFederation {
 
     /// Takes in an entry, whether it was accepted or refused.
     func followResources(entryAt index: LogIndex, of known: GroupHistory) {
-        guard known.wraps.isFollowed, case .key(let outcome) = known.outcomes[index] else { return }
+        guard case .key(let outcome) = known.outcomes[index] else { return }
         let wraps = known.wraps
+        if case .resources = outcome, let payload = known.applied[index]?.payload,
+            wraps.resources.isRepeated(accepting: payload)
+        {
+            // The rows are compared as if this entry had not come, so a second effect fails I43.
+            return events.note(.resourceWriteRepeated)
+        }
+        guard wraps.isFollowed else { return }
         if case .epoch(let epoch) = outcome, epoch.state == .active {
             wraps.resources.currentEpoch = max(wraps.resources.currentEpoch, epoch.number)
         }

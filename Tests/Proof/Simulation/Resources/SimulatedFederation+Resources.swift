@@ -77,8 +77,16 @@ extension SimulatedFederation {
             checker.groups[group]?.mayLoseItsRows == false
         else { return }
         record(.management, node, about: group, body.words)
-        let header = CommandHeader(proposedAt: node.clock.date(now), principal: "service/\(lastOperation)")
+        var header = CommandHeader(proposedAt: node.clock.date(now), principal: "service/\(lastOperation)")
+        // Without its idempotency key, a late copy of a creation would bring a deleted resource back.
+        if case .resources = body, bodies.count == 1 {
+            header.idempotency = Idempotency(key: [UInt8](bigEndian: random.next()), requestDigest: [1])
+        }
         let payload = KeyCommandCodec.encode(KeyCommand(body, header: header))
+        if header.idempotency != nil {
+            checker.groups[group]?.wraps.resources.wasAccepted[payload] = false
+            if random.draw(below: 6) == 0 { retryLater(payload, in: group) }
+        }
         checker.groups[group]?.wraps.resources.askedAt[payload] = now
         let history = checker.groups[group]?.number
         let purpose = Purpose.maintenance { [unowned self] isAccepted in
@@ -90,5 +98,17 @@ extension SimulatedFederation {
             }
         }
         submit(payload, to: group, at: node, for: purpose)
+    }
+
+    /// Proposes a write again, as a service does that has not learned the outcome. Other writes come in between.
+    private func retryLater(_ payload: [UInt8], in group: GroupID) {
+        let history = checker.groups[group]?.number
+        schedule(at: now + milliseconds(100..<2000)) {
+            guard self.phase == .trouble, let known = self.checker.groups[group], known.number == history,
+                !known.mayLoseItsRows, let node = self.anyNode(in: group)
+            else { return }
+            self.record(.management, node, about: group, "resources again")
+            self.submit(payload, to: group, at: node, for: .maintenance { _ in })
+        }
     }
 }

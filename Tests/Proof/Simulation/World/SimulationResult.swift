@@ -123,7 +123,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case destroyedAtDeadline, destroyedOnRequest, destructionCancelled, receiptCompleted, versionImported
     case versionExported
     case resourceConflict, resourcePartStored, uploadAbandoned, resourceExpired, dataKeyRewrapped, dataKeyErased
-    case resourcesRestored, resourceDeletionRedone
+    case resourceWriteRepeated, resourcesRestored, resourceDeletionRedone
     case droppedByLoss, duplicated, delivered, digestsCompared
     case refusalStoredAsSentence, refusalStoredAsCode
     case placementRecovered, directoryRecovered, groupFounded, crashInHistoryStart, claimRefused

@@ -96,7 +96,7 @@ struct SimulatedFederationTests {
             [.resources, .lifecycle, .crashes, .shortLogs],
             [
                 .resourceConflict, .resourcePartStored, .uploadAbandoned, .resourceExpired, .dataKeyRewrapped,
-                .dataKeyErased, .snapshotInstalled,
+                .dataKeyErased, .resourceWriteRepeated, .snapshotInstalled,
             ]
         ),
     ]
