@@ -128,6 +128,15 @@ struct RuleTests {
     { #expect(lines(WordRules.tuples, text).count == count) }
 
     @Test(
+        "Several assignments in one statement are found",
+        arguments: [
+            ("(a, b) = (x, y)", 1), (".with { ($0.a, $0.b) = (f(x), y) }", 1), ("let (a, b) = (", 1),
+            ("var (a, b): (Int, Int) = (0, 0)", 1), ("var a: (Int, Int) = (0, 0)", 0), ("let (a, b) = f(x, y)", 0),
+            ("let (a, b) = (x - min(y, z)).f(c, d)", 0),
+        ]) func assignments(text: String, count: Int)
+    { #expect(lines(WordRules.assignments, text).count == count) }
+
+    @Test(
         "Leftover notes are found",
         arguments: [("// TO" + "DO: later", 1), ("// FIX" + "ME", 1), ("let todo = 1", 0), ("mastodon", 0)])
     func leftovers(text: String, count: Int) { #expect(lines(WordRules.leftovers, text).count == count) }

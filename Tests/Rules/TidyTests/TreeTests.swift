@@ -68,6 +68,8 @@ struct TreeTests {
         judge(Repository.written.flatMap(WordRules.tuples))
     }
 
+    @Test("has one assignment a line") func assignments() { judge(Repository.written.flatMap(WordRules.assignments)) }
+
     @Test("has no leftover notes") func leftovers() { judge(Repository.written.flatMap(WordRules.leftovers)) }
 
     @Test("shares by package and tests what is shared") func access() {

@@ -81,7 +81,8 @@ package enum FrameDecoder {
 
     private static func beats(_ fields: ProtobufReader) throws(Declined) -> PeerFrame {
         var reader = fields
-        var (from, to) = (ReplicaID.none, ReplicaID.none)
+        var from = ReplicaID.none
+        var to = ReplicaID.none
         var beats: [Heartbeat] = []
         beats.reserveCapacity(try reader.count(of: 3 << 3 | 2, atMost: WireLimits.beats))
         while let key = reader.byte() {
@@ -115,7 +116,8 @@ package enum FrameDecoder {
 
     private static func nodeHeartbeat(_ fields: ProtobufReader) throws(Declined) -> NodeHeartbeat {
         var reader = fields
-        var (from, to) = (ReplicaID.none, ReplicaID.none)
+        var from = ReplicaID.none
+        var to = ReplicaID.none
         var own: NodeHeartbeat.Stamp?
         var echo: NodeHeartbeat.Stamp?
         var groups: [NodeHeartbeat.Group] = []

@@ -24,7 +24,10 @@ final class SystemAuditFiles: AuditFiles {
         let descriptor: Int32
         let openedAt = MonotonicTime.now()
 
-        init(path: String, descriptor: Int32) { (self.path, self.descriptor) = (path, descriptor) }
+        init(path: String, descriptor: Int32) {
+            self.path = path
+            self.descriptor = descriptor
+        }
         deinit { close(descriptor) }
     }
 

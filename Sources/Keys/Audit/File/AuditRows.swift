@@ -32,7 +32,8 @@ struct AuditRows {
     /// Shows the rows in their order.
     func visit(_ body: (BorrowedRow) throws -> Void) rethrows {
         try bytes.withUnsafeBytes { bytes in
-            var (start, sequence) = (0, head.sequence - Int64(count))
+            var start = 0
+            var sequence = head.sequence - Int64(count)
             for end in recordEnds {
                 sequence += 1
                 try body(

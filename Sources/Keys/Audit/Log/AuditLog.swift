@@ -110,7 +110,8 @@ package final class AuditLog: Sendable {
     }
 
     private func observe(_ metrics: MetricsRegistry) {
-        let (queue, health) = (queue, health)
+        let queue = queue
+        let health = health
         metrics.observe(MetricName.auditBacklog, help: "Audit records that wait for their commit.") {
             [MetricSample(Double(queue.count))]
         }

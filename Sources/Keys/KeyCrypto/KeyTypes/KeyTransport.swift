@@ -27,7 +27,8 @@ package enum KeyTransport {
     ) throws(CryptoError) -> SharedSecret {
         let size = try headSize(for: type)
         guard (16...KeyType.encodingLimit + 8).contains(wrapped.count - size) else { throw .ciphertextRejected }
-        let (recipient, head) = (try type.privateKey(wrappingKey), Array(wrapped[..<size]))
+        let recipient = try type.privateKey(wrappingKey)
+        let head = Array(wrapped[..<size])
         let key =
             if case .rsa = type { try recipient.decrypt(head, hash: .sha256) } else { try recipient.decapsulate(head) }
         guard [16, 24, 32].contains(key.count) else { throw .ciphertextRejected }
@@ -43,7 +44,8 @@ package enum KeyTransport {
     private static func kwp(_ input: SharedSecret, key: SharedSecret, isWrapping: Bool) throws(CryptoError)
         -> SharedSecret
     {
-        let (cipher, context) = (EVP_CIPHER_fetch(nil, "AES-\(key.count * 8)-WRAP-PAD", nil), EVP_CIPHER_CTX_new())
+        let cipher = EVP_CIPHER_fetch(nil, "AES-\(key.count * 8)-WRAP-PAD", nil)
+        let context = EVP_CIPHER_CTX_new()
         defer {
             EVP_CIPHER_CTX_free(context)
             EVP_CIPHER_free(cipher)

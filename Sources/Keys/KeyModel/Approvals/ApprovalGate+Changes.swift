@@ -44,7 +44,8 @@ extension ApprovalGate {
         switch change {
         case .setApprovers(let next):
             if next.isEmpty { return ["remove all approvers"] }
-            let (verifier, present) = (try verifier, table.approvers().members)
+            let verifier = try verifier
+            let present = table.approvers().members
             let line = { (member: Approver) in
                 "\(member.principal), fingerprint \(Hexadecimal.encode(verifier.digest(member.publicKey)))"
             }
@@ -132,7 +133,8 @@ extension ApprovalGate {
         try KeyStateMachine.check(change, in: &table)
         switch change {
         case .setCustodians(let next, let required):
-            let (verifier, present) = (try verifier, table.backupSettings().custodians)
+            let verifier = try verifier
+            let present = table.backupSettings().custodians
             let line = { (member: Custodian) in
                 "\(member.principal), fingerprint \(Hexadecimal.encode(verifier.digest(member.publicKey)))"
             }
@@ -171,7 +173,8 @@ extension ApprovalGate {
 
     /// Tags raise rights where an allowing statement begins to speak of the key, or a forbidding one ceases to.
     private static func describe<Table: KeyTable>(_ tags: [KeyTag], on key: Key, in table: inout Table) -> [String]? {
-        let (before, after) = (AccessTarget(key.name, tags: key.tags), AccessTarget(key.name, tags: tags))
+        let before = AccessTarget(key.name, tags: key.tags)
+        let after = AccessTarget(key.name, tags: tags)
         var lines: [String] = []
         for policy in table.policies() {
             for statement in policy.statements {
@@ -238,12 +241,16 @@ extension ApprovalGate {
     static func date(_ milliseconds: Int64) -> String {
         let (allDays, second) = (max(milliseconds, 0) / 1000).quotientAndRemainder(dividingBy: 86_400)
         // The calendar repeats every 400 years, which are 146,097 days.
-        var (year, month, day) = (1970 + allDays / 146_097 * 400, Int64(1), allDays % 146_097)
+        var year = 1970 + allDays / 146_097 * 400
+        var month = Int64(1)
+        var day = allDays % 146_097
         while true {
             let isLeap = year.isMultiple(of: year.isMultiple(of: 100) ? 400 : 4)
             let length: Int64 = month == 2 ? (isLeap ? 29 : 28) : [4, 6, 9, 11].contains(month) ? 30 : 31
             if day < length { break }
-            (year, month, day) = (year + month / 12, month % 12 + 1, day - length)
+            year += month / 12
+            month = month % 12 + 1
+            day -= length
         }
         let two = { (number: Int64) in number < 10 ? "0\(number)" : "\(number)" }
         let time = [second / 3600, second / 60 % 60, second % 60].map(two).joined(separator: ":")

@@ -22,7 +22,9 @@ struct ApprovalGate {
         guard !approvers.isEmpty, let change = try describeChange(in: &table) else { return nil }
         let placement = try KeyStateMachine.placement(of: &table).placement.name
         var timeless = command.withoutWrap
-        (timeless.header.proposedAt, timeless.header.idempotency, timeless.header.auditRecord) = (0, nil, [])
+        timeless.header.proposedAt = 0
+        timeless.header.idempotency = nil
+        timeless.header.auditRecord = []
         let digest = try verifier.digest(
             verifier.digest(verifier.encode(timeless)) + change.joined(separator: "\n").utf8)
         let request: ApprovalRequest
@@ -81,8 +83,12 @@ struct ApprovalGate {
         for change: [String], digest: [UInt8], in placement: PlacementName, _ approvers: ApproverSet
     ) throws(Refusal) -> ApprovalRequest {
         var request = ApprovalRequest()
-        (request.requester, request.commandDigest, request.nonce) = (command.header.principal, digest, index)
-        (request.openedAt, request.logClock, request.summary) = (command.header.proposedAt, now, change.first ?? "")
+        request.requester = command.header.principal
+        request.commandDigest = digest
+        request.nonce = index
+        request.openedAt = command.header.proposedAt
+        request.logClock = now
+        request.summary = change.first ?? ""
         let spare = approvers.eligibleCount(for: request.requester) - Int(approvers.required)
         guard spare >= 0 else {
             throw Refusal(.tooFewEligibleApprovers)

@@ -36,7 +36,8 @@ package struct BackupDestination: Hashable, Sendable {
                 path: path.split(separator: UInt8(ascii: "/")).map(Array.init), rest: text.utf8.dropFirst(path.count)
             )
         }
-        let (own, asked) = (split(location), split(other))
+        let own = split(location)
+        let asked = split(other)
         return asked.path.starts(with: own.path) && asked.rest.elementsEqual(own.rest)
             && !asked.path.contains(Array("..".utf8))
     }

@@ -14,7 +14,8 @@ package struct KeyID: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// Nil unless there are 16 bytes; big-endian.
     package init?(_ bytes: ArraySlice<UInt8>) {
         guard bytes.count == 16 else { return nil }
-        (high, low) = (bytes.bigEndian(at: 0), bytes.bigEndian(at: 8))
+        high = bytes.bigEndian(at: 0)
+        low = bytes.bigEndian(at: 8)
     }
 
     package init?(_ bytes: some Collection<UInt8>) { self.init(Array(bytes)[...]) }

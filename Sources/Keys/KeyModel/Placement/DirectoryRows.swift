@@ -45,7 +45,10 @@ package struct DirectoryNode: Hashable, Sendable {
 
     package var endpoints: EndpointPair {
         get { EndpointPair(peer: peerEndpoint, api: apiEndpoint) }
-        set { (peerEndpoint, apiEndpoint) = (newValue.peer, newValue.api) }
+        set {
+            peerEndpoint = newValue.peer
+            apiEndpoint = newValue.api
+        }
     }
 
     var problem: Refusal? { problem(storeBytes: 16) }

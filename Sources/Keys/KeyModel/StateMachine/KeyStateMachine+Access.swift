@@ -17,7 +17,8 @@ extension KeyStateMachine {
         case .releaseAudit(let age): try releaseAudit(olderThan: age, gate, in: &table)
         case .loosenRule(let staleness, let jurisdictions):
             var record = try placement(of: &table)
-            (record.placement.maxStaleness, record.placement.servePlaintextAt) = (staleness, jurisdictions)
+            record.placement.maxStaleness = staleness
+            record.placement.servePlaintextAt = jurisdictions
             table.setPlacement(record)
         case .createGrant(let name, let grant):
             let id = try key(name, in: &table).id
@@ -95,7 +96,8 @@ extension KeyStateMachine {
                 throw Refusal(.exportWithoutApprovers, .placement(placement.name))
             }
         case .loosenRule(let staleness, let jurisdictions):
-            (placement.maxStaleness, placement.servePlaintextAt) = (staleness, jurisdictions)
+            placement.maxStaleness = staleness
+            placement.servePlaintextAt = jurisdictions
             if let problem = placement.problemsInItself().first { throw problem }
             // The stored rule has them sorted, and would not be read back otherwise.
             guard jurisdictions == jurisdictions.sorted(by: NameRules.precedes) else {

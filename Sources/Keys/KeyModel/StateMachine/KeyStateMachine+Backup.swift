@@ -10,7 +10,8 @@ extension KeyStateMachine {
         switch command {
         case .setCustodians(let custodians, let required):
             if custodians != settings.custodians || required != settings.required { closeEscrows(in: &table) }
-            (settings.custodians, settings.required) = (custodians, required)
+            settings.custodians = custodians
+            settings.required = required
         case .setDestination(let location, let jurisdictions):
             settings.destinations.removeAll { $0.location == location }
             if !jurisdictions.isEmpty {

@@ -86,7 +86,9 @@ extension KeyStateMachine {
             guard table.epochsInUse().first?.number == number else {
                 throw Refusal(.earlierEpochNotRetired, .epoch(number))
             }
-            (epoch.receipts, epoch.rewrapConfirmations, epoch.wipes) = ([], [], holders.map { Wipe($0) })
+            epoch.receipts = []
+            epoch.rewrapConfirmations = []
+            epoch.wipes = holders.map { Wipe($0) }
         }
         epoch.state = .retired
         table.put(epoch)

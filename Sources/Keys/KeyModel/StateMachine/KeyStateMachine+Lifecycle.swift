@@ -158,7 +158,8 @@ extension KeyStateMachine {
         guard let epoch = table.epochStatus().current, var tenant = table.tenant(key.tenant) else {
             throw Refusal(.keyHierarchyBroken)
         }
-        var (key, record) = (key, table.lifecycle())
+        var key = key
+        var record = table.lifecycle()
         for place in numbers.compactMap(key.position(of:)) {
             var destruction = key.versions[place].destruction ?? Destruction(unusableSince: now)
             destruction.unusableSince = min(destruction.unusableSince, key.versions[place].expiry?.date ?? now, now)
@@ -194,8 +195,12 @@ extension KeyVersion {
         var next = self
         var reached: KeyState?
         switch change {
-        case .deactivate: (reached, next.deactivatedAt) = (state.after(.deactivate), now)
-        case .compromise: (reached, next.compromisedAt) = (state.after(.compromise), now)
+        case .deactivate:
+            reached = state.after(.deactivate)
+            next.deactivatedAt = now
+        case .compromise:
+            reached = state.after(.compromise)
+            next.compromisedAt = now
         case .scheduleDestruction(let wait, _):
             let deadline = Deadline(after: wait, now: now, in: record)
             reached = (state.after(.deactivate) ?? state).after(.scheduleDestruction(deadline: deadline.date))
@@ -203,7 +208,8 @@ extension KeyVersion {
             next.destruction?.dueElapsed = deadline.elapsed
             next.destruction?.wasActive = state == .active
         case .cancelDestruction:
-            (reached, next.destruction) = (state.after(.cancelDestruction), nil)
+            reached = state.after(.cancelDestruction)
+            next.destruction = nil
             if reached == .deactivated, isPrimary, destruction?.wasActive == true { reached = .active }
         case .destroy: reached = state.after(.destroy)
         }

@@ -88,7 +88,8 @@ extension KeyStateMachine {
         case .lifecycle(var settings, let elapsed):
             settings.auditRetention = auditRetention(restoring: settings.auditRetention, in: &table)
             var record = table.lifecycle()
-            (record.settings, record.elapsed) = (settings, max(record.elapsed, elapsed))
+            record.settings = settings
+            record.elapsed = max(record.elapsed, elapsed)
             table.setLifecycle(record)
         case .formerHolder(let former): restore(former, in: &table)
         case .settings(var settings):
@@ -129,7 +130,8 @@ extension KeyStateMachine {
         if table.holder(wipe.replica) != nil {
             let replica = ReplicaID(node: ReplicaID(wipe.replica).node, incarnation: UInt16.max)
             wipe = Wipe(replica: replica.rawValue, node: wipe.node, region: wipe.region)
-            (wipe.confirmedAt, wipe.attestedBy) = (former.wipe.confirmedAt, former.wipe.attestedBy)
+            wipe.confirmedAt = former.wipe.confirmedAt
+            wipe.attestedBy = former.wipe.attestedBy
         }
         var record = table.lifecycle()
         guard !record.formerHolders.contains(where: { $0.wipe == wipe }) else { return }
@@ -148,7 +150,8 @@ extension KeyStateMachine {
         guard zip(added, added.dropFirst()).allSatisfy({ $0.number < $1.number }) else {
             throw Refusal(.restoredTenantKeysUnordered)
         }
-        (tenant.keys, tenant.rotation) = (tenant.keys + added, part.rotation)
+        tenant.keys += added
+        tenant.rotation = part.rotation
         epoch.tenantKeys &+= UInt64(added.count)
         table.put(tenant)
         if !added.isEmpty { table.put(epoch) }

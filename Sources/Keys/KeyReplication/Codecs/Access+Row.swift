@@ -26,18 +26,39 @@ extension AccessCommand {
         var row = ProtoAccessCommandRow()
         switch self {
         case .setApprovers(let approvers): row.setApprovers = approvers.proto
-        case .vote(let id, let vote): row.vote = .with { ($0.request, $0.vote) = (Data(id), vote.proto) }
+        case .vote(let id, let vote):
+            row.vote = .with {
+                $0.request = Data(id)
+                $0.vote = vote.proto
+            }
         case .export(let name, let version, let recipient):
-            row.export = .with { ($0.key, $0.version, $0.recipient) = ("\(name)", version.rawValue, Data(recipient)) }
+            row.export = .with {
+                $0.key = "\(name)"
+                $0.version = version.rawValue
+                $0.recipient = Data(recipient)
+            }
         case .loosenRule(let staleness, let jurisdictions):
-            row.loosenRule = .with { ($0.maxStalenessMs, $0.servePlaintextAt) = (staleness, jurisdictions) }
+            row.loosenRule = .with {
+                $0.maxStalenessMs = staleness
+                $0.servePlaintextAt = jurisdictions
+            }
         case .createGrant(let name, let grant):
-            row.createGrant = .with { ($0.key, $0.grant) = ("\(name)", grant.proto) }
-        case .revokeGrant(let name, let id): row.revokeGrant = .with { ($0.key, $0.grant.id) = ("\(name)", id) }
+            row.createGrant = .with {
+                $0.key = "\(name)"
+                $0.grant = grant.proto
+            }
+        case .revokeGrant(let name, let id):
+            row.revokeGrant = .with {
+                $0.key = "\(name)"
+                $0.grant.id = id
+            }
         case .releaseAudit(let age): row.releaseAudit = age
         case .setLimit(let limit): row.setLimit = limit.proto
         case .removeLimit(let scope, let subject):
-            row.removeLimit = .with { ($0.scope, $0.subject) = (scope.rawValue, subject) }
+            row.removeLimit = .with {
+                $0.scope = scope.rawValue
+                $0.subject = subject
+            }
         }
         return row
     }
@@ -54,9 +75,15 @@ extension ApproverSet: StoredRow {
     package var proto: ProtoApproverSetRow {
         var row = ProtoApproverSetRow()
         row.members = members.map { member in
-            .with { ($0.principal, $0.publicKey) = (member.principal, Data(member.publicKey)) }
+            .with {
+                $0.principal = member.principal
+                $0.publicKey = Data(member.publicKey)
+            }
         }
-        (row.threshold, row.cluster, row.group, row.version) = (required, Data(cluster), group, version)
+        row.threshold = required
+        row.cluster = Data(cluster)
+        row.group = group
+        row.version = version
         return row
     }
 }
@@ -67,24 +94,40 @@ extension ApprovalVote {
     }
 
     var proto: ProtoVoteRow {
-        .with { ($0.publicKey, $0.approves, $0.signature) = (Data(publicKey), approves, Data(signature)) }
+        .with {
+            $0.publicKey = Data(publicKey)
+            $0.approves = approves
+            $0.signature = Data(signature)
+        }
     }
 }
 
 extension ApprovalRequest: StoredRow {
     package init(_ proto: ProtoApprovalRequestRow) {
         self.init()
-        (id, nonce, text, summary) = ([UInt8](proto.id), proto.nonce, proto.text, proto.summary)
-        (requester, commandDigest) = (proto.requester, [UInt8](proto.commandDigest))
-        (openedAt, logClock, rejectionsNeeded) = (proto.openedAt, proto.logClock, proto.rejectionsNeeded)
+        id = [UInt8](proto.id)
+        nonce = proto.nonce
+        text = proto.text
+        summary = proto.summary
+        requester = proto.requester
+        commandDigest = [UInt8](proto.commandDigest)
+        openedAt = proto.openedAt
+        logClock = proto.logClock
+        rejectionsNeeded = proto.rejectionsNeeded
         votes = proto.votes.map(ApprovalVote.init(_:))
     }
 
     package var proto: ProtoApprovalRequestRow {
         var row = ProtoApprovalRequestRow()
-        (row.id, row.nonce, row.text, row.summary) = (Data(id), nonce, text, summary)
-        (row.requester, row.commandDigest) = (requester, Data(commandDigest))
-        (row.openedAt, row.logClock, row.rejectionsNeeded) = (openedAt, logClock, rejectionsNeeded)
+        row.id = Data(id)
+        row.nonce = nonce
+        row.text = text
+        row.summary = summary
+        row.requester = requester
+        row.commandDigest = Data(commandDigest)
+        row.openedAt = openedAt
+        row.logClock = logClock
+        row.rejectionsNeeded = rejectionsNeeded
         row.votes = votes.map(\.proto)
         return row
     }
@@ -99,14 +142,26 @@ extension Grant: StoredRow {
             },
             context: proto.context.map { ContextEntry(key: $0.key, value: $0.value) },
             isContextExact: proto.contextExact, expiresAt: proto.expiresAt)
-        (id, issuer, isDelegated) = (proto.id, proto.issuer, proto.delegated)
+        id = proto.id
+        issuer = proto.issuer
+        isDelegated = proto.delegated
     }
 
     package var proto: ProtoGrantRow {
         var row = ProtoGrantRow()
-        (row.id, row.principal, row.actions) = (id, principal, actions.map(\.rawValue))
-        row.context = context.map { entry in .with { ($0.key, $0.value) = (entry.key, entry.value) } }
-        (row.contextExact, row.expiresAt, row.issuer, row.delegated) = (isContextExact, expiresAt, issuer, isDelegated)
+        row.id = id
+        row.principal = principal
+        row.actions = actions.map(\.rawValue)
+        row.context = context.map { entry in
+            .with {
+                $0.key = entry.key
+                $0.value = entry.value
+            }
+        }
+        row.contextExact = isContextExact
+        row.expiresAt = expiresAt
+        row.issuer = issuer
+        row.delegated = isDelegated
         return row
     }
 }
@@ -119,6 +174,11 @@ extension RateLimit: StoredRow {
     }
 
     package var proto: ProtoLimitRow {
-        .with { ($0.scope, $0.subject, $0.rate, $0.burst) = (scope.rawValue, subject, rate, burst) }
+        .with {
+            $0.scope = scope.rawValue
+            $0.subject = subject
+            $0.rate = rate
+            $0.burst = burst
+        }
     }
 }

@@ -25,15 +25,32 @@ extension BackupCommand {
         var row = ProtoBackupCommandRow()
         switch self {
         case .setCustodians(let custodians, let required):
-            (row.kind, row.custodians, row.threshold) = (1, custodians.map(\.proto), required)
+            row.kind = 1
+            row.custodians = custodians.map(\.proto)
+            row.threshold = required
         case .setDestination(let location, let jurisdictions):
-            (row.kind, row.name, row.words) = (2, location, jurisdictions)
+            row.kind = 2
+            row.name = location
+            row.words = jurisdictions
         case .issueShares(let epochs, let custodians, let locations):
-            (row.kind, row.epochs, row.words, row.locations) = (3, epochs.map(\.rawValue), custodians, locations)
-        case .completeBackup(let time, let interval): (row.kind, row.issuedAt, row.interval) = (4, time, interval)
-        case .confirmWipe(let value, let custodian): (row.kind, row.checkValue, row.name) = (5, Data(value), custodian)
-        case .beginRestore(let backup): (row.kind, row.name) = (6, backup)
-        case .restore(let items): (row.kind, row.items) = (7, items.map(\.proto))
+            row.kind = 3
+            row.epochs = epochs.map(\.rawValue)
+            row.words = custodians
+            row.locations = locations
+        case .completeBackup(let time, let interval):
+            row.kind = 4
+            row.issuedAt = time
+            row.interval = interval
+        case .confirmWipe(let value, let custodian):
+            row.kind = 5
+            row.checkValue = Data(value)
+            row.name = custodian
+        case .beginRestore(let backup):
+            row.kind = 6
+            row.name = backup
+        case .restore(let items):
+            row.kind = 7
+            row.items = items.map(\.proto)
         case .finishRestore: row.kind = 8
         case .restoration(let step):
             row.kind = 9
@@ -78,7 +95,8 @@ extension BackupItem: StoredRow {
         switch self {
         case .lifecycle(let settings, let elapsed):
             var record = LifecycleRecord()
-            (record.settings, record.elapsed) = (settings, elapsed)
+            record.settings = settings
+            record.elapsed = elapsed
             row.lifecycle = record.proto
         case .formerHolder(let former): row.formerHolder = former.wipe.proto
         case .settings(let settings): row.settings = settings.proto
@@ -86,7 +104,9 @@ extension BackupItem: StoredRow {
         case .tenant(let tenant): row.tenant = tenant.proto
         case .key(let key): row.key = key.proto
         case .usage(let usage): row.usage = usage.proto
-        case .grant(let key, let grant): (row.keyID, row.grant) = (Data(key.bytes), grant.proto)
+        case .grant(let key, let grant):
+            row.keyID = Data(key.bytes)
+            row.grant = grant.proto
         case .limit(let limit): row.limit = limit.proto
         case .policy(let policy): row.policy = policy.proto
         case .approvers(let approvers): row.approvers = approvers.proto
@@ -102,31 +122,42 @@ extension Custodian {
         self.init(principal: proto.principal, publicKey: [UInt8](proto.publicKey))
     }
 
-    fileprivate var proto: ProtoCustodianRow { .with { ($0.principal, $0.publicKey) = (principal, Data(publicKey)) } }
+    fileprivate var proto: ProtoCustodianRow {
+        .with {
+            $0.principal = principal
+            $0.publicKey = Data(publicKey)
+        }
+    }
 }
 
 extension BackupSettings: StoredRow {
     package init(_ proto: ProtoBackupSettingsRow) throws(CodecError) {
         self.init()
-        (custodians, self.required) = (proto.custodians.map(Custodian.init), proto.threshold)
+        custodians = proto.custodians.map(Custodian.init)
+        self.required = proto.threshold
         destinations = proto.destinations.map {
             BackupDestination(
                 location: $0.location, jurisdictions: $0.jurisdictions, signedBy: $0.signedBy, signedAt: $0.signedAt)
         }
-        (interval, lastBackupAt) = (try time(proto.interval), try time(proto.lastBackupAt))
+        interval = try time(proto.interval)
+        lastBackupAt = try time(proto.lastBackupAt)
         if proto.hasNewest { newest = NewestBackup(proto.newest) }
     }
 
     package var proto: ProtoBackupSettingsRow {
         var row = ProtoBackupSettingsRow()
-        (row.custodians, row.threshold) = (custodians.map(\.proto), self.required)
+        row.custodians = custodians.map(\.proto)
+        row.threshold = self.required
         row.destinations = destinations.map { place in
             .with {
-                ($0.location, $0.jurisdictions) = (place.location, place.jurisdictions)
-                ($0.signedBy, $0.signedAt) = (place.signedBy, place.signedAt)
+                $0.location = place.location
+                $0.jurisdictions = place.jurisdictions
+                $0.signedBy = place.signedBy
+                $0.signedAt = place.signedAt
             }
         }
-        (row.interval, row.lastBackupAt) = (interval, lastBackupAt)
+        row.interval = interval
+        row.lastBackupAt = lastBackupAt
         if let newest { row.newest = newest.proto }
         return row
     }
@@ -135,8 +166,11 @@ extension BackupSettings: StoredRow {
 extension EpochEscrow: StoredRow {
     package init(_ proto: ProtoEscrowRow) throws(CodecError) {
         self.init(checkValue: [UInt8](proto.checkValue), epoch: EpochNumber(proto.epoch))
-        (isRestored, isClosed, locations) = (proto.restored, proto.closed, proto.locations)
-        (lastBackupAt, wipeAfter) = (try time(proto.lastBackupAt), try time(proto.wipeAfter))
+        isRestored = proto.restored
+        isClosed = proto.closed
+        locations = proto.locations
+        lastBackupAt = try time(proto.lastBackupAt)
+        wipeAfter = try time(proto.wipeAfter)
         shares = try proto.shares.map { row throws(CodecError) in
             var share = ShareWipe(custodian: row.custodian)
             if row.hasConfirmedAt { share.confirmedAt = try time(row.confirmedAt) }
@@ -149,11 +183,17 @@ extension EpochEscrow: StoredRow {
 
     package var proto: ProtoEscrowRow {
         var row = ProtoEscrowRow()
-        (row.checkValue, row.epoch, row.restored, row.closed) = (Data(checkValue), epoch.rawValue, isRestored, isClosed)
-        (row.lastBackupAt, row.wipeAfter, row.locations) = (lastBackupAt, wipeAfter, locations)
+        row.checkValue = Data(checkValue)
+        row.epoch = epoch.rawValue
+        row.restored = isRestored
+        row.closed = isClosed
+        row.lastBackupAt = lastBackupAt
+        row.wipeAfter = wipeAfter
+        row.locations = locations
         row.shares = shares.map { share in
             .with {
-                ($0.custodian, $0.attestedBy) = (share.custodian, share.attestedBy)
+                $0.custodian = share.custodian
+                $0.attestedBy = share.attestedBy
                 if let confirmedAt = share.confirmedAt { $0.confirmedAt = confirmedAt }
                 $0.checkedAt = share.checkedAt
                 $0.missing = share.isMissing

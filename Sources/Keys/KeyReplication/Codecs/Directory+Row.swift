@@ -24,7 +24,10 @@ extension DirectoryNode: StoredRow {
         row.peerEndpoint = peerEndpoint
         row.apiEndpoint = apiEndpoint
         row.removed = isRemoved
-        if let override { (row.assigned, row.replaced) = (override.assigned.proto, override.replaced.proto) }
+        if let override {
+            row.assigned = override.assigned.proto
+            row.replaced = override.replaced.proto
+        }
         return row
     }
 }
@@ -36,7 +39,12 @@ func nodeNumber(_ stored: UInt32) throws(CodecError) -> UInt16 {
 extension EndpointPair: StoredRow {
     package init(_ proto: ProtoEndpointsRow) { self.init(peer: proto.peer, api: proto.api) }
 
-    package var proto: ProtoEndpointsRow { .with { ($0.peer, $0.api) = (peer, api) } }
+    package var proto: ProtoEndpointsRow {
+        .with {
+            $0.peer = peer
+            $0.api = api
+        }
+    }
 }
 
 extension Departure: StoredRow {
@@ -47,7 +55,11 @@ extension Departure: StoredRow {
     }
 
     package var proto: ProtoDepartureRow {
-        .with { ($0.node, $0.version, $0.state) = (UInt32(node), version, state.rawValue) }
+        .with {
+            $0.node = UInt32(node)
+            $0.version = version
+            $0.state = state.rawValue
+        }
     }
 }
 

@@ -80,7 +80,11 @@ extension DirectoryCommand.Body {
         case .putPlacement(let placement): return .putPlacement(placement.proto)
         case .putGroup(let group): return .putGroup(group.proto)
         case .setGroupReplicas(let id, let replicas):
-            return .setGroupReplicas(.with { ($0.id, $0.replicas) = (id, replicas) })
+            return .setGroupReplicas(
+                .with {
+                    $0.id = id
+                    $0.replicas = replicas
+                })
         case .removeNode(let number): return .removeNode(UInt32(number))
         case .raiseFeatureLevel(let level): return .raiseFeatureLevel(level)
         case .setOperators(let operators):
@@ -88,18 +92,41 @@ extension DirectoryCommand.Body {
         case .putPolicy(let policy): return .putPolicy(policy.proto)
         case .deletePolicy(let name): return .deletePolicy(name)
         case .revoke(let subject, let reason, let last):
-            return .revoke(.with { ($0.subject, $0.reason, $0.after) = (subject, reason, last) })
+            return .revoke(
+                .with {
+                    $0.subject = subject
+                    $0.reason = reason
+                    $0.after = last
+                })
         case .unrevoke(let subject): return .unrevoke(subject)
         case .announceNode(let node): return .announceNode(node.proto)
         case .assignEndpoints(let number, let endpoints):
-            return .assignEndpoints(.with { ($0.node, $0.endpoints) = (UInt32(number), endpoints.proto) })
+            return .assignEndpoints(
+                .with {
+                    $0.node = UInt32(number)
+                    $0.endpoints = endpoints.proto
+                })
         case .setVoters(let voters): return .setVoters(.with { $0.nodes = voters.map(UInt32.init) })
-        case .settleGroup(let id, let version): return .settleGroup(.with { ($0.id, $0.version) = (id, version) })
+        case .settleGroup(let id, let version):
+            return .settleGroup(
+                .with {
+                    $0.id = id
+                    $0.version = version
+                })
         case .confirmWipe(let group, let node, let version):
-            return .confirmWipe(.with { ($0.group, $0.node, $0.version) = (group, UInt32(node), version) })
+            return .confirmWipe(
+                .with {
+                    $0.group = group
+                    $0.node = UInt32(node)
+                    $0.version = version
+                })
         case .abandonNode(let number): return .abandonNode(UInt32(number))
         case .removePlacement(let name, let group):
-            return .removePlacement(.with { ($0.name, $0.group) = (name.rawValue, group) })
+            return .removePlacement(
+                .with {
+                    $0.name = name.rawValue
+                    $0.group = group
+                })
         case .claimGroup(let claim): return .claimGroup(claim.proto)
         case .restoreFederation(let revocations, let stores):
             var row = ProtoDirectoryCommandRow.RestoreFederation()

@@ -12,7 +12,8 @@ extension Epoch: StoredRow {
             },
             tenantKeys: proto.tenantKeys, createdAt: proto.createdAt,
             activatedAt: proto.hasActivatedAt ? proto.activatedAt : nil)
-        (isSuperseded, rewrapConfirmations) = (proto.superseded, proto.rewrapConfirmations)
+        isSuperseded = proto.superseded
+        rewrapConfirmations = proto.rewrapConfirmations
         wipes = try proto.wipes.map(Wipe.init(_:))
     }
 
@@ -31,7 +32,9 @@ extension Epoch: StoredRow {
         row.tenantKeys = tenantKeys
         row.createdAt = createdAt
         if let activatedAt { row.activatedAt = activatedAt }
-        (row.superseded, row.rewrapConfirmations, row.wipes) = (isSuperseded, rewrapConfirmations, wipes.map(\.proto))
+        row.superseded = isSuperseded
+        row.rewrapConfirmations = rewrapConfirmations
+        row.wipes = wipes.map(\.proto)
         return row
     }
 }

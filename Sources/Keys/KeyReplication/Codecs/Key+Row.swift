@@ -59,7 +59,10 @@ extension KeyVersion {
         if let activatedAt { row.activatedAt = activatedAt }
         if let deactivatedAt { row.deactivatedAt = deactivatedAt }
         if let compromisedAt { row.compromisedAt = compromisedAt }
-        if let expiry { (row.expiry.date, row.expiry.elapsed) = (expiry.date, expiry.elapsed) }
+        if let expiry {
+            row.expiry.date = expiry.date
+            row.expiry.elapsed = expiry.elapsed
+        }
         if let destruction { row.destruction = destruction.proto }
         if let exports { row.exports = exports.proto }
         if let returned {
@@ -146,7 +149,8 @@ extension KeyName {
     }
 
     fileprivate init(placement: String, tenant: String, name: String) throws(CodecError) {
-        let (placement, tenant) = (try legal(placement, PlacementName.init(_:)), try legal(tenant, TenantName.init(_:)))
+        let placement = try legal(placement, PlacementName.init(_:))
+        let tenant = try legal(tenant, TenantName.init(_:))
         self = try legal(name) { name throws(KMSError) in try KeyName(placement: placement, tenant: tenant, key: name) }
     }
 

@@ -95,34 +95,63 @@ extension KeyCommand.Body {
     var proto: ProtoKeyCommandRow.OneOf_Body {
         switch self {
         case .initialize(let placement, let regions, let holders):
-            return .initialize(.with { ($0.placement, $0.holders) = (.init(placement, regions), holders.map(\.proto)) })
+            return .initialize(
+                .with {
+                    $0.placement = .init(placement, regions)
+                    $0.holders = holders.map(\.proto)
+                })
         case .admitHolder(let holder): return .admitHolder(holder.proto)
         case .removeHolder(let replica): return .removeHolder(replica)
         case .updatePlacement(let placement, let regions):
             return .updatePlacement(.init(placement, regions))
         case .beginEpoch(let number, let checkValue):
-            return .beginEpoch(.with { ($0.number, $0.keyCheckValue) = (number.rawValue, Data(checkValue)) })
+            return .beginEpoch(
+                .with {
+                    $0.number = number.rawValue
+                    $0.keyCheckValue = Data(checkValue)
+                })
         case .recordReceipt(let number, let replica, let digest):
             return .recordReceipt(
-                .with { ($0.epoch, $0.replica, $0.digest) = (number.rawValue, replica, Data(digest)) })
+                .with {
+                    $0.epoch = number.rawValue
+                    $0.replica = replica
+                    $0.digest = Data(digest)
+                })
         case .activateEpoch(let number): return .activateEpoch(number.rawValue)
         case .retireEpoch(let number): return .retireEpoch(number.rawValue)
         case .putTenantKey(let command): return .putTenantKey(command.proto)
         case .createKey(let command): return .createKey(command.proto)
         case .rotateKey(let name, let expected, let wrapped):
-            return .rotateKey(.with { ($0.name, $0.expected, $0.wrapped) = (name.proto, expected, wrapped.proto) })
+            return .rotateKey(
+                .with {
+                    $0.name = name.proto
+                    $0.expected = expected
+                    $0.wrapped = wrapped.proto
+                })
         case .importVersion(let command): return .importVersion(command.proto)
         case .activateVersion(let name, let number):
-            return .activateVersion(.with { ($0.name, $0.number) = (name.proto, number.rawValue) })
+            return .activateVersion(
+                .with {
+                    $0.name = name.proto
+                    $0.number = number.rawValue
+                })
         case .disableKey(let name): return .disableKey(name.proto)
         case .enableKey(let name): return .enableKey(name.proto)
         case .setTags(let name, let tags):
-            return .setTags(.with { ($0.name, $0.tags) = (name.proto, tags.map(\.proto)) })
+            return .setTags(
+                .with {
+                    $0.name = name.proto
+                    $0.tags = tags.map(\.proto)
+                })
         case .putPolicy(let policy): return .putPolicy(policy.proto)
         case .deletePolicy(let name): return .deletePolicy(name)
         case .raiseFeatureLevel(let level): return .raiseFeatureLevel(level)
         case .assignReplicas(let assignment, let regions):
-            return .assignReplicas(.with { ($0.assignment, $0.regions) = (assignment.proto, regions.map(\.proto)) })
+            return .assignReplicas(
+                .with {
+                    $0.assignment = assignment.proto
+                    $0.regions = regions.map(\.proto)
+                })
         case .close: return .close(true)
         case .backup(let command): return .backup(command.proto)
         case .access(let command): return .access(command.proto)

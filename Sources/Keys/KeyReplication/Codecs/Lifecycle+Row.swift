@@ -5,7 +5,8 @@ import SwiftProtobuf
 extension LifecycleRecord: StoredRow {
     package init(_ proto: ProtoLifecycleRow) throws(CodecError) {
         self.init()
-        (settings.epochPeriod, settings.backupRetention) = (proto.epochPeriod, try time(proto.backupRetention))
+        settings.epochPeriod = proto.epochPeriod
+        settings.backupRetention = try time(proto.backupRetention)
         if proto.hasAuditRetention { settings.auditRetention = try time(proto.auditRetention) }
         auditReleasedBefore = try time(proto.auditReleasedBefore)
         elapsed = try time(proto.elapsed)
@@ -19,13 +20,19 @@ extension LifecycleRecord: StoredRow {
 
     package var proto: ProtoLifecycleRow {
         .with {
-            ($0.epochPeriod, $0.backupRetention, $0.elapsed) = (settings.epochPeriod, settings.backupRetention, elapsed)
-            ($0.outgoingEpoch, $0.outgoingTenantKeys) = (outgoingEpoch.rawValue, outgoingTenantKeys.rawValue)
+            $0.epochPeriod = settings.epochPeriod
+            $0.backupRetention = settings.backupRetention
+            $0.elapsed = elapsed
+            $0.outgoingEpoch = outgoingEpoch.rawValue
+            $0.outgoingTenantKeys = outgoingTenantKeys.rawValue
             if let retention = settings.auditRetention { $0.auditRetention = retention }
             $0.auditReleasedBefore = auditReleasedBefore
             $0.recoveredAt = recoveredAt
             $0.formerHolders = formerHolders.map { former in
-                .with { ($0.wipe, $0.oldestEpoch) = (former.wipe.proto, former.oldestEpoch.rawValue) }
+                .with {
+                    $0.wipe = former.wipe.proto
+                    $0.oldestEpoch = former.oldestEpoch.rawValue
+                }
             }
         }
     }
@@ -45,12 +52,18 @@ extension KeyUsage: StoredRow {
         row.key = Data(key.bytes)
         row.callers = callers.map { caller in
             .with {
-                ($0.version, $0.principal) = (caller.version.rawValue, caller.principal)
-                ($0.region, $0.lastUsed) = (caller.region, caller.lastUsed)
+                $0.version = caller.version.rawValue
+                $0.principal = caller.principal
+                $0.region = caller.region
+                $0.lastUsed = caller.lastUsed
             }
         }
         row.totals = totals.map { total in
-            .with { ($0.version, $0.uses, $0.bytes) = (total.version.rawValue, total.uses, total.bytes) }
+            .with {
+                $0.version = total.version.rawValue
+                $0.uses = total.uses
+                $0.bytes = total.bytes
+            }
         }
         return row
     }
@@ -65,8 +78,11 @@ extension AuditAnchor: StoredRow {
 
     package var proto: ProtoAuditAnchorRow {
         .with {
-            ($0.replica, $0.publicKeys, $0.previous) = (replica, Data(publicKeys), Data(previous))
-            ($0.statement, $0.signature) = (Data(statement), Data(signature))
+            $0.replica = replica
+            $0.publicKeys = Data(publicKeys)
+            $0.previous = Data(previous)
+            $0.statement = Data(statement)
+            $0.signature = Data(signature)
         }
     }
 }
@@ -80,7 +96,10 @@ extension Wipe {
 
     var proto: ProtoWipeRow {
         .with {
-            ($0.replica, $0.node, $0.region, $0.attestedBy) = (replica, node, region, attestedBy)
+            $0.replica = replica
+            $0.node = node
+            $0.region = region
+            $0.attestedBy = attestedBy
             if let confirmedAt { $0.confirmedAt = confirmedAt }
         }
     }
@@ -89,15 +108,20 @@ extension Wipe {
 extension Destruction {
     init(_ proto: ProtoDestructionRow) throws(CodecError) {
         self.init(unusableSince: proto.unusableSince)
-        (dueElapsed, wasActive, lastEpoch) = (proto.dueElapsed, proto.wasActive, EpochNumber(proto.lastEpoch))
+        dueElapsed = proto.dueElapsed
+        wasActive = proto.wasActive
+        lastEpoch = EpochNumber(proto.lastEpoch)
         if proto.hasDestroyedAt { destroyedAt = try time(proto.destroyedAt) }
         backupRetention = try time(proto.backupRetention)
     }
 
     var proto: ProtoDestructionRow {
         .with {
-            ($0.unusableSince, $0.dueElapsed, $0.wasActive) = (unusableSince, dueElapsed, wasActive)
-            ($0.lastEpoch, $0.backupRetention) = (lastEpoch.rawValue, backupRetention)
+            $0.unusableSince = unusableSince
+            $0.dueElapsed = dueElapsed
+            $0.wasActive = wasActive
+            $0.lastEpoch = lastEpoch.rawValue
+            $0.backupRetention = backupRetention
             if let destroyedAt { $0.destroyedAt = destroyedAt }
         }
     }
@@ -105,19 +129,30 @@ extension Destruction {
 
 extension RotationPolicy {
     init(_ proto: ProtoRotationRow) { self.init(age: proto.age, uses: proto.uses, bytes: proto.bytes) }
-    var proto: ProtoRotationRow { .with { ($0.age, $0.uses, $0.bytes) = (age, uses, bytes) } }
+    var proto: ProtoRotationRow {
+        .with {
+            $0.age = age
+            $0.uses = uses
+            $0.bytes = bytes
+        }
+    }
 }
 
 extension KeySpecification {
     mutating func read(_ proto: ProtoSpecificationRow) throws(CodecError) {
         purpose = try required(KeyPurpose(rawValue: proto.purpose), "a key's purpose")
-        (isExportable, isImported) = (proto.exportable, proto.imported)
+        isExportable = proto.exportable
+        isImported = proto.imported
     }
 
     /// Nil where the algorithm says it all, as in the rows of every feature level.
     var proto: ProtoSpecificationRow? {
         guard self != KeySpecification(algorithm) else { return nil }
-        return .with { ($0.purpose, $0.exportable, $0.imported) = (purpose.rawValue, isExportable, isImported) }
+        return .with {
+            $0.purpose = purpose.rawValue
+            $0.exportable = isExportable
+            $0.imported = isImported
+        }
     }
 }
 

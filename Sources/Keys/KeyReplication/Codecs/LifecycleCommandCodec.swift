@@ -36,23 +36,39 @@ extension LifecycleCommand {
             switch change {
             case .deactivate: row.kind = 1
             case .compromise: row.kind = 2
-            case .scheduleDestruction(let wait, let even): (row.kind, row.wait, row.evenIfUsed) = (3, wait, even)
+            case .scheduleDestruction(let wait, let even):
+                row.kind = 3
+                row.wait = wait
+                row.evenIfUsed = even
             case .cancelDestruction: row.kind = 4
-            case .destroy(let even): (row.kind, row.evenIfUsed) = (5, even)
+            case .destroy(let even):
+                row.kind = 5
+                row.evenIfUsed = even
             }
-        case .setFloor(let name, let floor): (row.kind, row.name, row.version) = (6, name.description, floor.rawValue)
+        case .setFloor(let name, let floor):
+            row.kind = 6
+            row.name = name.description
+            row.version = floor.rawValue
         case .setRotation(let name, let policy):
-            (row.kind, row.name) = (7, name.description)
+            row.kind = 7
+            row.name = name.description
             if let policy { row.rotation = policy.proto }
         case .setTenantRotation(let name, let policy):
-            (row.kind, row.name, row.rotation) = (8, name.rawValue, policy.proto)
+            row.kind = 8
+            row.name = name.rawValue
+            row.rotation = policy.proto
         case .configure(let period, let retention, let audit):
             row.kind = 9
             if let period { row.epochPeriod = period }
             if let retention { row.backupRetention = retention }
             if let audit { row.auditRetention = audit }
-        case .requestTurnover(let tenantKeys): (row.kind, row.tenantKeys) = (10, tenantKeys)
-        case .attestWipe(let replica, let principal): (row.kind, row.replica, row.name) = (11, replica, principal)
+        case .requestTurnover(let tenantKeys):
+            row.kind = 10
+            row.tenantKeys = tenantKeys
+        case .attestWipe(let replica, let principal):
+            row.kind = 11
+            row.replica = replica
+            row.name = principal
         }
         return row
     }
@@ -77,14 +93,32 @@ extension MaintenanceCommand {
     var proto: ProtoMaintenanceCommandRow {
         var row = ProtoMaintenanceCommandRow()
         switch self {
-        case .tick(let elapsed): (row.kind, row.elapsed) = (1, elapsed)
-        case .destroyDue(let name): (row.kind, row.key) = (2, name.description)
-        case .rewrap(let items): (row.kind, row.rewraps) = (3, items.map(\.proto))
-        case .confirmRewrap(let epoch, let replica): (row.kind, row.epoch, row.replica) = (4, epoch.rawValue, replica)
-        case .confirmWipe(let epoch, let replica): (row.kind, row.epoch, row.replica) = (5, epoch.rawValue, replica)
-        case .confirmDeparture(let replica): (row.kind, row.replica) = (6, replica)
-        case .anchorAudit(let anchor): (row.kind, row.anchor) = (8, anchor.proto)
-        case .recordUsage(let reports): (row.kind, row.usage) = (7, reports.map(\.proto))
+        case .tick(let elapsed):
+            row.kind = 1
+            row.elapsed = elapsed
+        case .destroyDue(let name):
+            row.kind = 2
+            row.key = name.description
+        case .rewrap(let items):
+            row.kind = 3
+            row.rewraps = items.map(\.proto)
+        case .confirmRewrap(let epoch, let replica):
+            row.kind = 4
+            row.epoch = epoch.rawValue
+            row.replica = replica
+        case .confirmWipe(let epoch, let replica):
+            row.kind = 5
+            row.epoch = epoch.rawValue
+            row.replica = replica
+        case .confirmDeparture(let replica):
+            row.kind = 6
+            row.replica = replica
+        case .anchorAudit(let anchor):
+            row.kind = 8
+            row.anchor = anchor.proto
+        case .recordUsage(let reports):
+            row.kind = 7
+            row.usage = reports.map(\.proto)
         case .expireResources(let ids):
             row.kind = 9
             row.resources = ids.map(\.proto)
@@ -119,14 +153,20 @@ extension Rewrap {
         case .versions(let id, let versions):
             row.versions.key = Data(id.bytes)
             row.versions.versions = versions.map { version in
-                .with { ($0.number, $0.wrapped) = (version.number.rawValue, version.wrapped.proto) }
+                .with {
+                    $0.number = version.number.rawValue
+                    $0.wrapped = version.wrapped.proto
+                }
             }
         case .dataKey(let id, let old, let new):
             row.dataKey.resource = id.proto
             row.dataKey.from = old.proto
             row.dataKey.to = new.proto
         case .dropTenantKey(let name, let number):
-            row.drop = .with { ($0.tenant, $0.number) = (name.rawValue, number.rawValue) }
+            row.drop = .with {
+                $0.tenant = name.rawValue
+                $0.number = number.rawValue
+            }
         }
         return row
     }

@@ -50,7 +50,8 @@ extension PlacementRecord: StoredRow {
     package init(_ proto: ProtoPlacementRecordRow) throws(CodecError) {
         self.init(placement: try Placement(proto.placement), regions: try proto.regions.map(Region.init(_:)))
         if proto.hasAssignment { assignment = ReplicaAssignment(proto.assignment) }
-        (isClosed, restoring) = (proto.closed, proto.restoring)
+        isClosed = proto.closed
+        restoring = proto.restoring
         generation = proto.generation
         if proto.hasRestoration { restoration = try Restoration(proto.restoration) }
         if proto.hasPartialRestore { partialRestore = try PartialRestore(proto.partialRestore) }
@@ -61,7 +62,8 @@ extension PlacementRecord: StoredRow {
         row.placement = placement.proto
         row.regions = regions.map(\.proto)
         if let assignment { row.assignment = assignment.proto }
-        (row.closed, row.restoring) = (isClosed, restoring)
+        row.closed = isClosed
+        row.restoring = restoring
         row.generation = generation
         if let restoration { row.restoration = restoration.proto }
         if let partialRestore { row.partialRestore = partialRestore.proto }

@@ -18,7 +18,9 @@ struct DeadlineIndex: Sendable {
                 }
             }
             guard let earliest else { return nil }
-            (self.earliest, id, self.slot) = (earliest, key.id, slot)
+            self.earliest = earliest
+            id = key.id
+            self.slot = slot
         }
 
         func precedes(_ other: Waiting) -> Bool { (earliest.elapsed, id) < (other.earliest.elapsed, other.id) }
@@ -37,7 +39,8 @@ struct DeadlineIndex: Sendable {
 
     /// Takes in that `key` stands in the slot where `old` stood.
     mutating func replace(_ old: Key?, with key: Key, at slot: Int) {
-        let (before, after) = (old.flatMap { Waiting($0, at: slot) }, Waiting(key, at: slot))
+        let before = old.flatMap { Waiting($0, at: slot) }
+        let after = Waiting(key, at: slot)
         guard before != after else { return }
         if let before { waiting.remove { $0.precedes(before) } }
         if let after { waiting.insert(after) { $0.precedes(after) } }

@@ -76,7 +76,8 @@ struct KeyIndex: Sendable {
     /// Takes a new or changed key.
     mutating func put(_ entry: KeyEntry) throws(CodecError) {
         guard let slot = byID.slot(of: entry.key.id) else {
-            let (slot, name) = (count, SortName(entry.key.name))
+            let slot = count
+            let name = SortName(entry.key.name)
             try append(entry.key, row: entry.row)
             if slot < Self.cacheSize {
                 cache.append((slot, entry))

@@ -18,7 +18,8 @@ struct SortName {
     enum Order { case before, same, continues, after }
 
     func order(of row: [UInt8]) -> Order {
-        var (place, order) = (0, Order.same)
+        var place = 0
+        var order = Order.same
         Self.walkName(in: row) { byte in
             if place == bytes.count {
                 order = .continues
@@ -47,7 +48,8 @@ struct SortName {
     /// The slots of key rows in the order of their names. Sorts by eight bytes at a time, which stand beside the slot:
     /// comparing rows would miss the processor's cache twenty times for each.
     static func sortedSlots(of rows: PagedRows) -> [UInt32] {
-        var (names, starts) = ([UInt8](), [0])
+        var names: [UInt8] = []
+        var starts = [0]
         for row in rows {
             walkName(in: row) {
                 names.append($0)

@@ -50,7 +50,8 @@ struct SortedList<Element: Sendable>: Sendable {
     }
 
     private static func bisect(_ count: Int, _ isBefore: (Int) -> Bool) -> Int {
-        var (low, high) = (0, count)
+        var low = 0
+        var high = count
         while low < high {
             let middle = low + (high - low) / 2
             if isBefore(middle) { low = middle + 1 } else { high = middle }

@@ -20,7 +20,10 @@ package final class ChangeCursor: ChangeObserver {
         var featureLevel: UInt32 = 0
         /// Where the replica was when this process first loaded it.
         var loaded: UInt64?
-        var (noted, written, queued, applied): (UInt64, UInt64, UInt64, UInt64) = (0, 0, 0, 0)
+        var noted: UInt64 = 0
+        var written: UInt64 = 0
+        var queued: UInt64 = 0
+        var applied: UInt64 = 0
         var batches: [Batch] = []
         /// The changes in `batches`.
         var count = 0
@@ -72,7 +75,8 @@ package final class ChangeCursor: ChangeObserver {
             if !state.isBehind, state.count < Self.mostQueued {
                 state.enqueue(Batch(changes: changes, end: index.rawValue))
             }
-            (state.applied, state.featureLevel) = (index.rawValue, featureLevel)
+            state.applied = index.rawValue
+            state.featureLevel = featureLevel
             return state.hasWork
         }
         if hasWork { wake() }
@@ -80,7 +84,9 @@ package final class ChangeCursor: ChangeObserver {
 
     package func didLoad(at index: LogIndex, featureLevel: UInt32) {
         state.withLock {
-            ($0.applied, $0.loaded, $0.featureLevel) = (index.rawValue, $0.loaded ?? index.rawValue, featureLevel)
+            $0.applied = index.rawValue
+            $0.loaded = $0.loaded ?? index.rawValue
+            $0.featureLevel = featureLevel
         }
         wake()
     }
@@ -99,8 +105,11 @@ package final class ChangeCursor: ChangeObserver {
                 }
                 // A note beyond the replica is of an earlier one. The log of a founder begins after entry 1.
                 let start = fact.flatMap { $0 <= state.loaded ?? 0 ? $0 : nil } ?? min(1, state.applied)
-                (state.noted, state.written, state.queued) = (start, start, start)
-                (state.isStarted, state.hasNewRows) = (true, fact != start)
+                state.noted = start
+                state.written = start
+                state.queued = start
+                state.isStarted = true
+                state.hasNewRows = fact != start
             }
             let dropped = log.firstIndex.rawValue - 1
             if state.queued < dropped {
@@ -108,7 +117,8 @@ package final class ChangeCursor: ChangeObserver {
                 state.enqueue(Batch(gap: hasRows ? state.queued + 1...dropped : nil, end: dropped))
             }
             for _ in 0..<Self.mostReads where state.queued < state.applied && state.count < limit {
-                let (first, last) = (LogIndex(state.queued + 1), LogIndex(state.applied))
+                let first = LogIndex(state.queued + 1)
+                let last = LogIndex(state.applied)
                 guard let found = try? AppliedChange.read(of: group, from: first, to: last, in: store) else { return }
                 state.enqueue(Batch(changes: found.changes, end: found.end.rawValue))
             }
@@ -119,7 +129,8 @@ package final class ChangeCursor: ChangeObserver {
     package func take(limit: Int) -> (batches: [Batch], end: UInt64, isAll: Bool)? {
         state.withLock { state in
             guard state.queued > state.written else { return nil }
-            var (length, count) = (0, 0)
+            var length = 0
+            var count = 0
             while length < state.batches.count, count < limit {
                 count += state.batches[length].changes.count
                 length += 1
@@ -136,7 +147,13 @@ package final class ChangeCursor: ChangeObserver {
     /// The rows of the entries up to `index` are on disk.
     package func didWrite(through index: UInt64) { state.withLock { $0.written = index } }
     /// Forgets what is queued after a failed write: the log still has it.
-    package func rewind() { state.withLock { ($0.batches, $0.count, $0.queued) = ([], 0, $0.written) } }
+    package func rewind() {
+        state.withLock {
+            $0.batches = []
+            $0.count = 0
+            $0.queued = $0.written
+        }
+    }
 
     /// Stores how far the rows have come. On the shard's thread.
     @inline(never)
@@ -144,7 +161,8 @@ package final class ChangeCursor: ChangeObserver {
         state.withLock { state in
             do {
                 try store.setFact([UInt8](bigEndian: state.written), for: key)
-                (state.noted, state.hasNewRows) = (state.written, false)
+                state.noted = state.written
+                state.hasNewRows = false
             } catch {
                 // The next pass tries again; until then the log keeps its entries.
             }

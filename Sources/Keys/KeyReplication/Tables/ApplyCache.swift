@@ -116,10 +116,12 @@ final class ApplyCache {
         committed()
         damage = view.damage
         idempotency = IdempotencyTable()
-        (clock, clockRow) = (0, nil)
+        clock = 0
+        clockRow = nil
         do throws(CodecError) {
             if let row = try read({ () throws(StorageError) in try table.value(for: RowKey.single(.clock)) }) {
-                (clock, clockRow) = (try Counter(bytes: row).value, row)
+                clock = try Counter(bytes: row).value
+                clockRow = row
             }
             let prefix = [RowKey.Kind.idempotency.rawValue]
             var after: [UInt8]?

@@ -15,7 +15,8 @@ struct StoredKeyTable: KeyTable {
     mutating func setClock(_ now: Int64) {
         let bytes = Counter(value: now).bytes
         rows.put(bytes, at: RowKey.single(.clock), before: cache.clockRow.map { .value($0) } ?? .absent)
-        (cache.clock, cache.clockRow) = (now, bytes)
+        cache.clock = now
+        cache.clockRow = bytes
     }
 
     mutating func featureLevel() -> UInt32 {
@@ -86,9 +87,8 @@ struct StoredKeyTable: KeyTable {
         written = entry
         rows.put(entry.row, at: RowKey.id(.key, key.id), before: old.map { .value($0.row) } ?? .absent)
         guard old == nil else { return }
-        let (named, bucket) = (
-            NamedKey(name: key.name, id: key.id), RowKey.digest(.keyNames, key.name.description.utf8)
-        )
+        let named = NamedKey(name: key.name, id: key.id)
+        let bucket = RowKey.digest(.keyNames, key.name.description.utf8)
         if rows.transaction.value(for: bucket) == nil {
             rows.put(named.bucketBytes, at: bucket, before: .absent)
         } else {

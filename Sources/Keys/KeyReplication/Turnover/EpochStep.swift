@@ -42,7 +42,8 @@ package enum EpochStep: Hashable, Sendable {
 
     private static func leading(_ view: KeyView, _ epochs: [Epoch], lacking: [EpochNumber], now: Int64) -> [EpochStep] {
         guard let placement = view.placement?.placement else { return [] }
-        let (holders, needed) = (view.holders, epochs.filter(\.isNeeded))
+        let holders = view.holders
+        let needed = epochs.filter(\.isNeeded)
         var steps: [EpochStep] = []
         for epoch in needed {
             if lacking.contains(epoch.number) {

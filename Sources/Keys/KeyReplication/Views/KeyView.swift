@@ -34,7 +34,8 @@ package final class KeyView: Sendable {
 
     /// At most `limit` keys in order of their names, after `after` where given, whose full name begins with `prefix`.
     package func keys(withPrefix prefix: String = "", after: KeyName? = nil, limit: Int) -> [KeyEntry] {
-        let (prefix, after) = (SortName(prefix: prefix), after.map { SortName($0) })
+        let prefix = SortName(prefix: prefix)
+        let after = after.map { SortName($0) }
         return entries { $0.page(prefix: prefix, after: after, limit: limit) }
     }
 

@@ -22,6 +22,20 @@ enum WordRules {
         }.map { file.finding(.tuples, at: $0, $1) }
     }
 
+    /// These folders were written before the rule about assignments.
+    private static let foldersWithTupleAssignments = ["/Raft/", "/Cluster/", "/Storage/", "/DirectCodecs/"]
+
+    /// In `(a, b) = (x, y)`, a reader has to count positions to see which name gets which value.
+    static func assignments(_ file: SourceFile) -> [Finding] {
+        let isExempt = foldersWithTupleAssignments.contains { file.path.has($0) }
+        guard file.path.hasPrefix("Sources/"), !isExempt else { return [] }
+        return each(file) { _, line in
+            guard line.has(") = ("), !line.contains(/(?:let|var) \w+: \(/) else { return nil }
+            let assignsSeveral = line.contains(/\) = \((?:$|(?:[^()]|\([^()]*\))*,)/)
+            return assignsSeveral ? "write one assignment a line" : nil
+        }.map { file.finding(.assignments, at: $0, $1) }
+    }
+
     /// Promises that the compiler cannot check are explained where they stand.
     static func unsafety(_ file: SourceFile) -> [Finding] {
         each(file) { index, line in
