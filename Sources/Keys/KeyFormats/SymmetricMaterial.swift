@@ -13,14 +13,14 @@ package struct SymmetricMaterial: Sendable {
 
     package var bytes: [UInt8]
     /// Why the bytes may not be the key that was meant. Nil where the encoding was named.
-    package private(set) var doubt: String?
+    package private(set) var warning: String?
 
     /// Without an encoding the file is raw. Text cannot tell which of its readings another system uses as the key, so
     /// none is guessed.
     package init(_ file: [UInt8], path: String, encoding: Encoding?, isAES: Bool) throws(LocatedError) {
         bytes = file
         guard let encoding else {
-            doubt = Self.doubt(about: file, isAES: isAES)
+            warning = Self.warning(about: file, isAES: isAES)
             return
         }
         guard encoding != .raw else { return }
@@ -34,7 +34,7 @@ package struct SymmetricMaterial: Sendable {
             let lines = text.split { $0 == "\n" || $0 == "\r\n" || $0 == "\r" }
             decoded = lines.count == 1 ? Array(lines[0].utf8) : nil
             if let line = lines.first, line.first?.isWhitespace == true || line.last?.isWhitespace == true {
-                doubt = "the line begins or ends with whitespace, which becomes part of the key"
+                warning = "the line begins or ends with whitespace, which becomes part of the key"
             }
         }
         guard let decoded else {
@@ -45,7 +45,7 @@ package struct SymmetricMaterial: Sendable {
         bytes = decoded
     }
 
-    private static func doubt(about file: [UInt8], isAES: Bool) -> String? {
+    private static func warning(about file: [UInt8], isAES: Bool) -> String? {
         // Random bytes can be valid UTF-16, but are not its Latin letters.
         let isWide = file.starts(with: [0xFF, 0xFE]) || file.starts(with: [0xFE, 0xFF])
         guard let text = try? TextFile.decode(file, source: "", droppingMark: true), !text.isEmpty,

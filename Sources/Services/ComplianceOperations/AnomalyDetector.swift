@@ -147,7 +147,8 @@ package final class AnomalyDetector: Sendable {
                 let verdict = watch.scorer.observe(use, at: now) { key in
                     let callers = runtime.view.usage(of: key)?.callers ?? []
                     // A full row may have forgotten the principal.
-                    return callers.count >= KeyUsage.mostCallers || callers.contains { $0.principal == use.principal }
+                    return callers.count >= KeyUsage.maximumCallers
+                        || callers.contains { $0.principal == use.principal }
                 }
                 return verdict.map { Event(placement: runtime.name, principal: use.principal, verdict: $0) }
             }

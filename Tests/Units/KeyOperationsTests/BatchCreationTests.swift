@@ -60,7 +60,7 @@ extension Operations {
                 let node = try #require(federation.leader)
                 let first = requests(["eu/acme/first"])
                 let made = try await node.keys.createKeys(first, in: node.context())[0].get().value
-                let many = (0...KeyStateMachine.mostIdempotencyRecords).map {
+                let many = (0...KeyStateMachine.maximumIdempotencyRecords).map {
                     KeyRequest("eu/acme/k\($0)", as: KeySpecification(.aes256), tags: [], idempotencyKey: [])
                 }
                 for result in await node.keys.createKeys(many, in: node.context(within: .seconds(120))) {

@@ -86,7 +86,7 @@ struct PolicyDocumentTests {
         policy.document = ""
         #expect(PolicyDocument.shown(policy) == PolicyDocument.text(of: policy))
 
-        let long = written + String(repeating: "#", count: Policy.mostDocumentBytes)
+        let long = written + String(repeating: "#", count: Policy.maximumDocumentBytes)
         let kept = try PolicyDocument.parse(long, name: "shop")
         #expect(kept.document.isEmpty && kept.statements == policy.statements)
         #expect(PolicyDocument.shown(kept) == PolicyDocument.text(of: policy))

@@ -163,7 +163,7 @@ struct ApprovalTests {
         group.time += ApprovalRequest.lifetime
         try group.approve(delete)
         #expect(try group.ask(delete) == nil && group.view.approvalRequests.isEmpty)
-        for number in 0..<ApprovalRequest.mostOfOneRequester { _ = try group.open(grant(number)) }
+        for number in 0..<ApprovalRequest.maximumPerRequester { _ = try group.open(grant(number)) }
         #expect(try group.ask(grant(99)) == .quotaExceeded)
     }
 

@@ -102,7 +102,7 @@ struct FrameCodecTests {
     }
 
     @Test("A node heartbeat has room for as many groups as the limit says, and no more")
-    func mostGroups() throws {
+    func maximumGroups() throws {
         var heartbeat = Samples.nodeHeartbeat
         let limit = WireLimits.quiescentGroups
         heartbeat.groups = Array(repeating: heartbeat.groups[0], count: limit)

@@ -27,7 +27,7 @@ struct Progress {
     private var sentCommit = LogIndex.zero
     /// Set for a replica that was removed and added again in this term. An acknowledgement up to this index may have
     /// been sent before the removal, about a log that has been wiped since.
-    var doubtfulThrough: LogIndex?
+    var formerLogEnd: LogIndex?
 
     init(replica: ReplicaID, next: LogIndex, isLearner: Bool, limits: InflightLimits) {
         self.replica = replica
@@ -110,12 +110,12 @@ struct Progress {
     }
 
     /// Whether an acknowledgement of `index` may be about a log that the replica no longer has.
-    func doubts(_ index: LogIndex) -> Bool {
-        guard let doubtfulThrough else { return false }
-        return match == .zero && index <= doubtfulThrough
+    func mayBeOfFormerLog(acknowledged index: LogIndex) -> Bool {
+        guard let formerLogEnd else { return false }
+        return match == .zero && index <= formerLogEnd
     }
 
-    /// A doubtful acknowledgement of `index` only moves the probe, which a rejection can undo. False when it stays.
+    /// Moves the probe past `index` without counting the entry, so a rejection can undo it. False if nothing moves.
     mutating func probeAfter(_ index: LogIndex) -> Bool {
         guard state == .probe, index >= next else { return false }
         next = index.next

@@ -26,7 +26,7 @@ struct ProgressTable {
             replica: replica, next: max(lastIndex, LogIndex(1)), isLearner: isLearner, limits: limits)
         row.recentActive = true
         // The last entry always counts, or a replica of an idle group could never show that it has caught up.
-        row.doubtfulThrough = lastIndexAtRemoval[replica].map { min($0, row.next.previous) }
+        row.formerLogEnd = lastIndexAtRemoval[replica].map { min($0, row.next.previous) }
         insert(row)
     }
 

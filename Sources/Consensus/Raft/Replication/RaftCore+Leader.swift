@@ -30,7 +30,7 @@ extension RaftCore {
     }
 
     private mutating func handleAcknowledgement(_ message: Message, _ row: Int) {
-        if progress.rows[row].doubts(message.index) {
+        if progress.rows[row].mayBeOfFormerLog(acknowledged: message.index) {
             if progress.rows[row].probeAfter(message.index) { sendAppend(row) }
             return
         }

@@ -26,7 +26,7 @@ struct Profile: Sendable {
     private static let factor = 10.0
     /// Below these nothing is remarkable, however quiet the principal was.
     private static let floor = (callsPerSecond: 50.0, newKeys: 30.0, newDecrypts: 100.0)
-    private static let mostKeys = 64
+    private static let maximumKeys = 64
 
     private let firstSeen: Int64
     private(set) var window: Window
@@ -88,7 +88,7 @@ struct Profile: Sendable {
         guard let key = use.key else { return }
         var isNew = window.keys[key]
         if isNew == nil {
-            if window.keys.count >= Self.mostKeys { window.keys.removeAll(keepingCapacity: true) }
+            if window.keys.count >= Self.maximumKeys { window.keys.removeAll(keepingCapacity: true) }
             isNew = !hasUsed(key)
             window.keys[key] = isNew
             if isNew == true { window.counts.newKeys += 1 }

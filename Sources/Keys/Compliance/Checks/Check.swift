@@ -39,7 +39,7 @@ package enum Check: String, Hashable, Sendable, CaseIterable {
 
 /// What checks have found: every subject is counted, and the first few are named.
 package struct Findings: Sendable {
-    private static let mostExamples = 5
+    private static let maximumExamples = 5
     private var counts: [Check: Int] = [:]
     private var named: [Check: [String]] = [:]
 
@@ -53,6 +53,6 @@ package struct Findings: Sendable {
     /// Counts one subject.
     package mutating func add(_ check: Check, _ subject: @autoclosure () -> String) {
         counts[check, default: 0] += 1
-        if self[check] <= Self.mostExamples { named[check, default: []].append(subject()) }
+        if self[check] <= Self.maximumExamples { named[check, default: []].append(subject()) }
     }
 }

@@ -99,8 +99,9 @@ extension Assessment {
     private var uses: Report.Table {
         Report.Table(
             "uses", ["key", "version", "principal", "region", "lastUsed"],
-            note: "The latest \(KeyUsage.mostCallers) callers of each key. A date may be an hour behind; the audit log "
-                + "has every call."
+            note:
+                "The latest \(KeyUsage.maximumCallers) callers of each key. A date may be an hour behind; the audit "
+                + "log has every call."
         ) { row in
             for key in keys {
                 for caller in callers(of: key) {

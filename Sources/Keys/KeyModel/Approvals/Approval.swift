@@ -79,7 +79,7 @@ package struct ApprovalRequest: Hashable, Sendable {
     package enum State: String, Hashable, Sendable { case pending, approved, rejected }
 
     package static let most = 64
-    package static let mostOfOneRequester = 16
+    package static let maximumPerRequester = 16
     package static let longestText = 128 * 1024
     package static let lifetime = Milliseconds.day
     /// How far ahead the clock of the node that opened a request may be.

@@ -119,10 +119,10 @@ struct ApprovalGate {
         let all = table.approvalRequests()
         let waiting = all.filter { isOpen($0) && $0.state(under: approvers) != .rejected }
         guard waiting.count < ApprovalRequest.most,
-            waiting.count(where: { $0.requester == command.header.principal }) < ApprovalRequest.mostOfOneRequester
+            waiting.count(where: { $0.requester == command.header.principal }) < ApprovalRequest.maximumPerRequester
         else {
             throw Refusal(
-                .tooManyApprovalRequests, .count(ApprovalRequest.most), .count(ApprovalRequest.mostOfOneRequester))
+                .tooManyApprovalRequests, .count(ApprovalRequest.most), .count(ApprovalRequest.maximumPerRequester))
         }
         let isFull = all.count >= ApprovalRequest.most
         for request in all where !isOpen(request) || isFull && request.state(under: approvers) == .rejected {

@@ -59,11 +59,11 @@ package struct Grant: Hashable, Sendable {
         try PrincipalPattern.checkExact(principal)
         guard !actions.isEmpty, Set(actions).count == actions.count, actions.allSatisfy(Action.grantable.contains)
         else { throw Refusal(.ungrantableActions) }
-        guard context.count <= PolicyStatement.mostConditions, context.allSatisfy({ !$0.key.isEmpty }),
+        guard context.count <= PolicyStatement.maximumConditions, context.allSatisfy({ !$0.key.isEmpty }),
             context.reduce(0, { $0 + $1.key.utf8.count + $1.value.utf8.count }) <= 2048,
             zip(context, context.dropFirst()).allSatisfy({ NameRules.precedes($0.key, $1.key) })
         else {
-            throw Refusal(.malformedGrantContext, .count(PolicyStatement.mostConditions))
+            throw Refusal(.malformedGrantContext, .count(PolicyStatement.maximumConditions))
         }
         guard now < expiresAt, expiresAt <= Milliseconds.latest else {
             throw Refusal(.grantExpired)

@@ -3,7 +3,7 @@ import Sovereignty
 /// Which keys a statement speaks of. What is nil is not asked; what is given must be met.
 package struct KeySelector: Hashable, Sendable {
     /// Most tags that one selector asks for.
-    package static let mostTags = 16
+    package static let maximumTags = 16
 
     package var placement: PlacementName?
     package var tenant: TenantName?

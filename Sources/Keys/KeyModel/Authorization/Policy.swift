@@ -3,9 +3,9 @@ import Sovereignty
 /// A named set of statements. Meaning as in Cedar: nothing is allowed unless a statement allows it, and one statement
 /// that forbids outweighs all that allow (Cutler et al., OOPSLA 2024). No loops, no expressions, bounded cost.
 package struct Policy: Hashable, Sendable {
-    package static let mostStatements = 64
+    package static let maximumStatements = 64
     /// Longest text that is kept with the statements, in bytes: a command with both stays an entry of the log.
-    package static let mostDocumentBytes = 24 * 1024
+    package static let maximumDocumentBytes = 24 * 1024
 
     package let name: String
     /// Counts the changes from 1; set when the policy is stored.
@@ -32,11 +32,11 @@ package struct Policy: Hashable, Sendable {
     /// Why every program of this feature level refuses the policy, or nil.
     func problem(atLevel level: UInt32) -> Refusal? {
         guard NameRules.isName(name) else { return Refusal(.malformedPolicyName) }
-        guard (1...Self.mostStatements).contains(statements.count) else {
-            return Refusal(.statementCount, .name(name), .count(Self.mostStatements))
+        guard (1...Self.maximumStatements).contains(statements.count) else {
+            return Refusal(.statementCount, .name(name), .count(Self.maximumStatements))
         }
-        guard document.utf8.count <= Self.mostDocumentBytes else {
-            return Refusal(.policyDocumentTooLong, .name(name), .count(Self.mostDocumentBytes))
+        guard document.utf8.count <= Self.maximumDocumentBytes else {
+            return Refusal(.policyDocumentTooLong, .name(name), .count(Self.maximumDocumentBytes))
         }
         for (position, statement) in statements.enumerated() {
             if let problem = statement.problem(atLevel: level) {
@@ -66,8 +66,8 @@ package struct PolicyStatement: Hashable, Sendable {
     /// Whether the statement allows or forbids.
     package enum Effect: String, Hashable, Sendable, CaseIterable { case allow, forbid }
 
-    package static let mostPrincipals = 64
-    package static let mostConditions = 16
+    package static let maximumPrincipals = 64
+    package static let maximumConditions = 16
 
     /// Unique in its policy; decisions name it.
     package let id: String
@@ -107,15 +107,15 @@ package struct PolicyStatement: Hashable, Sendable {
     /// Why every program of this feature level refuses the statement, or nil.
     func problem(atLevel level: UInt32) -> Refusal? {
         guard NameRules.isName(id) else { return Refusal(.malformedStatementID) }
-        guard (1...Self.mostPrincipals).contains(principals.count) else {
-            return Refusal(.principalCount, .count(Self.mostPrincipals))
+        guard (1...Self.maximumPrincipals).contains(principals.count) else {
+            return Refusal(.principalCount, .count(Self.maximumPrincipals))
         }
         guard !actions.isEmpty, actions.count <= ActionSelector.wordCount(atLevel: max(level, FeatureLevel.first))
         else {
             return Refusal(.actionCount)
         }
-        guard keys.tags.count <= KeySelector.mostTags, conditions.count <= Self.mostConditions else {
-            return Refusal(.tooManyTagsOrConditions, .count(KeySelector.mostTags), .count(Self.mostConditions))
+        guard keys.tags.count <= KeySelector.maximumTags, conditions.count <= Self.maximumConditions else {
+            return Refusal(.tooManyTagsOrConditions, .count(KeySelector.maximumTags), .count(Self.maximumConditions))
         }
         let tagsAreText = keys.tags.allSatisfy {
             NameRules.isPrintable($0.key, 1...128) && NameRules.isPrintable($0.value, 0...256)

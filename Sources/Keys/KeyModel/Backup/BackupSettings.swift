@@ -45,8 +45,8 @@ package struct BackupDestination: Hashable, Sendable {
 
 /// Who can open the backups of a placement, and where they may be.
 package struct BackupSettings: Hashable, Sendable {
-    package static let mostCustodians = 16
-    package static let mostDestinations = 32
+    package static let maximumCustodians = 16
+    package static let maximumDestinations = 32
 
     /// By principal.
     package var custodians: [Custodian] = []
@@ -92,7 +92,7 @@ package struct ShareWipe: Hashable, Sendable {
 
 /// The shares of one epoch key that have left the nodes. Times are milliseconds since 1970.
 package struct EpochEscrow: Hashable, Sendable {
-    package static let mostLocations = 16
+    package static let maximumLocations = 16
 
     /// Names the key: after a restore the numbers of epochs begin anew.
     package let checkValue: [UInt8]

@@ -1,7 +1,7 @@
 /// A named key: its versions and what is known about it. Holds wrapped material only.
 package struct Key: Hashable, Sendable {
     /// Most versions of one key, destroyed ones included.
-    package static let mostVersions = 1000
+    package static let maximumVersions = 1000
 
     package let id: KeyID
     package let name: KeyName

@@ -31,9 +31,9 @@ package struct KeyExport: Hashable, Sendable {
 /// What a version's row keeps of its exports, also after its destruction. From feature level `exportRecords` on.
 package struct ExportHistory: Hashable, Sendable {
     /// The most exports that one version lists. Further ones are counted, so that none can push an earlier one out.
-    package static let mostOfVersion = 16
+    package static let maximumPerVersion = 16
     /// Once a key lists this many, each version lists only its first export.
-    package static let mostOfKey = 256
+    package static let maximumPerKey = 256
 
     /// Whether the version was made when exports were recorded already.
     package var isRecordedFromStart = false
@@ -55,7 +55,7 @@ package struct ExportHistory: Hashable, Sendable {
     var isWithinLimits: Bool {
         let hasSoundExports = listed.allSatisfy { $0.recipient.count == 32 && [0, 32].contains($0.approval.count) }
         let dates = [lastExportAt, rolledBackAt] + listed.map(\.exportedAt)
-        return listed.count <= Self.mostOfVersion && hasSoundExports
+        return listed.count <= Self.maximumPerVersion && hasSoundExports
             && dates.allSatisfy { (0...Milliseconds.latest).contains($0) }
     }
 }

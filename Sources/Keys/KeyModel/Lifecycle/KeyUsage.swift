@@ -32,7 +32,7 @@ package struct KeyUsage: Hashable, Sendable {
     }
 
     /// The latest callers that are kept, besides the last one of each version.
-    package static let mostCallers = 128
+    package static let maximumCallers = 128
     /// A use this recent stands in the way of destruction.
     package static let recent = 7 * Milliseconds.day
 
@@ -66,11 +66,11 @@ package struct KeyUsage: Hashable, Sendable {
             }
             callers.insert(caller, at: callers.firstIndex { $0.lastUsed < caller.lastUsed } ?? callers.count)
         }
-        if callers.count > Self.mostCallers {
+        if callers.count > Self.maximumCallers {
             var seen = SortedRows<KeyVersionNumber, Bool>()
             callers = callers.enumerated().filter { place, caller in
                 defer { seen[caller.version] = true }
-                return place < Self.mostCallers || seen[caller.version] == nil
+                return place < Self.maximumCallers || seen[caller.version] == nil
             }.map(\.element)
         }
         for added in report.totals {

@@ -13,8 +13,8 @@ extension DirectoryStateMachine {
         guard group.id == record.nextGroup else {
             throw Refusal(.groupOutOfSequence, .number(record.nextGroup))
         }
-        guard table.groups().count < mostGroups else {
-            throw Refusal(.tooManyGroups, .count(mostGroups))
+        guard table.groups().count < maximumGroups else {
+            throw Refusal(.tooManyGroups, .count(maximumGroups))
         }
         let placement = try check(group.replicas, placement: group.placement, in: &table, enforcement)
         guard group.replicas.count == placement.replicas else {
@@ -139,8 +139,8 @@ extension DirectoryStateMachine {
         guard let placement = table.placement(name) else {
             throw Refusal(.noSuchPlacement, .placement(name))
         }
-        guard (1...KeyStateMachine.mostHolders).contains(replicas.count) else {
-            throw Refusal(.replicaCount, .count(KeyStateMachine.mostHolders))
+        guard (1...KeyStateMachine.maximumHolders).contains(replicas.count) else {
+            throw Refusal(.replicaCount, .count(KeyStateMachine.maximumHolders))
         }
         for (replica, next) in zip(replicas, replicas.dropFirst())
         where ReplicaID(replica).sharesNode(with: ReplicaID(next)) {

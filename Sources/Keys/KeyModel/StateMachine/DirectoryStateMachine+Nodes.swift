@@ -27,8 +27,8 @@ extension DirectoryStateMachine {
     {
         guard node.incarnation == 1 else { throw Refusal(.newNodeIncarnation) }
         let nodes = table.nodes()
-        guard nodes.count < mostNodes else {
-            throw Refusal(.tooManyNodes, .count(mostNodes))
+        guard nodes.count < maximumNodes else {
+            throw Refusal(.tooManyNodes, .count(maximumNodes))
         }
         guard !nodes.contains(where: { !$0.isRemoved && $0.name == node.name }) else {
             throw Refusal(.nodeNameTaken, .name(node.name))

@@ -43,7 +43,7 @@ extension DirectoryStateMachine {
     /// Terms between two claims of a group, so that elections in an abandoned history never reach the next one.
     static let claimTermGap: UInt64 = 1000
     /// The most stores that are remembered as lost; the oldest goes first.
-    static let mostLostStores = 1024
+    static let maximumLostStores = 1024
 
     static func claim<Table: DirectoryTable>(
         _ claim: GroupClaim, record: ClusterRecord, in table: inout Table
@@ -126,7 +126,7 @@ extension DirectoryStateMachine {
         next.revocations = try record.revocations(adding: revocations)
         var known = Set(record.lostStores + table.nodes().map(\.storeID))
         next.lostStores += lostStores.filter { $0.count == 16 && known.insert($0).inserted }
-        next.lostStores = next.lostStores.suffix(mostLostStores)
+        next.lostStores = next.lostStores.suffix(maximumLostStores)
         table.setCluster(next)
         return .accepted
     }

@@ -29,8 +29,8 @@ extension DirectoryStateMachine {
         _ operators: [String], of record: ClusterRecord, in table: inout Table
     ) throws(Refusal) -> DirectoryOutcome {
         try FeatureLevel.validate(FeatureLevel.guardedCommands, inForce: record.featureLevel)
-        guard (1...mostOperators).contains(operators.count) else {
-            throw Refusal(.operatorCount, .count(mostOperators))
+        guard (1...maximumOperators).contains(operators.count) else {
+            throw Refusal(.operatorCount, .count(maximumOperators))
         }
         for one in operators { _ = try PrincipalPattern(validating: one) }
         var next = record

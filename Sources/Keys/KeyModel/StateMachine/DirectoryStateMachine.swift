@@ -1,11 +1,11 @@
 /// Applies the directory's commands. Pure, as `KeyStateMachine`. Every command may be repeated: the second time it
 /// finds what it wanted and is accepted.
 package enum DirectoryStateMachine {
-    static let mostNodes = 1024
-    static let mostRegions = 256
-    static let mostPlacements = 256
-    static let mostGroups = 1024
-    static let mostOperators = 64
+    static let maximumNodes = 1024
+    static let maximumRegions = 256
+    static let maximumPlacements = 256
+    static let maximumGroups = 1024
+    static let maximumOperators = 64
 
     /// Whether a program that knows behaviour up to `highest` can apply the command; as in `KeyStateMachine`, one that
     /// cannot must halt.
@@ -83,12 +83,12 @@ package enum DirectoryStateMachine {
             return .accepted
         }
         guard record.cluster.count == 16 else { throw Refusal(.federationIDLength) }
-        guard (1...mostOperators).contains(record.operators.count) else {
-            throw Refusal(.operatorCount, .count(mostOperators))
+        guard (1...maximumOperators).contains(record.operators.count) else {
+            throw Refusal(.operatorCount, .count(maximumOperators))
         }
         for one in record.operators { _ = try PrincipalPattern(validating: one) }
-        guard (1...mostRegions).contains(regions.count), (1...mostNodes).contains(nodes.count) else {
-            throw Refusal(.regionOrNodeCount, .count(mostRegions), .count(mostNodes))
+        guard (1...maximumRegions).contains(regions.count), (1...maximumNodes).contains(nodes.count) else {
+            throw Refusal(.regionOrNodeCount, .count(maximumRegions), .count(maximumNodes))
         }
         for (position, region) in regions.enumerated() {
             if let problem = region.problem { throw problem }
@@ -120,8 +120,8 @@ package enum DirectoryStateMachine {
             guard present.jurisdictions == region.jurisdictions else {
                 throw Refusal(.regionJurisdictionsFixed, .name(region.name))
             }
-        } else if table.regions().count >= mostRegions {
-            throw Refusal(.tooManyRegions, .count(mostRegions))
+        } else if table.regions().count >= maximumRegions {
+            throw Refusal(.tooManyRegions, .count(maximumRegions))
         }
         table.put(region)
         return .accepted
@@ -135,8 +135,8 @@ package enum DirectoryStateMachine {
             throw Refusal(.invalidPlacement, .placement(placement.name), .detail(problem))
         }
         guard let present = table.placement(placement.name) else {
-            guard table.placements().count < mostPlacements else {
-                throw Refusal(.tooManyPlacements, .count(mostPlacements))
+            guard table.placements().count < maximumPlacements else {
+                throw Refusal(.tooManyPlacements, .count(maximumPlacements))
             }
             var first = placement
             first.version = 1

@@ -73,8 +73,8 @@ extension KeyStateMachine {
                 throw Refusal(
                     .destinationOutsidePlacement, .placement(placement.name), .names(placement.allowedJurisdictions))
             }
-            guard isKnown || settings.destinations.count < BackupSettings.mostDestinations else {
-                throw Refusal(.tooManyDestinations, .count(BackupSettings.mostDestinations))
+            guard isKnown || settings.destinations.count < BackupSettings.maximumDestinations else {
+                throw Refusal(.tooManyDestinations, .count(BackupSettings.maximumDestinations))
             }
         case .issueShares(let epochs, let custodians, let locations):
             try check(locations: locations)
@@ -127,8 +127,8 @@ extension KeyStateMachine {
     }
 
     private static func check(_ custodians: [Custodian], required: UInt32) throws(Refusal) {
-        guard custodians.count <= BackupSettings.mostCustodians, required >= 2, required <= custodians.count else {
-            throw Refusal(.custodianCount, .count(BackupSettings.mostCustodians))
+        guard custodians.count <= BackupSettings.maximumCustodians, required >= 2, required <= custodians.count else {
+            throw Refusal(.custodianCount, .count(BackupSettings.maximumCustodians))
         }
         for (position, custodian) in custodians.enumerated() {
             try PrincipalPattern.checkExact(custodian.principal)
@@ -174,7 +174,7 @@ extension KeyStateMachine {
         escrow.wipeAfter = max(
             escrow.wipeAfter, min(now + table.lifecycle().settings.backupRetention, Milliseconds.latest))
         escrow.locations = (escrow.locations.filter { !locations.contains($0) } + locations)
-            .suffix(EpochEscrow.mostLocations)
+            .suffix(EpochEscrow.maximumLocations)
         // A wipe that was confirmed says nothing of a share that is written again.
         let before = escrow.shares
         escrow.shares.removeAll { share in custodians.contains { $0.principal == share.custodian } }

@@ -65,7 +65,8 @@ extension Key {
         guard let place = position(of: number) else { return }
         var history = versions[place].exports ?? ExportHistory()
         let listedInKey = versions.reduce(0) { $0 + ($1.exports?.listed.count ?? 0) }
-        let hasRoom = history.listed.count < ExportHistory.mostOfVersion && listedInKey < ExportHistory.mostOfKey
+        let hasRoom =
+            history.listed.count < ExportHistory.maximumPerVersion && listedInKey < ExportHistory.maximumPerKey
         if hasRoom || history.listed.isEmpty {
             history.listed.append(export)
         } else if history.unlistedCount < .max {

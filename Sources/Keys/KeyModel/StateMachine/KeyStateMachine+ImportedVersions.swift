@@ -26,8 +26,8 @@ extension KeyStateMachine {
         if let pending = key.pendingVersion {
             throw Refusal(.versionStillPending, .version(pending.number), .key(key.name))
         }
-        guard key.versions.count < Key.mostVersions else {
-            throw Refusal(.tooManyVersions, .count(Key.mostVersions))
+        guard key.versions.count < Key.maximumVersions else {
+            throw Refusal(.tooManyVersions, .count(Key.maximumVersions))
         }
         guard command.fingerprint.count == KeyCommand.ImportVersion.fingerprintSize else {
             throw Refusal(.malformedFingerprint)

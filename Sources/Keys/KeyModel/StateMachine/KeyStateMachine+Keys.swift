@@ -42,8 +42,8 @@ extension KeyStateMachine {
         try checkRotatable(key)
         // A version that nothing was protected with yet is as new as another one would be.
         if key.pendingVersion != nil { return .updated(key) }
-        guard key.versions.count < Key.mostVersions else {
-            throw Refusal(.tooManyVersions, .count(Key.mostVersions))
+        guard key.versions.count < Key.maximumVersions else {
+            throw Refusal(.tooManyVersions, .count(Key.maximumVersions))
         }
         try check(wrapped, of: key.algorithm, tenant: name.tenant, in: &table)
         key.versions.append(

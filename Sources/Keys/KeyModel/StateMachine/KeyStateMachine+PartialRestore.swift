@@ -33,7 +33,7 @@ extension KeyStateMachine {
         _ version: KeyVersion, to key: inout Key, approvedAt: Int64, now: Int64, in table: inout Table
     ) throws(Refusal) {
         guard let place = key.position(of: version.number) else {
-            guard version.number.rawValue == key.versions.count + 1, key.versions.count < Key.mostVersions,
+            guard version.number.rawValue == key.versions.count + 1, key.versions.count < Key.maximumVersions,
                 (version.wrapped == nil) == (version.state == .destroyed), let epoch = table.epochStatus().current
             else { throw Refusal(.restoredVersionInvalid, .id(key.id.bytes)) }
             if version.state == .active, key.primaryVersion?.state == .deactivated { key.primary = version.number }

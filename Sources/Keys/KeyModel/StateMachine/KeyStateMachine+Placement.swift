@@ -5,8 +5,8 @@ import Sovereignty
 /// replica.
 extension KeyStateMachine {
     /// Most holders of one group, leaving room for a change of all of them.
-    static let mostHolders = 32
-    static let mostRegions = 256
+    static let maximumHolders = 32
+    static let maximumRegions = 256
 
     static func initialize<Table: KeyTable>(
         _ record: PlacementRecord, holders: [Holder], in table: inout Table, _ enforcement: PlacementEnforcement
@@ -18,8 +18,8 @@ extension KeyStateMachine {
             return .accepted
         }
         try check(record)
-        guard (1...mostHolders).contains(holders.count) else {
-            throw Refusal(.holderCount, .count(mostHolders))
+        guard (1...maximumHolders).contains(holders.count) else {
+            throw Refusal(.holderCount, .count(maximumHolders))
         }
         for (position, holder) in holders.enumerated() {
             try check(holder, against: record, enforcement)
@@ -51,8 +51,8 @@ extension KeyStateMachine {
             throw Refusal(.holderNotAssigned, .name(holder.node))
         }
         let holders = table.holders()
-        guard holders.count < mostHolders else {
-            throw Refusal(.tooManyHolders, .count(mostHolders))
+        guard holders.count < maximumHolders else {
+            throw Refusal(.tooManyHolders, .count(maximumHolders))
         }
         if holders.contains(where: {
             ReplicaID($0.replica).sharesNode(with: ReplicaID(holder.replica)) && $0.replica > holder.replica
@@ -95,8 +95,8 @@ extension KeyStateMachine {
         guard assignment.version > present.assignment?.version ?? 0 else {
             throw Refusal(.assignmentOutdated)
         }
-        guard (1...mostHolders).contains(assignment.replicas.count) else {
-            throw Refusal(.replicaCount, .count(mostHolders))
+        guard (1...maximumHolders).contains(assignment.replicas.count) else {
+            throw Refusal(.replicaCount, .count(maximumHolders))
         }
         // Known regions stay as they are: their jurisdictions never change.
         let added = regions.filter { region in !present.regions.contains { NameRules.same($0.name, region.name) } }
@@ -156,8 +156,8 @@ extension KeyStateMachine {
             throw Refusal(.placementVersionZero)
         }
         if let problem = record.placement.problemsInItself().first { throw problem }
-        guard (1...mostRegions).contains(record.regions.count) else {
-            throw Refusal(.regionCount, .count(mostRegions))
+        guard (1...maximumRegions).contains(record.regions.count) else {
+            throw Refusal(.regionCount, .count(maximumRegions))
         }
         for region in record.regions {
             if let problem = region.problem { throw problem }

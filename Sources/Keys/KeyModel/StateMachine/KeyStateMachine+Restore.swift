@@ -169,7 +169,7 @@ extension KeyStateMachine {
         key.versions = present?.versions ?? []
         let tenant = table.tenant(part.tenant)
         for var version in part.versions where version.number.rawValue > key.versions.count {
-            guard version.number.rawValue == key.versions.count + 1, key.versions.count < Key.mostVersions,
+            guard version.number.rawValue == key.versions.count + 1, key.versions.count < Key.maximumVersions,
                 version.wrapped == nil || version.tenantKey.flatMap({ tenant?.key($0) }) != nil
             else { throw Refusal(.restoredVersionInvalid, .id(part.id.bytes)) }
             // The tenant key that once led to the version may be under this epoch now.

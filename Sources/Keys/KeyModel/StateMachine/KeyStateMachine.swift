@@ -10,7 +10,7 @@ package enum KeyStateMachine {
     /// How long a repeated request gets its first answer, in milliseconds.
     package static let idempotencyRetention: Int64 = 24 * 3600 * 1000
     /// Most idempotency records of a group; the oldest goes first.
-    package static let mostIdempotencyRecords = 10_000
+    package static let maximumIdempotencyRecords = 10_000
 
     /// Whether a program that knows behaviour up to `highest` can apply the command. It must not answer "no" by a
     /// refusal: a newer program would accept, and the replicas would part. The group halts instead.
@@ -139,11 +139,11 @@ package enum KeyStateMachine {
     /// Bounded work per command. Over the limit two go for each that came; expired ones are looked for at every 64th
     /// index, and more may go then than came since.
     private static func forgetOldRecords<Table: KeyTable>(at now: Int64, index: UInt64, in table: inout Table) {
-        let isFull = table.idempotencyCount() > mostIdempotencyRecords
+        let isFull = table.idempotencyCount() > maximumIdempotencyRecords
         guard isFull || index.isMultiple(of: 64) else { return }
         for _ in 0..<(isFull ? 2 : 128) {
             guard let record = table.oldestIdempotencyRecord(),
-                table.idempotencyCount() > mostIdempotencyRecords || hasExpired(record, at: now)
+                table.idempotencyCount() > maximumIdempotencyRecords || hasExpired(record, at: now)
             else { return }
             table.remove(record)
         }

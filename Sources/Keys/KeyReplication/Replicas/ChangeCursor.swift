@@ -42,9 +42,9 @@ package final class ChangeCursor: ChangeObserver {
     }
 
     /// Beyond this the changes stay in the log, and are read from there.
-    private static let mostQueued = 16_384
+    private static let maximumQueued = 16_384
     /// Reads of the log for which the shard is held up at a time.
-    private static let mostReads = 4
+    private static let maximumReads = 4
     /// Entries without records after which the note is renewed, so that the log can be compacted.
     private static let longestSilence: UInt64 = 1000
 
@@ -72,7 +72,7 @@ package final class ChangeCursor: ChangeObserver {
 
     package func didApply(_ changes: [AppliedChange], through index: LogIndex, featureLevel: UInt32) {
         let hasWork = state.withLock { state in
-            if !state.isBehind, state.count < Self.mostQueued {
+            if !state.isBehind, state.count < Self.maximumQueued {
                 state.enqueue(Batch(changes: changes, end: index.rawValue))
             }
             state.applied = index.rawValue
@@ -116,7 +116,7 @@ package final class ChangeCursor: ChangeObserver {
                 let hasRows = state.featureLevel >= FeatureLevel.keyLifecycle
                 state.enqueue(Batch(gap: hasRows ? state.queued + 1...dropped : nil, end: dropped))
             }
-            for _ in 0..<Self.mostReads where state.queued < state.applied && state.count < limit {
+            for _ in 0..<Self.maximumReads where state.queued < state.applied && state.count < limit {
                 let first = LogIndex(state.queued + 1)
                 let last = LogIndex(state.applied)
                 guard let found = try? AppliedChange.read(of: group, from: first, to: last, in: store) else { return }

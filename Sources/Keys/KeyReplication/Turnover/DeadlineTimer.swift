@@ -7,7 +7,7 @@ package import KeyModel
 /// lies one tick further than its waiting period, is never reached early.
 package struct DeadlineTimer: Sendable {
     /// Most destructions at a time; the others are due at the next call too.
-    private static let mostDue = 1024
+    private static let maximumDue = 1024
 
     private var count: Int64 = 0
     private var last: (monotonic: Int64, elapsed: Int64)?
@@ -22,13 +22,13 @@ package struct DeadlineTimer: Sendable {
         last = (monotonic, elapsed)
         let isTickDue = view.hasDeadlines && count - elapsed >= Deadline.longestTick / 2
         return (isTickDue ? [.tick(count)] : [])
-            + view.dueKeys(now: now, elapsed: elapsed, limit: Self.mostDue).map { .destroyDue($0.name) }
+            + view.dueKeys(now: now, elapsed: elapsed, limit: Self.maximumDue).map { .destroyDue($0.name) }
             + Self.expiries(in: view, now: now, elapsed: elapsed)
     }
 
     /// Each of these commands also removes abandoned uploads.
     private static func expiries(in view: KeyView, now: Int64, elapsed: Int64) -> [MaintenanceCommand] {
-        let ids = view.dueResources(now: now, elapsed: elapsed, limit: mostDue)
+        let ids = view.dueResources(now: now, elapsed: elapsed, limit: maximumDue)
         guard !ids.isEmpty else {
             return view.uploads.contains { $0.isAbandoned(at: now) } ? [.expireResources([])] : []
         }

@@ -72,11 +72,11 @@ package enum EpochStep: Hashable, Sendable {
     }
 
     /// Most epochs that wait for an absent holder. Further ones would only fill the others' stores.
-    private static let mostWaiting = 16
+    private static let maximumWaiting = 16
 
     private static func isOver(_ epoch: Epoch, of epochs: [Epoch], in view: KeyView, now: Int64) -> Bool {
         guard view.featureLevel >= FeatureLevel.keyLifecycle, let since = epoch.activatedAt,
-            epochs.count(where: { $0.state == .active }) <= mostWaiting
+            epochs.count(where: { $0.state == .active }) <= maximumWaiting
         else { return false }
         let record = view.lifecycle
         // A date far ahead came from a wrong clock, and must not put the turnover off.

@@ -6,7 +6,7 @@ import ProgramSupport
 /// The backups of one placement at one location.
 struct BackupArchive: Sendable {
     /// The most manifests that one command reads.
-    static let mostManifests = 200_000
+    static let maximumManifests = 200_000
     /// How many objects are read at a time.
     private static let readers = 16
     private static let manifestLimit = BackupManifest.sizeLimit + 65
@@ -54,9 +54,9 @@ struct BackupArchive: Sendable {
     /// Reads all manifests, or the `latest` ones by date.
     func catalog(latest: Int? = nil) async throws -> BackupCatalog {
         let listed = try await listing().suffix(latest ?? .max)
-        guard listed.count <= Self.mostManifests else {
+        guard listed.count <= Self.maximumManifests else {
             throw CommandFailure(
-                "\(location) has more than \(Self.mostManifests) backups of placement \(placement): select one with "
+                "\(location) has more than \(Self.maximumManifests) backups of placement \(placement): select one with "
                     + "--backup, or move old manifests away")
         }
         var backups: [BackupSummary] = []
@@ -83,7 +83,7 @@ struct BackupArchive: Sendable {
 
     /// The most restores that a readable backup here has behind it; zero for none. A restore must go beyond it.
     func highestGeneration(ofCluster cluster: String? = nil) async throws -> UInt64 {
-        let all = try await catalog(latest: Self.mostManifests)
+        let all = try await catalog(latest: Self.maximumManifests)
         return (cluster.map(all.of(cluster:)) ?? all).highestGeneration
     }
 

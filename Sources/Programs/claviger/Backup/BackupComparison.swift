@@ -51,7 +51,7 @@ struct BackupComparison: Encodable {
             self.init(standing: standing, backup: manifest.id, text: "\(subject), and is \(words) the survivor")
             return
         }
-        let doubt =
+        let caveat =
             manifest.time < confirmed
             ? ". However, the survivor was up to date after the backup was made, so the backup may belong to another "
                 + "federation"
@@ -60,7 +60,7 @@ struct BackupComparison: Encodable {
             standing: .ahead, backup: manifest.id,
             text: "WARNING: \(subject), and is AHEAD of the survivor: the backup has writes that the survivor lacks. "
                 + "To use the backup instead, recover with --hold, then run `claviger restore \(manifest.placement) "
-                + "--replace`. If you have audit exports, add --redo and --audit to that command\(doubt)")
+                + "--replace`. If you have audit exports, add --redo and --audit to that command\(caveat)")
     }
 
     private static func newest(of placement: String, in cluster: String, at location: ObjectLocation) async throws

@@ -32,7 +32,7 @@ struct BackupChoice: ParsableArguments {
     ) async throws -> (manifest: BackupManifest, file: [UInt8], later: [String]) {
         if let id = backup?.uppercased() {
             let (manifest, file) = try await archive.manifest(id)
-            let others = try await archive.catalog(latest: BackupArchive.mostManifests)
+            let others = try await archive.catalog(latest: BackupArchive.maximumManifests)
             let all = others.backups.filter { $0.id != id } + [BackupSummary(manifest)]
             return (manifest, file, BackupCatalog(all, damaged: others.damaged).ids(after: id))
         }

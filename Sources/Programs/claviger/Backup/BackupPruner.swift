@@ -185,8 +185,8 @@ struct BackupPruner {
             outcome.removed = ids
             return
         }
-        for start in stride(from: 0, to: ids.count, by: PruneNotice.mostNames) {
-            let batch = ids[start...].prefix(PruneNotice.mostNames)
+        for start in stride(from: 0, to: ids.count, by: PruneNotice.maximumNames) {
+            let batch = ids[start...].prefix(PruneNotice.maximumNames)
             let notice = try await PruneNotice.write(batch, in: archive)
             for id in batch {
                 if try await remove(archive.path(ofManifest: id), under: notice) {
@@ -220,7 +220,7 @@ struct BackupPruner {
     private mutating func removeBatchOfChunks(_ outcome: inout Outcome) async throws {
         // A locked manifest keeps its chunks, which need not be announced.
         try await spareChunksOfOtherManifests()
-        let batch = Array(unnamed.keys.prefix(PruneNotice.mostNames))
+        let batch = Array(unnamed.keys.prefix(PruneNotice.maximumNames))
         guard !batch.isEmpty else { return }
         let deadline = ContinuousClock.now + PruneNotice.validity
         let notice = try await PruneNotice.write(batch, in: archive)

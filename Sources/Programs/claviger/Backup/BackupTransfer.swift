@@ -126,7 +126,9 @@ struct BackupTransfer {
         let cluster = try await client.describeFederation().clusterID
         var found = try await archive.catalog(latest: Self.sampledManifests)
         guard let other = found.clusters.first(where: { $0 != cluster }) else { return found }
-        if !found.clusters.contains(cluster) { found = try await archive.catalog(latest: BackupArchive.mostManifests) }
+        if !found.clusters.contains(cluster) {
+            found = try await archive.catalog(latest: BackupArchive.maximumManifests)
+        }
         let problem =
             "\(archive.location) has backups of placement \(archive.placement) of another federation, whose ID is "
             + "\(other)"

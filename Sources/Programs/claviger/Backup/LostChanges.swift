@@ -94,7 +94,7 @@ extension AuditEvidence {
     }
 
     /// A warning if the files have entries beyond `origin` that are older than it, which its own history cannot have.
-    func doubt(about origin: Restoration.Origin) -> String? {
+    func caveat(about origin: Restoration.Origin) -> String? {
         let writes = writes
         guard origin.time > 0, !writes.contains(where: \.isRestore) else { return nil }
         let foreign = writes.count { $0.isBeyond(origin) && $0.time + Self.clockTolerance < origin.time }

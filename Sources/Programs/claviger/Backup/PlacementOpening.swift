@@ -175,7 +175,7 @@ struct LossReport {
         if redoes { try await Self.rehearse(lostRevocations.compactMap(\.revokes), client) }
         let changes = evidence.changes(after: origin) + lostRevocations
         var reach = evidence.reach(after: origin.time, backup: origin.backup, in: try await client.describeFederation())
-        if let doubt = evidence.doubt(about: origin) { reach.append(doubt) }
+        if let caveat = evidence.caveat(about: origin) { reach.append(caveat) }
         self.init(evidence, changes: changes, reach: reach, redoes: redoes)
     }
 

@@ -11,14 +11,14 @@ import ProgramSupport
 /// manifests are half removed, rather than damaged.
 struct PruneNotice: Sendable {
     /// The most manifests or chunks in one notice.
-    static let mostNames = 256
+    static let maximumNames = 256
     /// A prune starts no removal later than this after it began to write the notice.
     static let validity = Duration.seconds(30)
     /// How long a backup waits for a notice to end. The rest is for a removal that is on its way.
     static let patience = Duration.seconds(120)
     /// The age in milliseconds from which a notice is certainly that of a prune that has ended.
     private static let abandonedAfter: Int64 = 3_600_000
-    private static let sizeLimit = mostNames * 65
+    private static let sizeLimit = maximumNames * 65
 
     let path: String
     /// Milliseconds since 1970.

@@ -93,7 +93,7 @@ enum RedoPlan {
         if let words = parts.first, words.count >= 7, words[1] == "versions", words[6] == "destroyed",
             let count = UInt32(words[0]), let first = UInt32(words[3]), let last = UInt32(words[5])
         {
-            let isWholeRange = first >= 1 && first <= last && last <= Key.mostVersions && last - first + 1 == count
+            let isWholeRange = first >= 1 && first <= last && last <= Key.maximumVersions && last - first + 1 == count
             return isWholeRange ? Array(first...last) : nil
         }
         guard parts.allSatisfy({ $0.count >= 3 && $0[0] == "version" }) else { return nil }

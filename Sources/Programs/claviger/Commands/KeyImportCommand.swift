@@ -142,7 +142,7 @@ extension KeyCommand {
             }
             let isAES = algorithm.hasPrefix("aes")
             var secret = try SymmetricMaterial(file, path: path, encoding: encoding, isAES: isAES)
-            if let doubt = secret.doubt { Console.complain("warning: \(path): \(doubt)") }
+            if let warning = secret.warning { Console.complain("warning: \(path): \(warning)") }
             return SharedSecret(try SecretBytes(wiping: &secret.bytes))
         }
 

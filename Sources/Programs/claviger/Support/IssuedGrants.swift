@@ -5,7 +5,7 @@ import ProgramSupport
 /// The grants that a change of the list of revocations bears on, in all placements.
 struct IssuedGrants {
     /// The most grants that a text names. JSON has all.
-    private static let mostNamed = 20
+    private static let maximumNamed = 20
 
     /// Nil where only the fingerprint of a key is known.
     private let issuer: String?
@@ -64,10 +64,10 @@ struct IssuedGrants {
             issuer.map { "grants made by \($0):" }
                 ?? "grants do not record which certificate key created them; the revoked key may have created any of "
                 + "these:",
-            Output.table(GrantRow.columns(withKey: true), of: Array(rows.prefix(Self.mostNamed))),
+            Output.table(GrantRow.columns(withKey: true), of: Array(rows.prefix(Self.maximumNamed))),
         ]
-        if rows.count > Self.mostNamed {
-            lines.append("and \(rows.count - Self.mostNamed) more, which `claviger grant list PLACEMENT` shows")
+        if rows.count > Self.maximumNamed {
+            lines.append("and \(rows.count - Self.maximumNamed) more, which `claviger grant list PLACEMENT` shows")
         }
         if isByKey {
             lines.append(

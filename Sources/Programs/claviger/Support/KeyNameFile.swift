@@ -10,8 +10,8 @@ struct KeyNameFile {
         let line: Int
     }
 
-    private static let mostBytes = 1 << 30
-    private static let mostProblems = 20
+    private static let maximumBytes = 1 << 30
+    private static let maximumProblems = 20
 
     /// The entries of each placement; both in the order of the file.
     private(set) var placements: [[Entry]] = []
@@ -23,7 +23,7 @@ struct KeyNameFile {
     init(reading path: String) throws {
         let source = path == "-" ? "standard input" : path
         var text = try TextFile.decode(
-            Input.read(path == "-" ? nil : path, limit: Self.mostBytes, advice: "; split it"), source: source,
+            Input.read(path == "-" ? nil : path, limit: Self.maximumBytes, advice: "; split it"), source: source,
             droppingMark: true)
         var lines: [String: Int] = [:]
         var problems: [String] = []
@@ -35,7 +35,7 @@ struct KeyNameFile {
                 return
             }
             wrong += 1
-            if wrong <= Self.mostProblems { problems.append("\(source): line \(entry.line): \(problem)") }
+            if wrong <= Self.maximumProblems { problems.append("\(source): line \(entry.line): \(problem)") }
         }
         guard wrong == 0 else {
             let summary = "\(wrong == 1 ? "1 line is" : "\(wrong) lines are") invalid; no key was created"

@@ -4,7 +4,7 @@ import UnaryGRPC
 
 extension Claviger_V1_CreateKeysRequest {
     /// Most items of one call.
-    package static let mostItems = 1000
+    package static let maximumItems = 1000
 }
 
 extension Claviger_V1_CreateKeyRequest {
@@ -14,7 +14,7 @@ extension Claviger_V1_CreateKeyRequest {
         if FailoverClient.extraTime(for: algorithm) > .zero { return 1 }
         let isSymmetric = algorithm.isEmpty || ["aes", "hmac"].contains { algorithm.lowercased().hasPrefix($0) }
         let bytes = tags.reduce(400) { $0 + $1.key.utf8.count + $1.value.utf8.count + 12 }
-        return max(1, min(isSymmetric ? Claviger_V1_CreateKeysRequest.mostItems : 100, 1_000_000 / bytes))
+        return max(1, min(isSymmetric ? Claviger_V1_CreateKeysRequest.maximumItems : 100, 1_000_000 / bytes))
     }
 }
 

@@ -23,8 +23,8 @@ final class KeyBatches: Sendable {
     func create(_ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
         let request: Claviger_V1_CreateKeysRequest = try decode(call)
         let context = try call.context(token: request.consistencyToken)
-        guard (1...Claviger_V1_CreateKeysRequest.mostItems).contains(request.items.count) else {
-            throw KMSError(.invalidRequest, "a batch has 1 to \(Claviger_V1_CreateKeysRequest.mostItems) items")
+        guard (1...Claviger_V1_CreateKeysRequest.maximumItems).contains(request.items.count) else {
+            throw KMSError(.invalidRequest, "a batch has 1 to \(Claviger_V1_CreateKeysRequest.maximumItems) items")
         }
         let owner = ConcurrencyLimit.Owner.principal(context.principal)
         guard limit.begin(for: owner) else {

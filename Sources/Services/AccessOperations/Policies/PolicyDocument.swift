@@ -25,7 +25,7 @@ package enum PolicyDocument {
         } catch {
             throw KMSError(.invalidRequest, "\(error)")
         }
-        let isKept = text.utf8.count <= Policy.mostDocumentBytes
+        let isKept = text.utf8.count <= Policy.maximumDocumentBytes
         let policy = Policy(name: name, statements: statements, document: isKept ? text : "")
         if let problem = policy.problem { throw KMSError(problem) }
         return policy

@@ -80,7 +80,7 @@ struct UsageReporter: Sendable {
         guard (now - unreported.since).magnitude < Self.precision, let key = runtime.view.key(unreported.key)?.key,
             let logged = runtime.view.usage(of: key.id)
         else { return true }
-        let isFull = logged.callers.count >= KeyUsage.mostCallers
+        let isFull = logged.callers.count >= KeyUsage.maximumCallers
         for (caller, time) in unreported.lastUses {
             let known = logged.callers.first {
                 $0.version == caller.version

@@ -154,7 +154,7 @@ struct RotationScheduler {
             }
             return nil
         }
-        guard key.versions.count >= Key.mostVersions - Self.spareVersions else { return Due(key: key, bound: bound) }
+        guard key.versions.count >= Key.maximumVersions - Self.spareVersions else { return Due(key: key, bound: bound) }
         observe(KMSError(.quotaExceeded, "key \(key.id) is due for rotation, and has too many versions"), runtime.name)
         work.schedule.add(key.id, due: now + Milliseconds.minute, now: now)
         return nil

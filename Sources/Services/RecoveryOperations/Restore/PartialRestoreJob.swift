@@ -72,7 +72,7 @@ actor PartialRestoreJob {
         var read = progress
         let whole = collect(items, isLast: isLast, into: &read)
         let isBounded =
-            read.key?.versions.count ?? 0 <= Key.mostVersions && read.grants.count <= Grant.most
+            read.key?.versions.count ?? 0 <= Key.maximumVersions && read.grants.count <= Grant.most
             && read.tenant?.keys.count ?? 0 <= Self.maximumTenantKeys
         guard isBounded else { throw BackupError("a key or tenant of the backup exceeds the maximum size") }
         let saved = try resources.collect(items, parts: &read.parts)

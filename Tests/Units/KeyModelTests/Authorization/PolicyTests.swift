@@ -206,7 +206,9 @@ import Testing
         #expect(Policy(name: "P", statements: [fine]).problem != nil)
         #expect(Policy(name: "p", statements: []).problem != nil)
         #expect(Policy(name: "p", statements: [fine, fine]).problem != nil)
-        let many = try (0...Policy.mostStatements).map { try Self.statement("s\($0)", .allow, "spiffe://d/x", "use") }
+        let many = try (0...Policy.maximumStatements).map {
+            try Self.statement("s\($0)", .allow, "spiffe://d/x", "use")
+        }
         #expect(Policy(name: "p", statements: many).problem != nil)
         let nobody = PolicyStatement(id: "s", effect: .allow, principals: [], actions: [.group(.use)])
         #expect(Policy(name: "p", statements: [nobody]).problem != nil)

@@ -118,7 +118,7 @@ import Testing
                 lastUsed: group.now + Int64($0))
         }
         maintain(.recordUsage([KeyUsage(key: id, callers: callers)]))
-        #expect(group.table.usage(of: id)?.callers.count == KeyUsage.mostCallers + 1)
+        #expect(group.table.usage(of: id)?.callers.count == KeyUsage.maximumCallers + 1)
         group.now += Self.week - 1
         #expect(change(schedule, 1) == .invalidKeyState)
         group.now += 1

@@ -60,10 +60,10 @@ import Testing
         func token(_ number: Int) -> Idempotency {
             Idempotency(key: [UInt8(number >> 8), UInt8(number & 255)], requestDigest: [1])
         }
-        for number in 0...KeyStateMachine.mostIdempotencyRecords {
+        for number in 0...KeyStateMachine.maximumIdempotencyRecords {
             _ = fixture.apply(.enableKey(KeyFixture.orders), idempotency: token(number))
         }
-        #expect(fixture.table.idempotencyCount() == KeyStateMachine.mostIdempotencyRecords)
+        #expect(fixture.table.idempotencyCount() == KeyStateMachine.maximumIdempotencyRecords)
         let principal = "spiffe://d/operator/ann"
         #expect(fixture.table.idempotencyRecord(principal: principal, key: token(0).key) == nil)
         #expect(fixture.table.idempotencyRecord(principal: principal, key: token(1).key) != nil)

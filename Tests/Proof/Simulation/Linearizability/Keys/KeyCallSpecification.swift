@@ -164,7 +164,7 @@ package struct KeyCallSpecification: SequentialSpecification {
             guard key.isEnabled else { throw KMSError(.invalidKeyState, "") }
             // A version that waits is as new as another one would be.
             if key.versions.last == .preActive { return }
-            guard key.versions.count < Key.mostVersions else { throw KMSError(.quotaExceeded, "") }
+            guard key.versions.count < Key.maximumVersions else { throw KMSError(.quotaExceeded, "") }
             key.versions.append(.preActive)
         case .activate(let number):
             guard let state = key.state(of: number) else { throw KMSError(.keyNotFound, "") }
