@@ -2,8 +2,9 @@ import KeyModel
 
 /// Where rows stand. The first byte is the kind; what follows is a number or a digest, never a name: RocksDB copies
 /// keys into its own files, which outlive the rows.
-enum RowKey {
-    enum Kind: UInt8, CaseIterable {
+package enum RowKey {
+    /// The first byte of a row's key.
+    package enum Kind: UInt8, CaseIterable {
         case clock = 0x01, featureLevel, placement, epochStatus, lifecycle, backupSettings
         case holder = 0x10, epoch, tenants, key, keyNames, policies, idempotency, usage, escrow, auditAnchor
         case approvers = 0x20, approvalRequest, grants, limits, limitCount

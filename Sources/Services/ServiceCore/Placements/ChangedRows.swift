@@ -16,8 +16,6 @@ package final class ChangedRows: Sendable {
         package var tenants: [[UInt8]] = []
     }
 
-    /// The first bytes of row keys: docs/reference/formats.md.
-    private static let kinds: (tenants: UInt8, key: UInt8, usage: UInt8) = (0x12, 0x13, 0x17)
     /// Most rows that wait to be taken.
     private static let limit = 65_536
 
@@ -37,10 +35,10 @@ package final class ChangedRows: Sendable {
         batch.withLock { stored in
             guard var batch = stored.take() else { return }
             for write in changes.writes {
-                switch write.key.first {
-                case Self.kinds.tenants: if let value = write.value { batch.tenants.append(value) }
-                case Self.kinds.key: if let id = KeyID(write.key.dropFirst()) { batch.keys.append(id) }
-                case Self.kinds.usage: if let id = KeyID(write.key.dropFirst()) { batch.used.append(id) }
+                switch write.key.first.flatMap(RowKey.Kind.init(rawValue:)) {
+                case .tenants: if let value = write.value { batch.tenants.append(value) }
+                case .key: if let id = KeyID(write.key.dropFirst()) { batch.keys.append(id) }
+                case .usage: if let id = KeyID(write.key.dropFirst()) { batch.used.append(id) }
                 default: break
                 }
             }
