@@ -74,3 +74,10 @@ def test_the_source_files_that_the_architecture_names_exist():
     named = re.findall(r"`(\w+/[\w/+]+\.swift)`", prose(DOCS / "design/architecture.md"))
     assert len(named) > 10
     assert [path for path in named if not (ROOT / "Sources" / path).exists()] == []
+
+
+def test_the_folders_and_files_of_the_project_that_any_page_names_exist():
+    pattern = r"`((?:Sources|Tests|tools|packaging)/[\w/+.-]+)`"
+    named = {path for page in PAGES + TOP_PAGES for path in re.findall(pattern, prose(page))}
+    assert len(named) > 10
+    assert {path for path in named if not (ROOT / path).exists()} == set()

@@ -242,4 +242,4 @@ def test_a_damaged_state_repeats_the_steps(project: Project, text: str) -> None:
 
 def test_an_unknown_step_is_refused(project: Project) -> None:
     assert project.run("seed") == 2
-    assert "choose among build, units" in project.output
+    assert "choose among build, closures, units" in project.output

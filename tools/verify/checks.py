@@ -25,6 +25,12 @@ def build(context: Context) -> str:
     return f"{version}, optimized, with tests"
 
 
+def closures(context: Context) -> str:
+    output = context.run([sys.executable, "-m", "closure_symbols", BUILD])
+    counts = output.require(r"(\d+) closures, (\d+) shared symbols$")
+    return output.conclude(counts[0], is_good=int(counts[1]) > 0 and int(counts[2]) == 0)
+
+
 def tests(context: Context, stage: str) -> str:
     options = ["--only", stage, "--strict", "--federations", "2"]
     output = context.run([sys.executable, "-m", "test_runner", "--build", BUILD, *options])

@@ -19,6 +19,7 @@ BUILD_STEP = Step("build", checks.build, CODE, limit_minutes=240)
 
 STEPS: tuple[Step, ...] = (
     BUILD_STEP,
+    Step("closures", checks.closures, CODE),
     Step("units", partial(checks.tests, stage="units"), PAGES_TOO, needs=_CLIENTS),
     Step("computing", partial(checks.tests, stage="computing"), CODE),
     Step("timed", partial(checks.tests, stage="timed"), PAGES_TOO, needs=_CLIENTS),
