@@ -68,7 +68,8 @@ struct KeyClientTests {
             // The last one comes with the context of another row.
             let opened = try await keys.decryptBatch(
                 zip(sealed, ["0", "1", "1"]).map { BatchItem($0, context: ["row": $1]) })
-            #expect(try opened.prefix(2).map { try $0.get() } == [[0], [1]])
+            let plaintexts = try opened.prefix(2).map { try $0.get() }
+            #expect(plaintexts == [[0], [1]])
             #expect(throws: ClientError(.ciphertextRejected, "")) { _ = try opened[2].get() }
             await keys.close()
         }
