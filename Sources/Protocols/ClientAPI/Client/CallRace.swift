@@ -203,7 +203,14 @@ final class CallRace {
         if let lastStatus, lastStatus.metadata[ErrorMetadata.code] != nil { return ClientError(lastStatus) }
         // If one node was reached and kept silent, the others are not the reason.
         if !unreached.isEmpty, unreached.count == asked.count { return ClientError(unreached: unreached) }
-        if let lastStatus, lastStatus.code != .deadlineExceeded { return ClientError(lastStatus) }
+        if let lastStatus, lastStatus.code != .deadlineExceeded {
+            var error = ClientError(lastStatus)
+            guard error.code == .unreachable, unreached.count * 2 > asked.count else { return error }
+            error.message +=
+                "; \(unreached.count) of \(asked.count) nodes are unreachable, so the others may lack a quorum: "
+                + "see `claviger doctor`"
+            return error
+        }
         if let lastError { return lastError }
         let tried = candidates.map { ConnectionFailure.address($0.endpoint.host, $0.endpoint.port) }
         return ClientError(
