@@ -68,6 +68,8 @@ let package = Package(
         .target(name: "Addressing"),
         .target(name: "Files"),
         .target(name: "TimeFormats"),
+        .target(name: "StrictJSON", dependencies: ["Bytes"]),
+        .target(name: "RequestSigning", dependencies: ["Bytes", crypto]),
         .target(name: "HTTPClient", dependencies: ["Addressing", nio, nioHTTP1, nioPosix, nioSSL]),
         .target(name: "SQLite", dependencies: ["CSQLite"]),
         .target(
@@ -92,7 +94,9 @@ let package = Package(
         .target(name: "YAMLGuard", dependencies: ["CYAML"], linkerSettings: [.linkedLibrary(":libyaml.a")]),
         .target(
             name: "ObjectStorage",
-            dependencies: ["Files", "HTTPClient", "TimeFormats", crypto, nio, nioHTTP1, nioPosix, nioSSL]),
+            dependencies: [
+                "Files", "HTTPClient", "RequestSigning", "TimeFormats", crypto, nio, nioHTTP1, nioPosix, nioSSL,
+            ]),
         .target(name: "ProgramSupport", dependencies: ["TimeFormats", arguments]),
 
         // 2: formats, cryptography, audit, the federation as files
@@ -163,13 +167,13 @@ let package = Package(
             name: "KeyOperations",
             dependencies: [
                 "Audit", "Bytes", "Cluster", "Compliance", "EpochOperations", "Files", "KeyCrypto", "KeyFormats",
-                "KeyModel", "KeyReplication", "Peering", "Raft", "ServiceCore",
+                "KeyModel", "KeyReplication", "Peering", "Raft", "ServiceCore", "Sovereignty",
             ]),
         .target(
             name: "AccessOperations",
             dependencies: [
                 "Audit", "Bytes", "Cluster", "KeyModel", "KeyReplication", "Raft", "ServiceCore", "Sovereignty",
-                "YAMLGuard",
+                "YAMLGuard", "KeyCrypto",
             ]),
         .target(
             name: "FederationOperations",
@@ -186,6 +190,7 @@ let package = Package(
         .target(
             name: "ComplianceOperations",
             dependencies: [
+                "AccessOperations",
                 "Audit", "Bytes", "Cluster", "Compliance", "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication",
                 "Peering", "Raft", "ServiceCore", "YAMLGuard",
             ]),
@@ -206,6 +211,7 @@ let package = Package(
         .target(
             name: "Serving",
             dependencies: [
+                "Bytes",
                 "KeyModel", "ServiceCore", "Telemetry", "Files", "Identity", "Topology", "Transport", deque, nio,
             ]),
         .target(
@@ -215,6 +221,26 @@ let package = Package(
                 "KeyOperations", "AuditFormats", "Compliance", "Raft", "Verification", "AccessOperations",
                 "AuditOperations", "ComplianceOperations", "EpochOperations", "FederationOperations",
                 "RecoveryOperations", "ServiceCore", "Serving", "HTTPServer", nio, nioHTTP1, protobuf, deque,
+            ]),
+        .target(
+            name: "HTTPFormats", dependencies: ["HTTPServer", "StrictJSON", "TimeFormats", "Transport", nio, nioHTTP1]),
+        .target(
+            name: "HTTPEndpoints",
+            dependencies: [
+                "AuditFormats", "HTTPFormats", "HTTPServer", "KeyModel", "KeyReplication", "ServiceCore", "Telemetry",
+            ]),
+        .target(
+            name: "AWSKMS",
+            dependencies: [
+                "AccessOperations", "Bytes", "HTTPEndpoints", "HTTPFormats", "HTTPServer", "KeyCrypto", "KeyModel",
+                "KeyOperations", "KeyReplication", "RequestSigning", "ServiceCore", "Serving", "Sovereignty",
+                "StrictJSON", "TimeFormats", nio, nioHTTP1,
+            ]),
+        .target(
+            name: "FailoverProxy",
+            dependencies: [
+                "Addressing", "HTTPClient", "HTTPFormats", "HTTPServer", "RequestSigning", "Telemetry", "Transport",
+                logging, nio, nioHTTP1, nioSSL,
             ]),
         .target(
             name: "KubernetesKMS",
@@ -285,7 +311,8 @@ let package = Package(
                 "Cluster", "KeyReplication", "KeyOperations", "NodeEndpoints", "Enrollment", "Sealing", "SealControl",
                 "Compliance", "Verification", "AccessOperations", "AuditOperations", "ComplianceOperations",
                 "EpochOperations", "FederationOperations", "RecoveryOperations", "ServiceCore", "Serving", "Transport",
-                nio, nioPosix, protobuf, logging, lifecycle, signals, arguments,
+                "AWSKMS", "HTTPEndpoints", "HTTPServer", nio, nioPosix, protobuf, logging, lifecycle, signals,
+                arguments,
             ]),
         .executableTarget(
             name: "claviger",
@@ -294,7 +321,8 @@ let package = Package(
                 "Identity", "Authority", "LocalDeployment", "Verification", "Sovereignty", "Telemetry", "Enrollment",
                 "Signer", "KeyCrypto", "SealControl", "AuditFormats", "Backup", "Compliance", "KeyModel",
                 "ObjectStorage", "HTTPClient", "YAMLGuard", "KeyFormats", "ClientSigning", "StreamEncryption",
-                "TimeFormats", nio, protobuf, logging, arguments, asn1, nioPosix, nioSSL, nioHTTP1,
+                "FailoverProxy", "HTTPServer", "TimeFormats", nio, protobuf, logging, arguments, asn1, nioPosix, nioSSL,
+                nioHTTP1,
             ]),
         .executableTarget(
             name: "claviger-kms-plugin",
@@ -455,7 +483,8 @@ let package = Package(
 let rooms: KeyValuePairs = [
     "Sources/Support": [
         "Addressing", "Bytes", "CPlatform", "CSQLite", "CYAML", "Files", "HTTPClient", "HTTPServer", "ObjectStorage",
-        "ProgramSupport", "SQLite", "Telemetry", "TimeFormats", "Transport", "UnaryGRPC", "YAMLGuard",
+        "ProgramSupport", "RequestSigning", "SQLite", "StrictJSON", "Telemetry", "TimeFormats", "Transport",
+        "UnaryGRPC", "YAMLGuard",
     ],
     "Sources/Federation": ["Authority", "Identity", "LocalDeployment", "Sovereignty", "Topology", "Verification"],
     "Sources/Consensus": ["CRocksDB", "Cluster", "Peering", "Raft", "Storage", "Wire"],
@@ -469,7 +498,7 @@ let rooms: KeyValuePairs = [
     ],
     "Sources/Protocols": [
         "ClavigerClient", "ClientAPI", "Enrollment", "KubernetesKMS", "NodeEndpoints", "SealControl", "Signer",
-        "ClientSigning", "Serving",
+        "ClientSigning", "Serving", "AWSKMS", "FailoverProxy", "HTTPEndpoints", "HTTPFormats",
     ],
     "Sources/Programs": ["claviger", "claviger-kms-plugin", "clavigerd"],
     "Tests/Harness": ["EtcdClient", "FederationHarness", "InMemoryTables", "TestSupport"],

@@ -6,7 +6,7 @@ from pathlib import Path
 from local_federation.errors import RunError
 from local_federation.ports import HOST, Ports
 
-PORT_FIELD = re.compile(r"\b(peerPort|apiPort|metricsPort): \d+")
+PORT_FIELD = re.compile(r"\b(peerPort|apiPort|metricsPort|httpPort): \d+")
 HOST_FIELD = re.compile(r"\bhost: ([^\s,}]+)")
 
 
@@ -15,7 +15,7 @@ def on_free_ports(topology: Path, ports: Ports) -> str:
     text = topology.read_text(encoding="utf-8")
     hosts = HOST_FIELD.findall(text)
     # A node that names no port would listen on the default one, which the federation of `make up` may have.
-    names_every_port = len(PORT_FIELD.findall(text)) == 3 * len(hosts)
+    names_every_port = sum(name != "httpPort" for name in PORT_FIELD.findall(text)) == 3 * len(hosts)
     if set(hosts) != {HOST} or not names_every_port:
         raise RunError(
             f"{topology} cannot be moved to free ports. Give each node `host: {HOST}`, peerPort, apiPort and "

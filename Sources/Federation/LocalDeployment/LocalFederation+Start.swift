@@ -75,8 +75,10 @@ extension LocalFederation {
         _ node: FederationTopology.Node, daemon: String, environment: [String: String] = [:]
     ) throws(LocatedError) -> DetachedProcess {
         let host = LoopbackProbe.loopbackAddress(of: node.host) ?? node.host
-        for (use, port) in [("peers", node.peerPort), ("callers", node.apiPort), ("metrics", node.metricsPort)]
-        where !LoopbackProbe.isFree(host: host, port: port) {
+        let ports = [
+            ("peers", node.peerPort), ("callers", node.apiPort), ("metrics", node.metricsPort), ("HTTP", node.httpPort),
+        ]
+        for case (let use, let port?) in ports where !LoopbackProbe.isFree(host: host, port: port) {
             throw LocatedError(
                 "node \(node.name)", "port \(port) of \(host), meant for \(use), is in use by another program")
         }

@@ -18,6 +18,7 @@ package struct LocalNodeStatus: Sendable, Encodable, Equatable {
     package let peerPort: UInt16
     package let apiPort: UInt16
     package let metricsPort: UInt16
+    package let httpPort: UInt16?
 }
 
 extension LocalFederation {
@@ -32,7 +33,7 @@ extension LocalFederation {
             return LocalNodeStatus(
                 node: node.name, region: node.region, cloud: region?.cloud ?? "",
                 jurisdictions: region?.jurisdictions ?? [], pid: pid, state: state, peerPort: node.peerPort,
-                apiPort: node.apiPort, metricsPort: node.metricsPort)
+                apiPort: node.apiPort, metricsPort: node.metricsPort, httpPort: node.httpPort)
         }
     }
 }

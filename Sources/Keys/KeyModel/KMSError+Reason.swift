@@ -34,6 +34,10 @@ extension KMSError {
 
         /// The key's algorithm or purpose does not support the operation.
         case wrongPurpose
+        /// The ciphertext belongs to a key that the caller may use, but has not named.
+        case otherKeyExpected
+        /// The ciphertext names a key that the placement does not have.
+        case keyOfCiphertextUnknown
         case notFound(Missing)
         /// The name belongs to a key that is destroyed, or that has another specification.
         case differentKeyExists
@@ -163,6 +167,7 @@ extension KMSError.Reason {
             .recoverySourceNotFenced, .laterHistoryExists, .nodeReturning, .fencingIncomplete:
             .invalidKeyState
         case .wrongPurpose, .subjectIsAuthority: .invalidRequest
+        case .otherKeyExpected, .keyOfCiphertextUnknown: .ciphertextRejected
         case .notFound: .keyNotFound
         case .differentKeyExists: .alreadyExists
         case .accessDenied, .operatorsOnly, .backupRevokesCaller: .permissionDenied

@@ -17,6 +17,7 @@ struct Claviger: AsyncParsableCommand {
             AuthorityCommand.self, LocalCommand.self, TopologyCommand.self, FederationCommand.self,
             PlacementCommand.self, KeyCommand.self, AliasCommand.self,
         ] + CryptoCommands.all + [PolicyCommand.self] + AccessCommands.all + [
+            CredentialCommand.self, ProxyCommand.self,
             NodeCommand.self, SealCommand.self, LeadershipCommand.self, DoctorCommand.self, DrillCommand.self,
             BackupCommand.self, CustodianCommand.self, RestoreCommand.self,
             AuditCommand.self, ReportCommand.self,

@@ -26,6 +26,8 @@ struct Clavigerd: AsyncParsableCommand {
     @Option(help: "This node's name in the topology.") var node: String
     @Option(help: "The directory for all data of this node.") var data: String
     @Option(help: "The directory with this node's ca.pem, cert.pem and key.pem.") var identity: String
+    @Option(help: "A directory with the cert.pem and key.pem that the HTTP port shows in place of the node's own.")
+    var httpCertificate: String?
     @Option(help: "A file with the passphrase that seals this node's secrets.") var sealPassphraseFile: String?
     @Option(help: "A file that defines further seals: HSMs, passphrases and escrows.") var seals: String?
     @Option(
@@ -64,7 +66,8 @@ struct Clavigerd: AsyncParsableCommand {
             settings = try NodeSettings(
                 topologyPath: topology, node: node, data: data, identityPath: identity,
                 passphrasePath: sealPassphraseFile, sealsPath: seals, renewal: renewal, audit: audit,
-                threads: threads.plan, isProduction: profile == .production, descriptorLimit: DescriptorLimit.raise())
+                threads: threads.plan, isProduction: profile == .production, descriptorLimit: DescriptorLimit.raise(),
+                httpCertificate: httpCertificate)
         } catch {
             complain("\(error)")
             throw ExitCode(2)

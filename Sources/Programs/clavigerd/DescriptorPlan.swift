@@ -1,3 +1,4 @@
+import HTTPServer
 import NodeEndpoints
 import UnaryGRPC
 
@@ -8,6 +9,7 @@ struct DescriptorPlan: Sendable {
     /// Tables of the store that are open at a time; the others are opened when they are read. Nil for all.
     let tables: Int?
     let server: UnaryServerConfiguration
+    let http: HTTPServerConfiguration
     /// Whether callers get fewer connections than usual.
     let isShort: Bool
 
@@ -21,7 +23,8 @@ struct DescriptorPlan: Sendable {
     /// - Parameters:
     ///   - nodes: how many the federation has: each holds up to four connections with this one.
     ///   - loops: the event loops for callers: each has three descriptors, and `files` counts one loop.
-    init(limit: Int, nodes: Int, loops: Int) {
+    ///   - hasHTTPPort: that port gets at most a third of the sockets for callers, and as many loops again.
+    init(limit: Int, nodes: Int, loops: Int, hasHTTPPort: Bool) {
         self.limit = limit
         let share = limit / 4
         tables = share < Self.allTables ? max(32, share) : nil
@@ -30,7 +33,10 @@ struct DescriptorPlan: Sendable {
             + 3 * (loops - 1)
         var server = UnaryServerConfiguration()
         let standard = server.maximumConnections
-        server.fit(sockets: limit - reserve)
+        var http = HTTPServerConfiguration()
+        http.fit(sockets: (limit - reserve) / 3)
+        self.http = http
+        server.fit(sockets: limit - reserve - (hasHTTPPort ? http.maximumSockets + 3 * loops : 0))
         self.server = server
         isShort = server.maximumConnections < standard
     }

@@ -21,6 +21,7 @@ final class IdentityReloader: Sendable {
     /// What the certificate in force says, apart from `watch`: whoever asks must not wait for a slow disk.
     private let inForce: Mutex<CertificateSummary>
     private let install: @Sendable (IdentityMaterial) throws -> Void
+    private let checkOtherFiles: @Sendable () -> Void
     private let logger: Logger
     private let path: String
     private let reminder = Mutex(CertificateReminder())
@@ -30,10 +31,10 @@ final class IdentityReloader: Sendable {
     /// The longest time for which a connection outlives a revocation that this node has applied.
     private static let enforcementInterval = Duration.milliseconds(100)
 
-    /// - Parameter install: puts an identity that was judged good into force, wholly or not at all.
+    /// `install` puts an identity that was judged good into force, wholly or not at all.
     init(
         _ watch: IdentityWatch, admission: CertificateAdmission, renewer: CertificateRenewer?, logger: Logger,
-        install: @escaping @Sendable (IdentityMaterial) throws -> Void
+        install: @escaping @Sendable (IdentityMaterial) throws -> Void, checkOtherFiles: @escaping @Sendable () -> Void
     ) {
         self.watch = Mutex(watch)
         inForce = Mutex(watch.summary)
@@ -42,6 +43,7 @@ final class IdentityReloader: Sendable {
         self.renewer = renewer
         self.logger = logger
         self.install = install
+        self.checkOtherFiles = checkOtherFiles
     }
 
     /// Whole days until the certificate in force ends.
@@ -114,6 +116,7 @@ final class IdentityReloader: Sendable {
     }
 
     private func checkNow(isAsked: Bool) {
+        checkOtherFiles()
         // Held throughout: of two checks at a time the second one sees what the first one did.
         watch.withLock { watch in
             if isAsked { watch.forgetRefusal() }

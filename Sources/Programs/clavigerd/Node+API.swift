@@ -5,6 +5,7 @@ import KeyOperations
 import NodeEndpoints
 import ServiceCore
 import Serving
+import Topology
 import UnaryGRPC
 
 /// The gRPC services of the API port.
@@ -15,14 +16,24 @@ extension Node {
     /// The handlers of keys, and of who may use them.
     static func keyHandlers(_ keys: KeyServices, core: NodeCore) -> [any NativeHandler] {
         [
-            KeyHandler(keys: keys.keys, rotations: keys.rotations, policies: PolicyService(core: core)),
+            KeyHandler(
+                keys: keys.keys, rotations: keys.rotations, policies: PolicyService(core: core),
+                clusterID: core.clusterID),
             OperationsHandler(service: keys.crypto, imports: keys.imports, exports: keys.exports),
             LifecycleHandler(service: keys.lifecycle, turnover: TurnoverService(core: core)),
-            AliasHandler(service: AliasService(core: core)),
+            AliasHandler(service: keys.aliases),
             AccessHandler(
                 approvals: ApprovalService(core: core), grants: GrantService(core: core),
                 limits: LimitService(core: core)),
         ]
+    }
+
+    static func credentialHandler(_ settings: NodeSettings, core: NodeCore) -> any NativeHandler {
+        var endpoints: [String: String] = [:]
+        for node in settings.topology.nodes { endpoints[node.name] = node.httpEndpoint }
+        return CredentialHandler(
+            service: CredentialService(core: core, trustDomain: settings.topology.trustDomain), core: core,
+            httpEndpoints: endpoints)
     }
 
     static func federationHandler(

@@ -190,6 +190,11 @@ final class HealthReporter: Sendable {
 
     func attach(_ node: Node) { state.withLock { $0.node = node } }
 
+    /// Whether the node would serve an Encrypt in the placement.
+    func serves(_ placement: PlacementName) -> Bool {
+        state.withLock { $0.node }.map { $0.refusal(in: placement) == nil } ?? false
+    }
+
     var isReady: Bool { state.withLock { $0.node }?.readiness().isReady ?? false }
 
     func report(for context: RequestContext, groups: [GroupCondition]) -> HealthReport? {

@@ -43,6 +43,7 @@ final class Node: Sendable {
     let compliance: NodeCompliance
     let loops: MultiThreadedEventLoopGroup
     let server: UnaryServer
+    let http: NodeHTTP?
     let endpoints: AssignedEndpoints
     /// What the server shows first; `identityReloader` replaces it.
     let credentials: TLSCredentials
@@ -94,6 +95,7 @@ final class Node: Sendable {
         certificateEnd = CertificateEnd(credentials)
         var handlers = Self.keyHandlers(keys, core: core) + backups.handlers + auditing.handlers + compliance.handlers
         handlers.append(CertificateHandler(federation: federation, admission: admission))
+        handlers.append(Self.credentialHandler(settings, core: core))
         handlers.append(
             Self.federationHandler(
                 settings, federation: federation, runner: runner, certificateEnd: certificateEnd, reporter: reporter))
@@ -102,10 +104,11 @@ final class Node: Sendable {
             configuration: settings.descriptors.server, group: loops, onRefusal: { refusals.tell($0) })
         endpoints = AssignedEndpoints(
             of: settings.node, directory: controllers.directory, network: network, server: server, logger: logger)
-        identityReloader = Self.reloader(settings, watch, on: resources, logger: logger) { [server, certificateEnd] in
-            try server.replaceCredentials($0)
-            certificateEnd.change(to: $0)
-        }
+        http = try NodeHTTP(
+            settings, core: core, keys: keys, runner: runner, identity: credentials, reporter: reporter,
+            metrics: metrics, logger: logger)
+        identityReloader = Self.reloader(
+            settings, watch, on: resources, server: server, http: http, end: certificateEnd, logger: logger)
         reporter.attach(self)
         registerMetrics()
         warnOfFewDescriptors()
@@ -121,10 +124,10 @@ final class Node: Sendable {
             ])
     }
 
-    /// `serve` gives the API its renewed credentials.
+    /// Gives all ports their renewed credentials.
     private static func reloader(
-        _ settings: NodeSettings, _ watch: IdentityWatch, on resources: NodeResources, logger: Logger,
-        serve: @escaping @Sendable (TLSCredentials) throws -> Void
+        _ settings: NodeSettings, _ watch: IdentityWatch, on resources: NodeResources, server: UnaryServer,
+        http: NodeHTTP?, end: CertificateEnd, logger: Logger
     ) -> IdentityReloader {
         let admission = resources.admission
         let network = resources.network
@@ -136,8 +139,12 @@ final class Node: Sendable {
             _ = try credentials.serverContext()
             let distrusted = try admission.adopt(material)
             try network.reload(identity: TLSIdentity(TLSCredentials(material, admission.peers)))
-            try serve(credentials)
+            try server.replaceCredentials(credentials)
+            try http?.replaceIdentity(credentials)
+            end.change(to: credentials)
             for connection in distrusted { connection.drain() }
+        } checkOtherFiles: {
+            http?.reloadCertificate()
         }
     }
 

@@ -3,6 +3,8 @@ import Audit
 import Cluster
 import FederationOperations
 import Glibc
+import HTTPEndpoints
+import HTTPServer
 import KeyModel
 import KeyReplication
 import Logging
@@ -57,7 +59,7 @@ struct NodeService {
                 { await node.endpoints.run(on: node.cluster) }, { await reportReadiness() },
                 { await node.backups.run() },
                 { await node.auditing.run() },
-                { await node.compliance.run() },
+                { await node.compliance.run() }, { await node.http?.failures.run() },
             ]
             group.addTask { await membership.awaitReturnWithStores() ? .renewed : nil }
             for run in watches {
@@ -81,12 +83,13 @@ struct NodeService {
         node.cluster.stop()
         node.audit.close()
         try? await node.loops.shutdownGracefully()
+        try? await node.http?.loops.shutdownGracefully()
         try? await probeLoop.shutdownGracefully()
         if ending == .renewed { ProcessRestart.begin() }
         logger.notice("node stopped")
     }
 
-    /// Opens the node's three ports. The one for probes comes first: it tells how the others fare.
+    /// Opens the node's ports. The one for probes comes first: it tells how the others fare.
     private func listen(_ probeLoop: MultiThreadedEventLoopGroup) async throws -> MetricsServer {
         let place = node.settings.node
         let host = place.listen ?? place.host
@@ -101,6 +104,7 @@ struct NodeService {
             await awaitPeersAndReplicas()
             _ = try await node.server.listen(
                 host: host, port: Int(place.listenPorts?.api ?? place.apiPort), credentials: node.credentials)
+            if let http = node.http { _ = try await http.server.listen(at: http.address) }
             await node.endpoints.open()
             node.openFlag.set()
             return probes
@@ -175,7 +179,9 @@ struct NodeService {
         logger.notice("draining")
         ServiceManager.notify(.stopping)
         await node.cluster.drain(timeout: .seconds(5))
+        async let httpClosed: Void? = node.http?.server.shutdown()
         await node.server.shutdown()
+        await httpClosed
         await node.runner.finishDrain(within: .seconds(1))
     }
 }

@@ -4,6 +4,7 @@ import Peering
 import ProgramSupport
 import Sealing
 import Topology
+import Transport
 
 /// A node's settings: what the command line, the topology and the identity say, checked together.
 struct NodeSettings: Sendable {
@@ -12,6 +13,8 @@ struct NodeSettings: Sendable {
     var region: FederationTopology.Region
     var data: String
     var identity: IdentityDirectory
+    /// The directory of the certificate that the HTTP port shows in place of the node's own.
+    var httpCertificate: String?
     var seals: SealSettings
     var renewal: SignerOptions
     var audit: AuditOptions
@@ -22,7 +25,7 @@ struct NodeSettings: Sendable {
     init(
         topologyPath: String, node name: String, data: String, identityPath: String, passphrasePath: String?,
         sealsPath: String?, renewal: SignerOptions, audit: AuditOptions, threads: ThreadPlan, isProduction: Bool,
-        descriptorLimit: Int
+        descriptorLimit: Int, httpCertificate: String?
     ) throws {
         topology = try FederationTopology.load(from: topologyPath)
         guard let node = topology.node(named: name) else {
@@ -41,11 +44,18 @@ struct NodeSettings: Sendable {
         self.audit = audit
         self.isProduction = isProduction
         self.threads = threads
-        descriptors = DescriptorPlan(limit: descriptorLimit, nodes: topology.nodes.count, loops: threads.eventLoops)
+        descriptors = DescriptorPlan(
+            limit: descriptorLimit, nodes: topology.nodes.count, loops: threads.eventLoops,
+            hasHTTPPort: node.httpPort != nil)
         identity = IdentityDirectory(identityPath)
         let material = try IdentityMaterial(reading: identity)
         _ = try material.check(expecting: topology.identity(of: node))
         try material.checkScope(under: region.jurisdictions)
+        self.httpCertificate = httpCertificate
+        guard httpCertificate == nil || node.httpPort != nil else {
+            throw LocatedError(topologyPath, "--http-certificate requires that node \(name) has an httpPort")
+        }
+        _ = try httpCertificate.map(ServerCertificate.init(directory:))
     }
 
     /// The other nodes, as the topology file has them.

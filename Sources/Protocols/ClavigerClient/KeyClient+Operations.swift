@@ -56,7 +56,7 @@ extension KeyClient {
         KeyOutput(try await client.call(.decapsulate, Array(ciphertext), key: key.message, timeout: limit))
     }
 
-    /// A key of 16 to 1024 bytes for the caller's own use; `decrypt` recovers it from its ciphertext.
+    /// A key of 1 to 1024 bytes for the caller's own use; `decrypt` recovers it from its ciphertext.
     public func dataKey(under key: KeyReference, length: UInt32 = 32, withPlaintext: Bool = true)
         async throws(ClientError) -> GeneratedSecret
     {

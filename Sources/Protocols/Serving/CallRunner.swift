@@ -8,7 +8,7 @@ package enum CallScheduling: Sendable {
     /// At once, on the task pool or on the given executor. The call counts for its connection.
     case immediate(executor: (any TaskExecutor)? = nil)
     /// In the window of its tenant, where it stays until it has its reply. The call counts for its flow.
-    case fair(tenant: Flow?)
+    case fair(tenant: Flow?, executor: (any TaskExecutor)? = nil)
     /// As `fair`, but the call leaves the window when it begins. It waits for primes or a quorum, and would keep its
     /// tenant's other calls out for seconds.
     case fairStart(tenant: Flow?)
@@ -69,8 +69,8 @@ package final class CallRunner: Sendable {
         let job = Job(call: call, operation: operation, limit: limit, body: body, completion: completion)
         switch scheduling() {
         case .immediate(let executor): startNow(job, on: executor)
-        case .fair(let tenant): startInTurn(job, of: tenant, staysInWindow: true)
-        case .fairStart(let tenant): startInTurn(job, of: tenant, staysInWindow: false)
+        case .fair(let tenant, let executor): startInTurn(job, of: tenant, staysInWindow: true, on: executor)
+        case .fairStart(let tenant): startInTurn(job, of: tenant, staysInWindow: false, on: nil)
         }
     }
 
@@ -122,7 +122,9 @@ package final class CallRunner: Sendable {
         startTask(job, for: owner, on: executor) { job.completion($0.mapError(CallFailure.error)) }
     }
 
-    private func startInTurn<Reply>(_ job: Job<Reply>, of tenant: Flow?, staysInWindow: Bool) {
+    private func startInTurn<Reply>(
+        _ job: Job<Reply>, of tenant: Flow?, staysInWindow: Bool, on executor: (any TaskExecutor)?
+    ) {
         let shed: @Sendable (KMSError) -> Void = { job.completion(.failure(.error($0))) }
         scheduler.submit(job.call, tenant: tenant, items: 1, shed: shed) { [self] ticket, _ in
             let item = [ticket.flow: 1]
@@ -130,7 +132,7 @@ package final class CallRunner: Sendable {
                 return scheduler.finish(item) { scheduler.refuse(by: shed) }
             }
             if !staysInWindow { scheduler.finish(item) {} }
-            startTask(job, for: .flow(ticket.flow), on: nil) { [scheduler] result in
+            startTask(job, for: .flow(ticket.flow), on: executor) { [scheduler] result in
                 if result.failure == nil { scheduler.learn(ticket, isAllowed: true) }
                 if result.failure?.isDenial == true { scheduler.learn(ticket, isAllowed: false) }
                 scheduler.finish(staysInWindow ? item : [:]) { job.completion(result.mapError(CallFailure.error)) }

@@ -10,6 +10,7 @@ package struct GrantPage: Sendable {
     /// One grant of a list.
     package struct Entry: Sendable {
         package let key: KeyName
+        package let keyID: KeyID
         package let grant: Grant
         package let status: GrantStatus
     }
@@ -29,16 +30,18 @@ extension GrantService {
 
     /// The grants on a key, or on the keys of a tenant or a placement; ended ones too. An empty `issuer` means any.
     package func grants(
-        on text: String, issuer: String = "", after: KeyID? = nil, in context: RequestContext
+        on text: String, issuer: String = "", after: KeyID? = nil, in context: RequestContext,
+        where isWanted: @escaping (Grant) -> Bool = { _ in true }
     ) async throws(KMSError) -> GrantPage {
-        try await core.serve(.listGrants, in: context) { call in
+        let filter = { (grant: Grant) in (issuer.isEmpty || grant.issuer == issuer) && isWanted(grant) }
+        return try await core.serve(.listGrants, in: context) { call in
             let target = try AccessTarget(parsing: text)
             var page = GrantPage()
             if let name = target.keyName {
                 let (runtime, key) = try await core.admitToKey(
                     name.description, reading: .quorumIfAvailable, call: &call)
                 await core.tryQuorumRead(of: GroupID.directory, in: context)
-                page.entries = self.entries(on: key, issuer: issuer, at: runtime)
+                page.entries = self.entries(on: key, filter: filter, at: runtime)
                 return page
             }
             let runtime = try await core.enterPlacement(target.placement?.rawValue ?? "", call: &call)
@@ -46,7 +49,7 @@ extension GrantService {
             try core.authorize(target, call: &call)
             // A revocation that another node has just acknowledged must show.
             await core.tryQuorumRead(of: GroupID.directory, in: context)
-            page = self.page(of: target.tenant, issuer: issuer, after: after, at: runtime, in: context)
+            page = self.page(of: target.tenant, filter: filter, after: after, at: runtime, in: context)
             page.isPartial = core.access.isPartial(.listGrants, on: target, at: runtime, for: context.principal)
             return page
         }
@@ -54,20 +57,20 @@ extension GrantService {
 
     /// Pages go by the ids of keys, because the caller may not be allowed to see the name at which one ends.
     private func page(
-        of tenant: TenantName?, issuer: String, after: KeyID?, at runtime: PlacementRuntime, in context: RequestContext
+        of tenant: TenantName?, filter: (Grant) -> Bool, after: KeyID?, at runtime: PlacementRuntime,
+        in context: RequestContext
     ) -> GrantPage {
         let visibility = core.access.visibility(of: runtime, by: .listGrants, to: context.principal)
         let ids = runtime.view.grantsByKey.compactMap { id, grants -> KeyID? in
             let isAhead = after.map { id > $0 } ?? true
-            let hasIssuer = grants.contains { issuer.isEmpty || $0.issuer == issuer }
-            return isAhead && hasIssuer ? id : nil
+            return isAhead && grants.contains(where: filter) ? id : nil
         }.sorted()
         var page = GrantPage()
         for (index, id) in ids.enumerated() {
             if let key = runtime.view.key(id)?.key, tenant == nil || key.tenant == tenant,
                 visibility.shows(AccessTarget(key.name, tags: key.tags))
             {
-                page.entries += entries(on: key, issuer: issuer, at: runtime)
+                page.entries += entries(on: key, filter: filter, at: runtime)
             }
             guard page.entries.count >= Self.grantsInPage || index + 1 == Self.keysInGrantPage else { continue }
             page.next = id == ids.last ? nil : id
@@ -76,13 +79,13 @@ extension GrantService {
         return page
     }
 
-    private func entries(on key: Key, issuer: String, at runtime: PlacementRuntime) -> [GrantPage.Entry] {
+    private func entries(on key: Key, filter: (Grant) -> Bool, at runtime: PlacementRuntime) -> [GrantPage.Entry] {
         let now = core.wallClock()
         let policies = runtime.view.policies
         let revocations = core.access.revocations
-        return runtime.view.grants(on: key.name).filter { issuer.isEmpty || $0.issuer == issuer }.map { grant in
+        return runtime.view.grants(on: key.name).filter(filter).map { grant in
             let status = grant.status(on: key, at: now, policies: policies, revocations: revocations)
-            return GrantPage.Entry(key: key.name, grant: grant, status: status)
+            return GrantPage.Entry(key: key.name, keyID: key.id, grant: grant, status: status)
         }
     }
 }

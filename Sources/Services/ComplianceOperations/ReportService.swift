@@ -1,3 +1,4 @@
+import AccessOperations
 import Audit
 import Bytes
 import Cluster
@@ -83,6 +84,7 @@ package final class ReportService: Sendable {
                     var source = source
                     source.keys = image.keys
                     source.usage = image.usage
+                    if kind == .access { source.credentials = self.credentials(in: image, at: source.now) }
                     if !visibility.isComplete { source.restrict(to: visibility, in: runtime.view) }
                     return source.report(kind, against: policy, tenant: tenant)
                 }
@@ -187,6 +189,17 @@ package final class ReportService: Sendable {
         return source
     }
 
+    private func credentials(in image: KeyImage, at now: Int64) -> [ReportedCredential] {
+        image.resources.compactMap { resource in
+            guard !resource.isExpired(at: now), let found = Credential(resource, kinds: core.resourceCatalog) else {
+                return nil
+            }
+            return ReportedCredential(
+                tenant: found.user.tenant, user: found.user.name, id: found.id.description, issuer: found.issuer,
+                createdAt: found.createdAt, expiresAt: found.expiresAt)
+        }
+    }
+
     /// Each placement has a limit of its own, so that it cannot block the reports of another.
     private func admit(_ id: [UInt8], job: Job) throws(KMSError) {
         try jobs.withLock { jobs throws(KMSError) in
@@ -240,6 +253,9 @@ extension ReportSource {
         usage = usage.filter { ids.contains($0.key) }
         tenants = tenants.filter {
             owners.contains($0.name) || visibility.shows(AccessTarget(placement: visibility.placement, tenant: $0.name))
+        }
+        credentials = credentials.filter {
+            visibility.shows(AccessTarget(placement: visibility.placement, tenant: $0.tenant))
         }
         limits = limits.filter { visibility.shows($0, in: view) }
         policies = visibility.filter(policies, keys: keys)

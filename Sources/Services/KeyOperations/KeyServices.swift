@@ -8,6 +8,8 @@ package struct KeyServices: Sendable {
     package let lifecycle: LifecycleService
     package let imports: ImportService
     package let exports: ExportService
+    package let aliases: AliasService
+    package let finder: KeyFinder
 
     package init(core: NodeCore) {
         let uses = KeyUses(core: core)
@@ -17,5 +19,7 @@ package struct KeyServices: Sendable {
         lifecycle = LifecycleService(core: core)
         imports = ImportService(uses: uses, rotations: rotations)
         exports = ExportService(uses: uses)
+        aliases = AliasService(core: core)
+        finder = KeyFinder(core: core)
     }
 }

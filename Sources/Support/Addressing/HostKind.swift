@@ -29,6 +29,12 @@ package enum HostKind: Hashable, Sendable {
         }
     }
 
+    /// Whether the host is an address that only this machine can reach. A name never is, because it can change.
+    package static func isLoopback(_ host: String) -> Bool {
+        guard let bytes = address(host) else { return false }
+        return bytes.count == 4 ? bytes[0] == 127 : bytes == [UInt8](repeating: 0, count: 15) + [1]
+    }
+
     /// The bytes of an address in any form that the system's resolver takes for one; nil for a name.
     private static func address(_ host: String) -> [UInt8]? {
         var hints = addrinfo()

@@ -1,8 +1,20 @@
 /// Bytes as lower-case hexadecimal digits, and back.
+@usableFromInline
 package enum Hexadecimal {
+    @inlinable
     package static func encode(_ bytes: some Sequence<UInt8>) -> String {
-        let digits = Array("0123456789abcdef".utf8)
-        return String(decoding: bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
+        var text: [UInt8] = []
+        text.reserveCapacity(2 * bytes.underestimatedCount)
+        for byte in bytes {
+            text.append(digit(for: byte >> 4))
+            text.append(digit(for: byte & 15))
+        }
+        return String(decoding: text, as: UTF8.self)
+    }
+
+    @inlinable
+    static func digit(for value: UInt8) -> UInt8 {
+        value < 10 ? UInt8(ascii: "0") + value : UInt8(ascii: "a") + value - 10
     }
 
     /// Nil unless the text is an even number of hexadecimal digits, in either case.

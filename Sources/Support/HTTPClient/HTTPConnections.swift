@@ -1,5 +1,5 @@
 import Addressing
-import NIOCore
+package import NIOCore
 package import NIOHTTP1
 import NIOPosix
 package import NIOSSL
@@ -58,8 +58,12 @@ package final class HTTPConnections: Sendable {
     deinit { for channel in idle.withLock({ $0 }) { channel.close(promise: nil) } }
 
     /// Sends one request and returns its answer.
-    /// - Parameter limit: the most bytes of an answer's body.
-    package func exchange(_ head: HTTPRequestHead, body: [UInt8], limit: Int) async throws -> HTTPAnswer {
+    /// - Parameters:
+    ///   - limit: the most bytes of an answer's body.
+    ///   - patience: how long the server may take, apart from the time for the bytes.
+    package func exchange(_ head: HTTPRequestHead, body: [UInt8], limit: Int, patience: TimeAmount = .seconds(30))
+        async throws -> HTTPAnswer
+    {
         let kept = idle.withLock { channels in
             channels.removeAll { !$0.isActive }
             return channels.popLast()
@@ -70,11 +74,12 @@ package final class HTTPConnections: Sendable {
                 try await channel.eventLoop.flatSubmit {
                     channel.eventLoop.makeCompletedFuture {
                         try channel.pipeline.syncOperations.handler(type: HTTPExchangeHandler.self)
-                            .send(head, body: body, limit: limit, over: channel)
+                            .send(head, body: body, limit: limit, patience: patience, over: channel)
                     }.flatMap { $0 }
                 }.get()
             } onCancel: {
-                channel.close(promise: nil)
+                // Closing alone would wait for a silent server to answer the end of TLS.
+                channel.pipeline.fireErrorCaught(CancellationError())
             }
             // A server may refuse before it has read the whole request, and take the rest for the next one.
             let isReusable = answer.head.isKeepAlive && (answer.head.status.code < 300 || body.isEmpty)
@@ -91,8 +96,21 @@ package final class HTTPConnections: Sendable {
         for channel in idle.withLock({ Swift.exchange(&$0, with: []) }) { channel.close(promise: nil) }
     }
 
+    /// Returns at once when the task is cancelled, although NIO cannot cancel the attempt itself.
     private func connect() async throws -> any Channel {
-        try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connectTimeout(.seconds(10))
+        let attempt = startConnecting()
+        let outcome = attempt.eventLoop.makePromise(of: (any Channel).self)
+        attempt.cascade(to: outcome)
+        return try await withTaskCancellationHandler {
+            try await outcome.futureResult.get()
+        } onCancel: {
+            outcome.fail(CancellationError())
+            attempt.whenSuccess { $0.close(promise: nil) }
+        }
+    }
+
+    private func startConnecting() -> EventLoopFuture<any Channel> {
+        ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connectTimeout(.seconds(10))
             .channelInitializer { [tls, endpoint, requiresCloseNotify] channel in
                 channel.eventLoop.makeCompletedFuture {
                     let pipeline = channel.pipeline.syncOperations
@@ -105,7 +123,7 @@ package final class HTTPConnections: Sendable {
                     try pipeline.addHandler(HTTPExchangeHandler(requiresCloseNotify: requiresCloseNotify))
                 }
             }
-            .connect(host: endpoint.host, port: endpoint.port).get()
+            .connect(host: endpoint.host, port: endpoint.port)
     }
 }
 
@@ -113,7 +131,6 @@ package final class HTTPConnections: Sendable {
 private final class HTTPExchangeHandler: ChannelInboundHandler {
     typealias InboundIn = HTTPClientResponsePart
 
-    private static let patience = TimeAmount.seconds(30)
     /// 50 kB a second.
     private static let nanosecondsPerByte: Int64 = 20_000
 
@@ -128,13 +145,13 @@ private final class HTTPExchangeHandler: ChannelInboundHandler {
     init(requiresCloseNotify: Bool) { self.requiresCloseNotify = requiresCloseNotify }
 
     func send(
-        _ head: HTTPRequestHead, body: [UInt8], limit: Int, over channel: any Channel
+        _ head: HTTPRequestHead, body: [UInt8], limit: Int, patience: TimeAmount, over channel: any Channel
     ) throws -> EventLoopFuture<HTTPAnswer> {
         if let failure { throw failure }
         let promise = channel.eventLoop.makePromise(of: HTTPAnswer.self)
         self.promise = promise
         self.limit = limit
-        deadline = .now() + Self.patience + .nanoseconds(Int64(body.count) * Self.nanosecondsPerByte)
+        deadline = .now() + patience + .nanoseconds(Int64(body.count) * Self.nanosecondsPerByte)
         watch(on: channel.eventLoop)
         channel.write(HTTPClientRequestPart.head(head), promise: nil)
         channel.write(HTTPClientRequestPart.body(.byteBuffer(ByteBuffer(bytes: body))), promise: nil)

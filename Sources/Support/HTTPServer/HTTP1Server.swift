@@ -46,10 +46,7 @@ package final class HTTP1Server: Sendable {
         options.bytesPerRead = configuration.bytesPerRead
         options.readsPerWakeup = 1
         // Without TLS an evicted socket closes at once, so the limit on connections also limits the sockets.
-        if tls != nil {
-            options.maximumSockets = ListenerOptions.socketsNeeded(
-                connections: configuration.maximumConnections, handshakes: configuration.maximumHandshakes)
-        }
+        if tls != nil { options.maximumSockets = configuration.maximumSockets }
         listener = Listener(group: group, options: options)
     }
 
@@ -88,7 +85,11 @@ package final class HTTP1Server: Sendable {
         case .anonymous, nil:
             break
         }
+        if configuration.answersAfterEndOfInput {
+            try channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)
+        }
         let number = try connections.admitUntilClosed(channel)
+        caller.connectionNumber = number
         let connection = HTTPConnection(
             service: service, configuration: configuration, caller: caller, refusal: refusal, on: channel.eventLoop)
         if configuration.protectsBusyConnections {

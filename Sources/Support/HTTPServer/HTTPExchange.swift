@@ -52,6 +52,11 @@ package final class HTTPExchange: Sendable {
         if isCancelled { handler() }
     }
 
+    /// Whether nobody waits for the response any more.
+    package var isCancelled: Bool {
+        state.withLock { if case .cancelled = $0 { true } else { false } }
+    }
+
     func cancel() {
         for handler in stopWaiting(as: .cancelled) ?? [] { handler() }
     }

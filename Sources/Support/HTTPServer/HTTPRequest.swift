@@ -1,3 +1,4 @@
+import Addressing
 package import NIOCore
 package import NIOHTTP1
 package import Transport
@@ -13,6 +14,8 @@ package struct HTTPRequest: Sendable {
     /// The body without chunked coding. It is still empty in `HTTPService.screen`.
     package internal(set) var body = ByteBuffer()
     package let caller: HTTPCaller
+    /// What the service has returned from `screen`.
+    package internal(set) var findings: (any Sendable)?
     /// Whether another request may follow on the connection.
     let allowsNextRequest: Bool
 
@@ -27,8 +30,13 @@ package struct HTTPRequest: Sendable {
         allowsNextRequest = head.isKeepAlive && !asksForUpgrade
     }
 
-    /// The target up to its first `?`, still percent-encoded.
-    package var path: String { String(decoding: target.utf8.prefix { $0 != Self.querySeparator }, as: UTF8.self) }
+    /// The target up to its first `?`, still percent-encoded, and without the scheme and host of an absolute URL.
+    package var path: String {
+        let whole = String(decoding: target.utf8.prefix { $0 != Self.querySeparator }, as: UTF8.self)
+        guard whole.hasPrefix("http://") || whole.hasPrefix("https://") else { return whole }
+        let parts = whole.split(separator: "/", maxSplits: 3, omittingEmptySubsequences: false)
+        return "/" + (parts.count == 4 ? parts[3] : "")
+    }
 
     /// The target after its first `?`, still percent-encoded. Nil if there is no `?`.
     package var query: String? {
@@ -50,10 +58,22 @@ package struct HTTPRequest: Sendable {
 /// The client at the other end of a connection.
 package struct HTTPCaller: Sendable {
     package let address: SocketAddress?
+    /// The address as `host:port`, and its host alone.
+    package let source: String
+    package let host: String
+    /// Tells the connections of one server apart.
+    package internal(set) var connectionNumber: UInt64 = 0
     /// Whether the connection uses TLS.
     package let isEncrypted: Bool
     /// The client's certificate, which TLS has verified and the server's admission has accepted. Nil without one.
     package internal(set) var certificate: SecuredConnection?
     /// The jurisdiction that the certificate's authority is confined to, if any.
     package internal(set) var jurisdiction: String?
+
+    init(address: SocketAddress?, isEncrypted: Bool) {
+        self.address = address
+        self.isEncrypted = isEncrypted
+        host = address?.ipAddress ?? ""
+        source = "\(HostPort(host: host, port: address?.port ?? 0))"
+    }
 }

@@ -1,4 +1,5 @@
 package import NIOCore
+import Transport
 
 /// The limits of an HTTP server. The defaults suit an API port that callers reach without a certificate.
 package struct HTTPServerConfiguration: Sendable {
@@ -7,6 +8,9 @@ package struct HTTPServerConfiguration: Sendable {
     /// If true, a connection is not evicted while the service works on its request. The connection that has waited
     /// longest for a request is evicted, and a new one is refused if all are busy. If false, the oldest is evicted.
     package var protectsBusyConnections = true
+    /// If true, a client that has closed its output still gets its responses, as `nc -N` expects. If false, that counts
+    /// as leaving, and cancels the request.
+    package var answersAfterEndOfInput = false
     /// The number of pending TLS handshakes. One more aborts the oldest.
     package var maximumHandshakes = 256
     /// The number of connections that may wait in the kernel to be accepted.
@@ -38,4 +42,16 @@ package struct HTTPServerConfiguration: Sendable {
     package var drainGrace = TimeAmount.seconds(10)
 
     package init() {}
+
+    /// The sockets that a server with TLS can have open.
+    package var maximumSockets: Int {
+        ListenerOptions.socketsNeeded(connections: maximumConnections, handshakes: maximumHandshakes)
+    }
+
+    /// Lowers the limits until about so many sockets suffice.
+    package mutating func fit(sockets: Int) {
+        guard sockets < maximumSockets else { return }
+        maximumHandshakes = min(maximumHandshakes, max(4, sockets / 8))
+        maximumConnections = min(maximumConnections, max(8, (sockets - maximumHandshakes) / 9 * 8))
+    }
 }

@@ -25,7 +25,8 @@ extension HTTPService {
 /// What a service decides when it has seen the head of a request.
 package enum HTTPScreening: Sendable {
     /// The server reads the body. The lower of `maximumBytes` and the server's own limit applies.
-    case readBody(maximumBytes: Int = .max)
+    /// `findings` come back in the request, so that the service need not parse the head twice.
+    case readBody(maximumBytes: Int = .max, findings: (any Sendable)? = nil)
     /// The server sends the response instead of `100 Continue`, discards the body, and closes the connection.
     case refuse(HTTPResponse)
 }

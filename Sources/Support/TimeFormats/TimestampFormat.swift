@@ -18,6 +18,33 @@ package enum TimestampFormat {
         dateAndTime(seconds: seconds, dateSeparator: "", timeSeparator: "") + "Z"
     }
 
+    /// The seconds that `basicText` writes so. Nil for any other text.
+    package static func seconds(ofBasicText text: String) -> Int64? {
+        let bytes = Array(text.utf8)
+        guard bytes.count == 16 else { return nil }
+        let number = { (range: Range<Int>) in bytes[range].reduce(Int32(0)) { $0 * 10 + Int32($1 & 0x0f) } }
+        var parts = tm()
+        parts.tm_year = number(0..<4) - 1900
+        parts.tm_mon = number(4..<6) - 1
+        parts.tm_mday = number(6..<8)
+        parts.tm_hour = number(9..<11)
+        parts.tm_min = number(11..<13)
+        parts.tm_sec = number(13..<15)
+        let seconds = Int64(timegm(&parts))
+        return basicText(seconds: seconds) == text ? seconds : nil
+    }
+
+    /// The form of HTTP's `Date` header, as `Mon, 23 Nov 2026 21:33:00 GMT`.
+    package static func httpText(seconds: Int64) -> String {
+        var time = time_t(seconds)
+        var parts = tm()
+        gmtime_r(&time, &parts)
+        var text = [UInt8](repeating: 0, count: 64)
+        // No program sets a locale, so the names are English.
+        let length = strftime(&text, text.count, "%a, %d %b %Y %H:%M:%S GMT", &parts)
+        return String(decoding: text.prefix(length), as: UTF8.self)
+    }
+
     private static func dateAndTime(seconds: Int64, dateSeparator: String, timeSeparator: String) -> String {
         var time = time_t(seconds)
         var parts = tm()

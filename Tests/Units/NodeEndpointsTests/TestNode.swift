@@ -127,7 +127,9 @@ final class TestNode: Sendable {
     ) -> UnaryServer {
         let own: [any NativeHandler] = [
             OperationsHandler(service: services.crypto, imports: services.imports, exports: services.exports),
-            KeyHandler(keys: services.keys, rotations: services.rotations, policies: PolicyService(core: core)),
+            KeyHandler(
+                keys: services.keys, rotations: services.rotations, policies: PolicyService(core: core),
+                clusterID: core.clusterID),
         ]
         var served: [any UnaryService] = [CryptoHandler(service: services.crypto, core: core, runner: runner)]
         for handler in own + handlers { served.append(NativeService(handler, runner: runner)) }

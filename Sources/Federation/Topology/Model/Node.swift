@@ -25,11 +25,13 @@ extension FederationTopology {
         package let apiPort: UInt16
         /// Plain HTTP: `/metrics`, `/healthz`, `/readyz`.
         package let metricsPort: UInt16
+        /// HTTPS for callers without a certificate. Nil if the node has no such port.
+        package let httpPort: UInt16?
 
         package init(
             name: String, number: UInt16, region: String, host: String, listen: String? = nil,
             listenPorts: ListenPorts? = nil, peerPort: UInt16,
-            apiPort: UInt16, metricsPort: UInt16
+            apiPort: UInt16, metricsPort: UInt16, httpPort: UInt16? = nil
         ) {
             self.name = name
             self.number = number
@@ -40,10 +42,14 @@ extension FederationTopology {
             self.peerPort = peerPort
             self.apiPort = apiPort
             self.metricsPort = metricsPort
+            self.httpPort = httpPort
         }
 
         /// `host:port`, where callers connect. An IPv6 address gets its brackets.
         package var apiEndpoint: String { "\(HostPort(host: host, port: Int(apiPort)))" }
+
+        /// `host:port` of the HTTP port, if the node has one.
+        package var httpEndpoint: String? { httpPort.map { "\(HostPort(host: host, port: Int($0)))" } }
 
         /// `host:port`, where other nodes connect. An IPv6 address gets its brackets.
         package var peerEndpoint: String { "\(HostPort(host: host, port: Int(peerPort)))" }

@@ -95,8 +95,9 @@ struct TopologyRules {
                 throw error("\(path).region", "there is no region '\(node.region)'")
             }
             try checkHosts(of: node, at: path)
-            for (key, port) in [
+            for case (let key, let port?) in [
                 ("peerPort", node.peerPort), ("apiPort", node.apiPort), ("metricsPort", node.metricsPort),
+                ("httpPort", node.httpPort),
             ] {
                 guard port > 0 else { throw error("\(path).\(key)", "port numbers start at 1") }
                 if let user = ports.updateValue("\(path).\(key)", forKey: "\(node.host) \(port)") {
@@ -118,6 +119,9 @@ struct TopologyRules {
         }
         if let ports = node.listenPorts, Set([ports.peer, ports.api, node.metricsPort]).count < 3 {
             throw error("\(path).listenPorts", "peer, api and metricsPort must be three different ports")
+        }
+        if let ports = node.listenPorts, [ports.peer, ports.api].contains(node.httpPort) {
+            throw error("\(path).listenPorts", "peer and api must differ from httpPort")
         }
         guard HostKind(node.host) != .unspecified else {
             throw error(

@@ -28,7 +28,7 @@ extension FederationTopology {
         if let ports = node.listenPorts { listen += "listenPorts: {peer: \(ports.peer), api: \(ports.api)}, " }
         return "  - {name: \(quoted(node.name)), number: \(node.number), region: \(quoted(node.region)), "
             + "host: \(quoted(node.host)), \(listen)peerPort: \(node.peerPort), apiPort: \(node.apiPort), "
-            + "metricsPort: \(node.metricsPort)}"
+            + "metricsPort: \(node.metricsPort)\(node.httpPort.map { ", httpPort: \($0)" } ?? "")}"
     }
 
     private static func line(_ placement: Placement) -> String {

@@ -69,7 +69,8 @@ extension FederationTopology {
 
     private static func node(_ value: YAMLValue) throws(DocumentError) -> Node {
         let fields = try value.fields(
-            "name", "number", "region", "host", "listen", "listenPorts", "peerPort", "apiPort", "metricsPort")
+            "name", "number", "region", "host", "listen", "listenPorts", "peerPort", "apiPort", "metricsPort",
+            "httpPort")
         func number(_ value: YAMLValue) throws(DocumentError) -> UInt16 { UInt16(try value.integer(in: 1...65535)) }
         var listenPorts: ListenPorts?
         if let ports = try fields.optional("listenPorts")?.fields("peer", "api") {
@@ -81,7 +82,8 @@ extension FederationTopology {
             listen: try fields.optional("listen")?.text(), listenPorts: listenPorts,
             peerPort: try fields.optional("peerPort").map(number) ?? 7101,
             apiPort: try fields.optional("apiPort").map(number) ?? 7201,
-            metricsPort: try fields.optional("metricsPort").map(number) ?? 7301)
+            metricsPort: try fields.optional("metricsPort").map(number) ?? 7301,
+            httpPort: try fields.optional("httpPort").map(number))
     }
 
     private static func placements(_ value: YAMLValue) throws(DocumentError) -> [Placement] {

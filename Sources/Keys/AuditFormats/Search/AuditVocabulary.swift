@@ -2,9 +2,13 @@ import KeyModel
 
 /// The actions and outcomes that nodes of any release write. A word never leaves these lists, since its records stay.
 package enum AuditVocabulary {
-    /// What a node notes about its seals and its own log. These records belong to no placement.
+    /// Stands for requests at the HTTP port whose credentials were refused.
+    package static let failedAuthentication = "authenticate"
+
+    /// What a node notes about its seals, its own log and unknown callers. These records belong to no placement.
     package static let nodeActions = [
         "start", "unseal", "proveSeals", "addSeal", "removeSeals", "rotateRootKey", "audit.resume",
+        failedAuthentication,
     ]
 
     /// What a node notes about a placement. These records name no tenant and no key.

@@ -2,7 +2,7 @@ import KeyModel
 
 /// Who may use keys, and who did.
 extension Assessment {
-    var accessTables: [Report.Table] { [roles, statements, grantList, limits, principals, rights, uses] }
+    var accessTables: [Report.Table] { [roles, statements, grantList, limits, principals, rights, uses, credentials] }
 
     private var namedStatements: [(name: String, statement: PolicyStatement)] {
         source.policies.flatMap { policy in policy.statements.map { ("\(policy.name)/\($0.id)", $0) } }
@@ -43,6 +43,16 @@ extension Assessment {
                     ])
                 }
             }
+        }
+    }
+
+    private var credentials: Report.Table {
+        let rows = source.credentials.filter { tenants[$0.tenant] != nil }
+        return Report.Table("credentials", ["tenant", "user", "accessKeyID", "created", "until", "issuer"], of: rows) {
+            [
+                .text($0.tenant.rawValue), .text($0.user), .text($0.id), .date($0.createdAt), .date($0.expiresAt),
+                .text($0.issuer),
+            ]
         }
     }
 

@@ -1,5 +1,24 @@
 package import KeyModel
 
+/// A credential as the access report shows it. Times are milliseconds since 1970.
+package struct ReportedCredential: Sendable {
+    package let tenant: TenantName
+    let user: String
+    let id: String
+    let issuer: String
+    let createdAt: Int64
+    let expiresAt: Int64?
+
+    package init(tenant: TenantName, user: String, id: String, issuer: String, createdAt: Int64, expiresAt: Int64?) {
+        self.tenant = tenant
+        self.user = user
+        self.id = id
+        self.issuer = issuer
+        self.createdAt = createdAt
+        self.expiresAt = expiresAt
+    }
+}
+
 /// A placement at one position of its log, and who asked which holder about it.
 package struct ReportSource: Sendable {
     package var state: PlacementState
@@ -10,6 +29,7 @@ package struct ReportSource: Sendable {
     package var grants: [KeyID: [Grant]] = [:]
     package var usage: [KeyID: KeyUsage] = [:]
     package var limits: [RateLimit] = []
+    package var credentials: [ReportedCredential] = []
     package var approvers = ApproverSet()
     /// Patterns of the federation's operators.
     package var operators: [String] = []

@@ -3,10 +3,8 @@ import Bytes
 /// The caller's named strings that a ciphertext is bound to. Sorted by the bytes of the key; keys compare as bytes, so
 /// two spellings that Unicode calls equal are two keys.
 package struct EncryptionContext: Sendable, Hashable {
-    /// At most 32 pairs, keys of 1 to 256 bytes, values up to 1024 bytes, 8 KiB together.
+    /// At most 32 pairs, with 8 KiB together.
     package static let pairLimit = 32
-    package static let keyLimit = 256
-    package static let valueLimit = 1024
     package static let byteLimit = 8192
 
     /// The canonical bytes: a 16-bit count, then each key and value as length-prefixed fields.
@@ -28,9 +26,7 @@ package struct EncryptionContext: Sendable, Hashable {
         var total = 0
         for pair in pairs {
             let row = (key: [UInt8](pair.key.utf8), value: [UInt8](pair.value.utf8))
-            guard (1...Self.keyLimit).contains(row.key.count), row.value.count <= Self.valueLimit else {
-                throw .invalidInput("encryption context: length of a key or value")
-            }
+            guard !row.key.isEmpty else { throw .invalidInput("encryption context: a name is empty") }
             total += row.key.count + row.value.count
             rows.append(row)
         }

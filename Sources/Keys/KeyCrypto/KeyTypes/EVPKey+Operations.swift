@@ -90,7 +90,7 @@ extension EVPKey: PrivateKey, PublicKey {
 
     // MARK: RSA-OAEP
 
-    func encrypt(_ plaintext: SharedSecret, hash: HashAlgorithm) throws(CryptoError) -> [UInt8] {
+    func encrypt(_ plaintext: SharedSecret, hash: OAEPHash) throws(CryptoError) -> [UInt8] {
         let context = try makeContext(EVP_PKEY_encrypt_init, try oaep(hash))
         defer { EVP_PKEY_CTX_free(context) }
         var count = outputSize
@@ -103,7 +103,7 @@ extension EVPKey: PrivateKey, PublicKey {
         return output
     }
 
-    func decrypt(_ ciphertext: [UInt8], hash: HashAlgorithm) throws(CryptoError) -> SharedSecret {
+    func decrypt(_ ciphertext: [UInt8], hash: OAEPHash) throws(CryptoError) -> SharedSecret {
         let context = try makeContext(EVP_PKEY_decrypt_init, try oaep(hash))
         defer { EVP_PKEY_CTX_free(context) }
         guard ciphertext.count == outputSize else { throw .ciphertextRejected }
@@ -112,7 +112,7 @@ extension EVPKey: PrivateKey, PublicKey {
         }
     }
 
-    private func oaep(_ hash: HashAlgorithm) throws(CryptoError) -> Options {
+    private func oaep(_ hash: OAEPHash) throws(CryptoError) -> Options {
         guard case .rsa = type else { throw .unfitKey }
         return [("rsa_padding_mode", "oaep"), ("rsa_oaep_md", hash.rawValue), ("rsa_mgf1_md", hash.rawValue)]
     }

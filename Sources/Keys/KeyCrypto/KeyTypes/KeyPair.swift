@@ -3,7 +3,7 @@ package protocol PrivateKey: Sendable, Redacted {
     func publicKey() throws(CryptoError) -> any PublicKey
     func sign(_ input: SignatureInput) throws(CryptoError) -> [UInt8]
     /// RSA-OAEP with this hash, also for MGF1, and no label. Every failure is `ciphertextRejected`.
-    func decrypt(_ ciphertext: [UInt8], hash: HashAlgorithm) throws(CryptoError) -> SharedSecret
+    func decrypt(_ ciphertext: [UInt8], hash: OAEPHash) throws(CryptoError) -> SharedSecret
     /// The raw result of ECDH or X25519.
     func agree(with peer: any PublicKey) throws(CryptoError) -> SharedSecret
     /// A wrong ciphertext of the right length gives a wrong secret and no error (FIPS 203, implicit rejection).
@@ -16,7 +16,7 @@ package protocol PublicKey: Sendable {
     /// The SubjectPublicKeyInfo in DER.
     func encoded() throws(CryptoError) -> [UInt8]
     func isValid(_ signature: [UInt8], of input: SignatureInput) throws(CryptoError) -> Bool
-    func encrypt(_ plaintext: SharedSecret, hash: HashAlgorithm) throws(CryptoError) -> [UInt8]
+    func encrypt(_ plaintext: SharedSecret, hash: OAEPHash) throws(CryptoError) -> [UInt8]
     func encapsulate() throws(CryptoError) -> (secret: SharedSecret, ciphertext: [UInt8])
 }
 

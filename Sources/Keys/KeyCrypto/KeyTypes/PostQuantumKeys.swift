@@ -122,7 +122,7 @@ struct PostQuantumPrivateKey: PrivateKey {
         return try mapErrors(to: .ciphertextRejected) { try key.decapsulate(Data(ciphertext)).locked() }
     }
 
-    func decrypt(_ ciphertext: [UInt8], hash: HashAlgorithm) throws(CryptoError) -> SharedSecret { throw .unfitKey }
+    func decrypt(_ ciphertext: [UInt8], hash: OAEPHash) throws(CryptoError) -> SharedSecret { throw .unfitKey }
 
     func agree(with peer: any PublicKey) throws(CryptoError) -> SharedSecret { throw .unfitKey }
 }
@@ -159,7 +159,7 @@ struct PostQuantumPublicKey: PublicKey {
         }
     }
 
-    func encrypt(_ plaintext: SharedSecret, hash: HashAlgorithm) throws(CryptoError) -> [UInt8] { throw .unfitKey }
+    func encrypt(_ plaintext: SharedSecret, hash: OAEPHash) throws(CryptoError) -> [UInt8] { throw .unfitKey }
 }
 
 extension PostQuantumPublicKey {

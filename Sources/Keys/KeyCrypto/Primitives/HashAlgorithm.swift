@@ -1,6 +1,6 @@
 import COpenSSL
 
-/// The hashes of signatures, MACs and OAEP. Callers and OpenSSL know them by their raw values.
+/// The hashes of signatures and MACs. Callers and OpenSSL know them by their raw values.
 package enum HashAlgorithm: String, Hashable, Sendable, CaseIterable {
     case sha256, sha384, sha512
 

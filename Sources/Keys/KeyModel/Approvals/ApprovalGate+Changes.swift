@@ -20,6 +20,9 @@ extension ApprovalGate {
             }
         case .setTags(let name, let tags):
             return Self.describe(try KeyTag.validated(tags), on: try KeyStateMachine.key(name, in: &table), in: &table)
+        case .changeTags(let name, let change):
+            let tags = try KeyStateMachine.tags(of: name, after: change, in: &table)
+            return Self.describe(tags, on: try KeyStateMachine.key(name, in: &table), in: &table)
         case .importVersion(let version): return try describe(importOf: version, in: &table)
         case .lifecycle(let change):
             guard change.lowersProtection(in: &table) else { return nil }
@@ -72,7 +75,7 @@ extension ApprovalGate {
                 "context: \(grant.isContextExact ? "exactly" : "at least") \(context)",
                 "until: \(Self.date(grant.expiresAt))",
                 "id: \(grant.id)\(grant.isDelegated ? ", within the requester's own rights" : "")",
-            ]
+            ] + (grant.label.map(Self.describe) ?? [])
         case .releaseAudit(let age):
             return [
                 "prune audit records older than \(Self.duration(age))",
@@ -104,6 +107,7 @@ extension ApprovalGate {
             case .compromise: return ["mark \(subject) as compromised"]
             case .cancelDestruction: return ["cancel the destruction of \(subject)"]
             }
+        case .cancelAndDisable(let name): return ["cancel the destruction of \(name), and disable it"]
         case .setFloor(let name, let floor):
             return ["lower the floor of \(name) from \(try KeyStateMachine.key(name, in: &table).floor) to \(floor)"]
         case .setRotation(let name, let policy):
@@ -208,6 +212,10 @@ extension ApprovalGate {
             }
         }
         return conditions.isEmpty ? text : "\(text) when \(list(conditions))"
+    }
+
+    private static func describe(_ label: Grant.Label) -> [String] {
+        ["name: \(quoted(label.name)), retiring principal: \(quoted(label.retiringPrincipal))"]
     }
 
     private static func describe(_ policy: RotationPolicy) -> String {

@@ -34,3 +34,13 @@ extension ApprovalGate {
         return ["missing resources return, also deleted ones: \(kinds.map(\.name).joined(separator: ", "))"]
     }
 }
+
+extension ApprovalRequest {
+    /// The name of the resource that the request would create; nil for any other request. A service whose names have a
+    /// random part repeats that name, so that the repeated call finds its approval.
+    package func nameOfCreatedResource(kind: String, tenant: TenantName) -> String? {
+        let parts = summary.split(separator: "\"")
+        guard parts.count == 3, parts[0] == "create \(kind) ", parts[2] == " of tenant \(tenant)" else { return nil }
+        return String(parts[1])
+    }
+}

@@ -77,7 +77,7 @@ extension Action {
         case .listApprovals: .init(level: 4, .placement, in: [.read], forbiddenWith: [.getPolicy])
         case .readAudit, .createReport: .init(level: 4, .filtered, in: [.admin])
         case .pruneAudit: .init(level: 4, .covering, in: [.admin])
-        case .setAlias: .init(level: 5, .key, in: [.manage])
+        case .manageCredentials: .init(level: 5, .placement, in: [.admin], forbiddenWith: [.putPolicy])
         }
     }
 }

@@ -12,7 +12,7 @@ package enum Action: String, Hashable, Sendable, CaseIterable {
     case createGrant, revokeGrant, listGrants, setLimit, listLimits, setApprovers, approve, listApprovals
     case manageBackups, createBackup, describeBackups, restoreBackup, recoverPlacement
     case readAudit, pruneAudit, createReport
-    case setAlias
+    case manageCredentials
 
     /// What a grant can name: the uses of a key.
     static let grantable = ActionGroup.use.actions.filter { $0 != .generateRandom } + [.describeKey]

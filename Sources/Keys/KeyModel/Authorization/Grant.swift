@@ -4,6 +4,24 @@ import Sovereignty
 package struct Grant: Hashable, Sendable {
     /// Most grants on one key.
     package static let most = 64
+    /// The `expiresAt` of a grant without an end. It is the last second that has a year of four digits.
+    package static let noEnd = Milliseconds.latest - 1000
+
+    /// What a grant can have from feature level `namedGrants` on. None of it allows the use of a key.
+    package struct Label: Hashable, Sendable {
+        /// Empty, or up to 256 bytes of printable ASCII.
+        package let name: String
+        /// The SPIFFE id of somebody who may end the grant, as its own principal may. Empty for nobody.
+        package let retiringPrincipal: String
+        /// Whether the issuer has named retiring among the actions. Clients expect to read back what they wrote.
+        package let listsRetiring: Bool
+
+        package init(name: String, retiringPrincipal: String, listsRetiring: Bool = false) {
+            self.name = name
+            self.retiringPrincipal = retiringPrincipal
+            self.listsRetiring = listsRetiring
+        }
+    }
 
     /// Unique on its key.
     package var id = ""
@@ -21,6 +39,9 @@ package struct Grant: Hashable, Sendable {
     /// Whether the issuer passes on a right of their own. The grant then covers only calls that policies allow the
     /// issuer at that moment, and none while the issuer is revoked.
     package var isDelegated = false
+    package var label: Label?
+    /// Milliseconds since 1970. Apply sets it from feature level `namedGrants` on, and it is zero before.
+    package var createdAt: Int64 = 0
 
     package init(
         principal: String, actions: [Action], context: [ContextEntry] = [], isContextExact: Bool = false,
@@ -57,6 +78,10 @@ package struct Grant: Hashable, Sendable {
     func validate(at now: Int64) throws(Refusal) {
         guard NameRules.isName(id) else { throw Refusal(.malformedGrantID) }
         try PrincipalPattern.checkExact(principal)
+        if let label {
+            guard NameRules.isPrintable(label.name, 0...256) else { throw Refusal(.malformedGrantName) }
+            if !label.retiringPrincipal.isEmpty { try PrincipalPattern.checkExact(label.retiringPrincipal) }
+        }
         guard !actions.isEmpty, Set(actions).count == actions.count, actions.allSatisfy(Action.grantable.contains)
         else { throw Refusal(.ungrantableActions) }
         guard context.count <= PolicyStatement.maximumConditions, context.allSatisfy({ !$0.key.isEmpty }),

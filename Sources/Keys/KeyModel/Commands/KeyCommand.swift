@@ -25,7 +25,8 @@ package struct KeyCommand: Hashable, Sendable {
 
         case createKey(CreateKey)
         /// Adds a version that is not used yet. `expected` is the generation that the caller saw.
-        case rotateKey(KeyName, expected: UInt64, wrapped: WrappedKeyMaterial)
+        /// `isAutomatic` requires feature level `partialKeyChanges`.
+        case rotateKey(KeyName, expected: UInt64, wrapped: WrappedKeyMaterial, isAutomatic: Bool = false)
         /// Makes a version the one that protects, after every holder can open with it.
         case activateVersion(KeyName, KeyVersionNumber)
         case disableKey(KeyName)
@@ -53,6 +54,8 @@ package struct KeyCommand: Hashable, Sendable {
         case importVersion(ImportVersion)
         /// Applies all of the changes or none. From feature level `resources` on.
         case resources([ResourceChange])
+        /// From feature level `partialKeyChanges` on.
+        case changeTags(KeyName, TagChange)
     }
 
     /// A tenant's key, wrapped under an epoch.
@@ -87,6 +90,8 @@ package struct KeyCommand: Hashable, Sendable {
         package var tags: [KeyTag]
         /// The end of imported material, in milliseconds since 1970.
         package var expiresAt: Int64?
+        /// From feature level `resources` on.
+        package var attachments: [KeyAttachment] = []
 
         package init(id: KeyID, name: KeyName, algorithm: Algorithm, wrapped: WrappedKeyMaterial, tags: [KeyTag] = []) {
             self.id = id

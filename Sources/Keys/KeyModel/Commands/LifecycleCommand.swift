@@ -11,6 +11,11 @@ package enum LifecycleCommand: Hashable, Sendable {
     case requestTurnover(tenantKeys: Bool)
     /// An operator's word that the disk of a former holder is destroyed.
     case attestWipe(replica: UInt64, by: String)
+    /// Cancels the destruction of a whole key, and leaves it disabled. From feature level `partialKeyChanges` on.
+    case cancelAndDisable(KeyName)
+
+    /// What the audit record of `cancelAndDisable` begins with. A redo reads it.
+    package static let disablingEffect = "key disabled"
 
     /// What can be asked of a version. `evenIfUsed` overrides the refusal to destroy what was used lately.
     package enum StateChange: Hashable, Sendable {
@@ -27,7 +32,7 @@ package enum LifecycleCommand: Hashable, Sendable {
         case .changeState(_, _, .destroy), .attestWipe: return true
         case .changeState(_, _, .scheduleDestruction(let wait, _)):
             return wait < Destruction.waitingDays.lowerBound * Milliseconds.day
-        case .changeState, .requestTurnover: return false
+        case .changeState, .requestTurnover, .cancelAndDisable: return false
         case .setFloor(let name, let floor): return table.key(named: name).map { floor < $0.floor } ?? false
         case .setRotation(let name, let policy):
             guard var key = table.key(named: name) else { return false }

@@ -43,6 +43,8 @@ package struct Key: Hashable, Sendable {
     package var purpose: KeyPurpose { specification.purpose }
     package var isExportable: Bool { specification.isExportable }
     package var isImported: Bool { specification.isImported }
+    /// Whether every version is destroyed.
+    package var isDestroyed: Bool { versions.allSatisfy { $0.state == .destroyed } }
 
     /// The version with this number, or nil.
     package func version(_ number: KeyVersionNumber) -> KeyVersion? {
@@ -104,6 +106,8 @@ package struct KeyVersion: Hashable, Sendable {
     package var returned: VersionReturn?
     /// Nil where nothing is on record, which does not mean that there was no export: see `ExportEvidence`.
     package var exports: ExportHistory?
+    /// Whether a rotation policy added the version. It is recorded from feature level `partialKeyChanges` on.
+    package var isAutomatic = false
 
     package init(
         number: KeyVersionNumber, state: KeyState, wrapped: WrappedKeyMaterial?, createdAt: Int64,

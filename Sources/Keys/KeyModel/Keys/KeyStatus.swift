@@ -28,7 +28,7 @@ extension Key {
     package func status(at now: @autoclosure () -> Int64) -> KeyStatus {
         let primary = primaryVersion.flatMap { $0.state.isEnding ? nil : $0 }
         guard let version = primary ?? versions.last(where: { !$0.state.isEnding }) else {
-            return versions.allSatisfy { $0.state == .destroyed } ? .destroyed : .pendingDestruction
+            return isDestroyed ? .destroyed : .pendingDestruction
         }
         return isEnabled ? status(of: version, at: now()) : .disabled
     }

@@ -31,6 +31,7 @@ extension Refusal.Reason {
             .duplicateJurisdiction, .jurisdictionsNotSorted, .malformedPolicyName, .statementCount,
             .policyDocumentTooLong, .invalidStatement, .duplicateStatement, .malformedStatementID, .principalCount,
             .actionCount, .tooManyTagsOrConditions, .malformedTagOrCondition, .wrongGrantIssuer, .malformedGrantID,
+            .malformedGrantName,
             .ungrantableActions, .malformedGrantContext, .grantExpired, .rateOutOfRange, .limitOutsidePlacement,
             .malformedRecipient, .approversOfAnotherGroup, .approverCount, .malformedApproverKey, .duplicateApprover,
             .changeTooLargeToApprove, .malformedLocation, .custodianCount, .malformedCustodianKey, .duplicateCustodian,

@@ -209,6 +209,7 @@ extension Refusal {
         case versionNotExportable = 1212
         case exportObstructed = 1213
         case exportWithoutApprovers = 1214
+        case malformedGrantName = 1215
 
         // Approvals
         case approversOfAnotherGroup = 1300

@@ -43,6 +43,7 @@ enum RefusalWording {
         """,
         .unknownResourceKind: "this version does not know resources of kind {0}: upgrade the nodes",
         .malformedResourceName: "the name of a resource must have 1 to {0} bytes and no control characters",
+        .malformedGrantName: "the name of a grant has at most 256 characters of printable ASCII",
         .malformedResource: "the {0} {1} is malformed",
         .resourceBodyTooLarge: "the body of a resource of kind {0} may have at most {1} bytes",
         .resourceEntrySize: "one write may have 1 to {0} changes to resources, with at most {1} bytes in all",

@@ -12,7 +12,12 @@ package struct ResourceKind: Hashable, Sendable {
     /// The kinds that this program has, one on each line.
     package static let shipped: [ResourceKind] = [
         // A kind that is added after a release requires a new feature level.
-        ResourceKind(1, "alias", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .sharesKeyNames])
+        ResourceKind(1, "alias", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .sharesKeyNames]),
+        ResourceKind(2, "description", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .attachedToKey]),
+        ResourceKind(3, "keyPolicy", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .attachedToKey]),
+        ResourceKind(
+            4, "credential", level: 5, [.needsApproval, .backedUp, .inMemory, .deletedAtExpiry, .erasedWithNextEpoch]),
+        ResourceKind(5, "accessKey", level: 5, [.backedUp, .inMemory, .deletedAtExpiry]),
     ]
 
     /// How replication treats the resources of a kind.
@@ -38,6 +43,9 @@ package struct ResourceKind: Hashable, Sendable {
         /// The next regular turnover erases a deleted data key. Other kinds start a turnover at once, as a destroyed
         /// key version does.
         package static let erasedWithNextEpoch = Traits(rawValue: 1 << 7)
+        /// A resource is named by the id of a key. The entry that creates the key can create it too, and the
+        /// destruction of the key's last version deletes it.
+        package static let attachedToKey = Traits(rawValue: 1 << 8)
     }
 
     package let number: ResourceKindNumber

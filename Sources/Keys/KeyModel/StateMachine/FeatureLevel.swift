@@ -21,6 +21,12 @@ package enum FeatureLevel {
     package static let exportRecords = codedRefusals
     /// Resources: replicated objects other than keys, policies and grants.
     package static let resources = codedRefusals
+    /// Names, dates and retiring principals of grants.
+    package static let namedGrants = codedRefusals
+    /// Changes of single tags, cancelling a destruction into a disabled key, and the mark on automatic rotations.
+    package static let partialKeyChanges = codedRefusals
+    /// Encryption contexts whose names and values are bounded only in their sum.
+    package static let longContexts = codedRefusals
     /// The newest behaviour which this program knows.
     package static let highest = codedRefusals
 

@@ -20,8 +20,12 @@ extension KeyStateMachine {
             record.placement.maxStaleness = staleness
             record.placement.servePlaintextAt = jurisdictions
             table.setPlacement(record)
-        case .createGrant(let name, let grant):
+        case .createGrant(let name, var grant):
             let id = try key(name, in: &table).id
+            if table.featureLevel() >= FeatureLevel.namedGrants {
+                let earlier = table.grants(on: id).first { $0.id == grant.id }
+                grant.createdAt = earlier?.createdAt ?? date(of: gate.command.header, clock: gate.now, in: &table)
+            }
             var others = table.grants(on: id).filter { $0.id != grant.id }
             // One ended grant goes, and only for lack of room: a clock that jumps must not delete living ones.
             if others.count >= Grant.most {
@@ -104,6 +108,9 @@ extension KeyStateMachine {
                 throw Refusal(.jurisdictionsNotSorted)
             }
         case .createGrant(_, let grant):
+            if grant.label != nil || grant.createdAt != 0 {
+                try FeatureLevel.validate(FeatureLevel.namedGrants, inForce: table.featureLevel())
+            }
             try grant.validate(at: gate.command.header.proposedAt)
             guard NameRules.same(grant.issuer, gate.command.header.principal) else {
                 throw Refusal(.wrongGrantIssuer)

@@ -27,13 +27,16 @@ extension KeyStateMachine {
         var key = Key(
             id: command.id, name: command.name, algorithm: algorithm, createdAt: now, versions: [version], tags: tags)
         key.specification = command.specification
+        try writeAttachments(of: command, now: now, in: &table)
         table.put(key)
         return .created(key)
     }
 
     static func rotateKey<Table: KeyTable>(
-        _ name: KeyName, expected: UInt64, wrapped: WrappedKeyMaterial, now: Int64, in table: inout Table
+        _ name: KeyName, expected: UInt64, wrapped: WrappedKeyMaterial, isAutomatic: Bool, now: Int64,
+        in table: inout Table
     ) throws(Refusal) -> CommandOutcome {
+        if isAutomatic { try FeatureLevel.validate(FeatureLevel.partialKeyChanges, inForce: table.featureLevel()) }
         var key = try self.key(name, in: &table)
         guard key.generation == expected else {
             throw Refusal(.keyGenerationChanged, .number(key.generation))
@@ -50,6 +53,7 @@ extension KeyStateMachine {
             KeyVersion(
                 number: KeyVersionNumber(UInt32(key.versions.count) + 1), state: .preActive, wrapped: wrapped,
                 createdAt: now))
+        key.versions[key.versions.count - 1].isAutomatic = isAutomatic
         key.versions[key.versions.count - 1].exports = newExportHistory(for: key.specification, in: &table)
         return try update(&key, in: &table)
     }
@@ -99,6 +103,14 @@ extension KeyStateMachine {
         if key.tags == tags { return .updated(key) }
         key.tags = tags
         return try update(&key, in: &table)
+    }
+
+    /// The tags that a key has after the change.
+    static func tags<Table: KeyTable>(of name: KeyName, after change: TagChange, in table: inout Table) throws(Refusal)
+        -> [KeyTag]
+    {
+        try FeatureLevel.validate(FeatureLevel.partialKeyChanges, inForce: table.featureLevel())
+        return try KeyTag.validated(change.applied(to: key(name, in: &table).tags))
     }
 
     static func checkRotatable(_ key: Key) throws(Refusal) {

@@ -10,6 +10,7 @@ extension KeyStateMachine {
             var next = try changed(name, version, change, now: now, in: &table)
             if case .destroy = change { return try destroy(next.versions, of: next.key, now: now, in: &table) }
             return try update(&next.key, in: &table)
+        case .cancelAndDisable(let name): return try cancelAndDisable(name, now: now, in: &table)
         case .setFloor(let name, let floor):
             var key = try key(name, in: &table)
             try validateFloor(floor, of: key)
@@ -67,7 +68,7 @@ extension KeyStateMachine {
             try checkRotatable(key(name, in: &table))
         case .setTenantRotation(_, let policy): try policy.check()
         case .configure(let period, let retention, let audit): _ = try configured(period, retention, audit, in: &table)
-        case .requestTurnover, .attestWipe: break
+        case .requestTurnover, .attestWipe, .cancelAndDisable: break
         }
     }
 
@@ -132,6 +133,20 @@ extension KeyStateMachine {
         return (key, changed)
     }
 
+    /// A key with a version in use is refused, because the right to cancel is no right to disable.
+    private static func cancelAndDisable<Table: KeyTable>(_ name: KeyName, now: Int64, in table: inout Table)
+        throws(Refusal) -> CommandOutcome
+    {
+        try FeatureLevel.validate(FeatureLevel.partialKeyChanges, inForce: table.featureLevel())
+        if let living = try key(name, in: &table).versions.last(where: { !$0.state.isEnding }) {
+            throw Refusal(
+                .keyStateForbidsChange, .key(name), .detail(living.state.detail), .detail(Refusal(.nothingToCancel)))
+        }
+        var key = try changed(name, nil, .cancelDestruction, now: now, in: &table).key
+        key.isEnabled = false
+        return try update(&key, in: &table)
+    }
+
     private static func checkUnused<Table: KeyTable>(
         _ versions: [KeyVersionNumber], of key: Key, now: Int64, in table: inout Table
     ) throws(Refusal) {
@@ -172,6 +187,7 @@ extension KeyStateMachine {
             key.versions[place].wrapped = nil
         }
         let outcome = try update(&key, in: &table)
+        if key.isDestroyed { removeAttachments(of: key, in: &table) }
         for place in tenant.keys.indices { tenant.keys[place].isOutgoing = true }
         table.put(tenant)
         record.outgoingEpoch = max(record.outgoingEpoch, epoch)

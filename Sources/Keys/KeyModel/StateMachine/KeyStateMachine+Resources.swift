@@ -34,6 +34,28 @@ extension KeyStateMachine {
         table.setLifecycle(record)
     }
 
+    // MARK: - Attachments of keys
+
+    /// Writes all attachments or none. The creation of a key passes no approval, so no other kind may come with it.
+    static func writeAttachments<Table: KeyTable>(of command: KeyCommand.CreateKey, now: Int64, in table: inout Table)
+        throws(Refusal)
+    {
+        guard !command.attachments.isEmpty else { return }
+        let changes = command.resourceChanges
+        for id in changes.map(\.id) {
+            let kind = try table.resourceCatalog.kind(id.kind, atLevel: table.featureLevel())
+            guard kind.has(.attachedToKey) else { throw Refusal(.malformedResource, .name(kind.name), .name(id.path)) }
+        }
+        try ResourceBatch(changes, now: now, in: &table).write(to: &table)
+    }
+
+    static func removeAttachments<Table: KeyTable>(of key: Key, in table: inout Table) {
+        for kind in table.resourceCatalog.kinds where kind.has(.attachedToKey) {
+            let id = ResourceID(kind: kind.number, attachedTo: key.id, of: key.tenant)
+            replace(table.resource(id), with: nil, of: kind, in: &table)
+        }
+    }
+
     // MARK: - Maintenance
 
     /// Deletes those of the resources that are due, and some abandoned uploads. A renewed resource is not due.

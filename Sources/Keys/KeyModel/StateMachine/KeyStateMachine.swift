@@ -109,13 +109,16 @@ package enum KeyStateMachine {
         case .retireEpoch(let number): return try retireEpoch(number, in: &table)
         case .putTenantKey(let command): return try putTenantKey(command, now: now, in: &table)
         case .createKey(let command): return try createKey(command, now: now, in: &table)
-        case .rotateKey(let name, let expected, let wrapped):
-            return try rotateKey(name, expected: expected, wrapped: wrapped, now: now, in: &table)
+        case .rotateKey(let name, let expected, let wrapped, let isAutomatic):
+            return try rotateKey(
+                name, expected: expected, wrapped: wrapped, isAutomatic: isAutomatic, now: now, in: &table)
         case .importVersion(let command): return try importVersion(command, now: now, in: &table)
         case .activateVersion(let name, let number): return try activateVersion(name, number, now: now, in: &table)
         case .disableKey(let name): return try setEnabled(false, key: name, in: &table)
         case .enableKey(let name): return try setEnabled(true, key: name, in: &table)
         case .setTags(let name, let tags): return try setTags(name, tags, in: &table)
+        case .changeTags(let name, let change):
+            return try setTags(name, tags(of: name, after: change, in: &table), in: &table)
         case .putPolicy(let policy): return try putPolicy(policy, now: now, in: &table)
         case .deletePolicy(let name): return try deletePolicy(name, in: &table)
         case .raiseFeatureLevel(let level): return try raiseFeatureLevel(level, in: &table)

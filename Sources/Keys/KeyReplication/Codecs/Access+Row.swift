@@ -145,6 +145,11 @@ extension Grant: StoredRow {
         id = proto.id
         issuer = proto.issuer
         isDelegated = proto.delegated
+        createdAt = proto.createdAt
+        guard proto.hasLabel else { return }
+        label = Label(
+            name: proto.label.name, retiringPrincipal: proto.label.retiringPrincipal,
+            listsRetiring: proto.label.listsRetiring)
     }
 
     package var proto: ProtoGrantRow {
@@ -162,6 +167,12 @@ extension Grant: StoredRow {
         row.expiresAt = expiresAt
         row.issuer = issuer
         row.delegated = isDelegated
+        row.createdAt = createdAt
+        if let label {
+            row.label.name = label.name
+            row.label.retiringPrincipal = label.retiringPrincipal
+            row.label.listsRetiring = label.listsRetiring
+        }
         return row
     }
 }

@@ -46,6 +46,7 @@ extension KeyVersion {
         if proto.hasExpiry { expiry = Deadline(date: proto.expiry.date, elapsed: proto.expiry.elapsed) }
         if proto.hasDestruction { destruction = try Destruction(proto.destruction) }
         if proto.hasExports { exports = ExportHistory(proto.exports) }
+        isAutomatic = proto.automatic
         guard proto.hasReturned else { return }
         returned = VersionReturn(destroyedAt: proto.returned.destroyedAt, restoredAt: proto.returned.restoredAt)
     }
@@ -65,6 +66,7 @@ extension KeyVersion {
         }
         if let destruction { row.destruction = destruction.proto }
         if let exports { row.exports = exports.proto }
+        row.automatic = isAutomatic
         if let returned {
             row.returned.destroyedAt = returned.destroyedAt
             row.returned.restoredAt = returned.restoredAt

@@ -72,12 +72,16 @@ extension KeyCommand.Body {
         case .createKey(let row): self = .createKey(try KeyCommand.CreateKey(row))
         case .rotateKey(let row):
             self = .rotateKey(
-                try KeyName(row.name), expected: row.expected, wrapped: try WrappedKeyMaterial(row.wrapped))
+                try KeyName(row.name), expected: row.expected, wrapped: try WrappedKeyMaterial(row.wrapped),
+                isAutomatic: row.automatic)
         case .importVersion(let row): self = .importVersion(try KeyCommand.ImportVersion(row))
         case .activateVersion(let row): self = .activateVersion(try KeyName(row.name), KeyVersionNumber(row.number))
         case .disableKey(let name): self = .disableKey(try KeyName(name))
         case .enableKey(let name): self = .enableKey(try KeyName(name))
         case .setTags(let row): self = .setTags(try KeyName(row.name), row.tags.map(KeyTag.init(_:)))
+        case .changeTags(let row):
+            self = .changeTags(
+                try KeyName(row.name), TagChange(setting: row.setting.map(KeyTag.init(_:)), removing: row.removing))
         case .putPolicy(let row): self = .putPolicy(try Policy(row))
         case .deletePolicy(let name): self = .deletePolicy(name: name)
         case .raiseFeatureLevel(let level): self = .raiseFeatureLevel(level)
@@ -121,12 +125,13 @@ extension KeyCommand.Body {
         case .retireEpoch(let number): return .retireEpoch(number.rawValue)
         case .putTenantKey(let command): return .putTenantKey(command.proto)
         case .createKey(let command): return .createKey(command.proto)
-        case .rotateKey(let name, let expected, let wrapped):
+        case .rotateKey(let name, let expected, let wrapped, let isAutomatic):
             return .rotateKey(
                 .with {
                     $0.name = name.proto
                     $0.expected = expected
                     $0.wrapped = wrapped.proto
+                    $0.automatic = isAutomatic
                 })
         case .importVersion(let command): return .importVersion(command.proto)
         case .activateVersion(let name, let number):
@@ -142,6 +147,13 @@ extension KeyCommand.Body {
                 .with {
                     $0.name = name.proto
                     $0.tags = tags.map(\.proto)
+                })
+        case .changeTags(let name, let change):
+            return .changeTags(
+                .with {
+                    $0.name = name.proto
+                    $0.setting = change.setting.map(\.proto)
+                    $0.removing = change.removing
                 })
         case .putPolicy(let policy): return .putPolicy(policy.proto)
         case .deletePolicy(let name): return .deletePolicy(name)
@@ -198,6 +210,7 @@ extension KeyCommand.CreateKey {
             wrapped: try WrappedKeyMaterial(proto.wrapped), tags: proto.tags.map(KeyTag.init(_:)))
         if proto.hasSpecification { try specification.read(proto.specification) }
         if proto.hasExpiresAt { expiresAt = proto.expiresAt }
+        attachments = proto.attachments.map { KeyAttachment(kind: ResourceKindNumber($0.kind), body: [UInt8]($0.body)) }
     }
 
     var proto: ProtoKeyCommandRow.CreateKey {
@@ -208,6 +221,12 @@ extension KeyCommand.CreateKey {
         if let expiresAt { row.expiresAt = expiresAt }
         row.wrapped = wrapped.proto
         row.tags = tags.map(\.proto)
+        row.attachments = attachments.map { attachment in
+            .with {
+                $0.kind = attachment.kind.rawValue
+                $0.body = Data(attachment.body)
+            }
+        }
         return row
     }
 }

@@ -23,6 +23,7 @@ extension LifecycleCommand {
                 auditRetention: row.hasAuditRetention ? row.auditRetention : nil)
         case 10: self = .requestTurnover(tenantKeys: row.tenantKeys)
         case 11: self = .attestWipe(replica: row.replica, by: row.name)
+        case 12: self = .cancelAndDisable(try key())
         default: throw CodecError("a lifecycle command is of a kind that is not known here")
         }
     }
@@ -69,6 +70,9 @@ extension LifecycleCommand {
             row.kind = 11
             row.replica = replica
             row.name = principal
+        case .cancelAndDisable(let name):
+            row.kind = 12
+            row.name = name.description
         }
         return row
     }

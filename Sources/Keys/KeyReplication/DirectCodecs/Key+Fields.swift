@@ -67,6 +67,7 @@ extension FieldReader {
         version.destruction = message(9) { $0.destruction() }
         version.returned = message(10) { VersionReturn(destroyedAt: $0.int64(1), restoredAt: $0.int64(2)) }
         version.exports = message(11) { $0.exportHistory() }
+        version.isAutomatic = bool(12)
         return version
     }
 
@@ -189,6 +190,7 @@ extension FieldWriter {
             }
         }
         if let exports = version.exports { message(11) { $0.write(exports) } }
+        put(12, version.isAutomatic)
     }
 
     private mutating func write(_ history: ExportHistory) {

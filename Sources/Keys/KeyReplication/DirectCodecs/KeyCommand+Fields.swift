@@ -52,13 +52,15 @@ extension FieldReader {
             id: named.id, name: named.name, algorithm: algorithm, wrapped: wrapped, tags: tags(4))
         if let specification = specification(5, of: algorithm) { command.specification = specification }
         command.expiresAt = optionalInt64(6)
+        command.attachments = messages(7) { KeyAttachment(kind: ResourceKindNumber($0.uint32(1)), body: $0.bytes(2)) }
         return command
     }
 
     private mutating func rotateKey() -> KeyCommand.Body? {
         guard let name = name(1) else { return nil }
         let expected = uint64(2)
-        return wrapped(3).map { .rotateKey(name, expected: expected, wrapped: $0) }
+        guard let wrapped = wrapped(3) else { return nil }
+        return .rotateKey(name, expected: expected, wrapped: wrapped, isAutomatic: bool(4))
     }
 
     private mutating func activateVersion() -> KeyCommand.Body? {
@@ -83,11 +85,12 @@ extension FieldWriter {
     fileprivate mutating func write(_ body: KeyCommand.Body) -> Bool {
         switch body {
         case .createKey(let command): message(11) { $0.write(command) }
-        case .rotateKey(let name, let expected, let wrapped):
+        case .rotateKey(let name, let expected, let wrapped, let isAutomatic):
             message(12) {
                 $0.put(1, name)
                 $0.put(2, expected)
                 $0.put(3, wrapped)
+                $0.put(4, isAutomatic)
             }
         case .activateVersion(let name, let number):
             message(13) {
@@ -121,5 +124,11 @@ extension FieldWriter {
         put(4, command.tags)
         put(5, command.specification)
         put(6, optional: command.expiresAt)
+        for attachment in command.attachments {
+            message(7) {
+                $0.put(1, attachment.kind.rawValue)
+                $0.put(2, attachment.body)
+            }
+        }
     }
 }

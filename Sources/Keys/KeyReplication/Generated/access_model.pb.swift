@@ -126,6 +126,17 @@ package nonisolated struct ProtoGrantRow: Sendable {
 
   package var delegated: Bool = false
 
+  package var label: ProtoGrantRow.Label {
+    get {_label ?? ProtoGrantRow.Label()}
+    set {_label = newValue}
+  }
+  /// Returns true if `label` has been explicitly set.
+  package var hasLabel: Bool {self._label != nil}
+  /// Clears the value of `label`. Subsequent reads from it will return its default value.
+  package mutating func clearLabel() {self._label = nil}
+
+  package var createdAt: Int64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct Entry: Sendable {
@@ -142,7 +153,26 @@ package nonisolated struct ProtoGrantRow: Sendable {
     package init() {}
   }
 
+  /// From feature level 5 on.
+  package nonisolated struct Label: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var name: String = String()
+
+    package var retiringPrincipal: String = String()
+
+    package var listsRetiring: Bool = false
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
   package init() {}
+
+  fileprivate var _label: ProtoGrantRow.Label? = nil
 }
 
 package nonisolated struct ProtoLimitRow: Sendable {
@@ -548,7 +578,7 @@ nonisolated extension ProtoApprovalRequestRow: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension ProtoGrantRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".GrantRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}principal\0\u{1}actions\0\u{1}context\0\u{3}context_exact\0\u{3}expires_at\0\u{1}issuer\0\u{1}delegated\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}principal\0\u{1}actions\0\u{1}context\0\u{3}context_exact\0\u{3}expires_at\0\u{1}issuer\0\u{1}delegated\0\u{1}label\0\u{3}created_at\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -564,12 +594,18 @@ nonisolated extension ProtoGrantRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 6: try { try decoder.decodeSingularInt64Field(value: &self.expiresAt) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.issuer) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.delegated) }()
+      case 9: try { try decoder.decodeSingularMessageField(value: &self._label) }()
+      case 10: try { try decoder.decodeSingularInt64Field(value: &self.createdAt) }()
       default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.id.isEmpty {
       try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
     }
@@ -594,6 +630,12 @@ nonisolated extension ProtoGrantRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if self.delegated != false {
       try visitor.visitSingularBoolField(value: self.delegated, fieldNumber: 8)
     }
+    try { if let v = self._label {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    } }()
+    if self.createdAt != 0 {
+      try visitor.visitSingularInt64Field(value: self.createdAt, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -606,6 +648,8 @@ nonisolated extension ProtoGrantRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.expiresAt != rhs.expiresAt {return false}
     if lhs.issuer != rhs.issuer {return false}
     if lhs.delegated != rhs.delegated {return false}
+    if lhs._label != rhs._label {return false}
+    if lhs.createdAt != rhs.createdAt {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -641,6 +685,46 @@ nonisolated extension ProtoGrantRow.Entry: SwiftProtobuf.Message, SwiftProtobuf.
   package static func ==(lhs: ProtoGrantRow.Entry, rhs: ProtoGrantRow.Entry) -> Bool {
     if lhs.key != rhs.key {return false}
     if lhs.value != rhs.value {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoGrantRow.Label: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoGrantRow.protoMessageName + ".Label"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}retiring_principal\0\u{3}lists_retiring\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.retiringPrincipal) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.listsRetiring) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.retiringPrincipal.isEmpty {
+      try visitor.visitSingularStringField(value: self.retiringPrincipal, fieldNumber: 2)
+    }
+    if self.listsRetiring != false {
+      try visitor.visitSingularBoolField(value: self.listsRetiring, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoGrantRow.Label, rhs: ProtoGrantRow.Label) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.retiringPrincipal != rhs.retiringPrincipal {return false}
+    if lhs.listsRetiring != rhs.listsRetiring {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

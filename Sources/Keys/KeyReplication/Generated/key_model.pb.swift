@@ -572,6 +572,12 @@ package nonisolated struct ProtoKeyVersionRow: @unchecked Sendable {
   /// Clears the value of `exports`. Subsequent reads from it will return its default value.
   package mutating func clearExports() {_uniqueStorage()._exports = nil}
 
+  /// from feature level 5 on
+  package var automatic: Bool {
+    get {_storage._automatic}
+    set {_uniqueStorage()._automatic = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1339,6 +1345,14 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     set {_uniqueStorage()._body = .resources(newValue)}
   }
 
+  package var changeTags: ProtoKeyCommandRow.ChangeTags {
+    get {
+      if case .changeTags(let v)? = _storage._body {return v}
+      return ProtoKeyCommandRow.ChangeTags()
+    }
+    set {_uniqueStorage()._body = .changeTags(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -1371,6 +1385,7 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     /// From feature level 5 on.
     case importVersion(ProtoKeyCommandRow.ImportVersion)
     case resources(ProtoKeyCommandRow.Resources)
+    case changeTags(ProtoKeyCommandRow.ChangeTags)
 
   }
 
@@ -1510,6 +1525,9 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     /// Clears the value of `expiresAt`. Subsequent reads from it will return its default value.
     package mutating func clearExpiresAt() {self._expiresAt = nil}
 
+    /// from feature level 5 on
+    package var attachments: [ProtoKeyCommandRow.Attachment] = []
+
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
     package init() {}
@@ -1518,6 +1536,45 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     fileprivate var _wrapped: ProtoWrappedRow? = nil
     fileprivate var _specification: ProtoSpecificationRow? = nil
     fileprivate var _expiresAt: Int64? = nil
+  }
+
+  package nonisolated struct Attachment: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var kind: UInt32 = 0
+
+    package var body: Data = Data()
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package nonisolated struct ChangeTags: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var name: ProtoKeyNameRow {
+      get {_name ?? ProtoKeyNameRow()}
+      set {_name = newValue}
+    }
+    /// Returns true if `name` has been explicitly set.
+    package var hasName: Bool {self._name != nil}
+    /// Clears the value of `name`. Subsequent reads from it will return its default value.
+    package mutating func clearName() {self._name = nil}
+
+    package var setting: [ProtoTagRow] = []
+
+    package var removing: [String] = []
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _name: ProtoKeyNameRow? = nil
   }
 
   package nonisolated struct RotateKey: Sendable {
@@ -1544,6 +1601,9 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     package var hasWrapped: Bool {self._wrapped != nil}
     /// Clears the value of `wrapped`. Subsequent reads from it will return its default value.
     package mutating func clearWrapped() {self._wrapped = nil}
+
+    /// from feature level 5 on
+    package var automatic: Bool = false
 
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3836,7 +3896,7 @@ nonisolated extension ProtoKeyStateRow: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyVersionRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}state\0\u{1}wrapped\0\u{3}created_at\0\u{3}activated_at\0\u{3}deactivated_at\0\u{3}compromised_at\0\u{1}expiry\0\u{1}destruction\0\u{1}returned\0\u{1}exports\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}state\0\u{1}wrapped\0\u{3}created_at\0\u{3}activated_at\0\u{3}deactivated_at\0\u{3}compromised_at\0\u{1}expiry\0\u{1}destruction\0\u{1}returned\0\u{1}exports\0\u{1}automatic\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -3850,6 +3910,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
     var _destruction: ProtoDestructionRow? = nil
     var _returned: ProtoReturnRow? = nil
     var _exports: ProtoExportHistoryRow? = nil
+    var _automatic: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -3871,6 +3932,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
       _destruction = source._destruction
       _returned = source._returned
       _exports = source._exports
+      _automatic = source._automatic
     }
   }
 
@@ -3900,6 +3962,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
         case 9: try { try decoder.decodeSingularMessageField(value: &_storage._destruction) }()
         case 10: try { try decoder.decodeSingularMessageField(value: &_storage._returned) }()
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._exports) }()
+        case 12: try { try decoder.decodeSingularBoolField(value: &_storage._automatic) }()
         default: break
         }
       }
@@ -3945,6 +4008,9 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
       try { if let v = _storage._exports {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
       } }()
+      if _storage._automatic != false {
+        try visitor.visitSingularBoolField(value: _storage._automatic, fieldNumber: 12)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3965,6 +4031,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._destruction != rhs_storage._destruction {return false}
         if _storage._returned != rhs_storage._returned {return false}
         if _storage._exports != rhs_storage._exports {return false}
+        if _storage._automatic != rhs_storage._automatic {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -4963,7 +5030,7 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}initialize\0\u{3}admit_holder\0\u{3}remove_holder\0\u{3}update_placement\0\u{3}begin_epoch\0\u{3}record_receipt\0\u{3}activate_epoch\0\u{3}retire_epoch\0\u{3}put_tenant_key\0\u{3}create_key\0\u{3}rotate_key\0\u{3}activate_version\0\u{3}disable_key\0\u{3}enable_key\0\u{3}set_tags\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}raise_feature_level\0\u{3}assign_replicas\0\u{1}close\0\u{1}lifecycle\0\u{1}maintenance\0\u{1}backup\0\u{2}\u{10}access\0\u{4}\u{19}import_version\0\u{1}resources\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}initialize\0\u{3}admit_holder\0\u{3}remove_holder\0\u{3}update_placement\0\u{3}begin_epoch\0\u{3}record_receipt\0\u{3}activate_epoch\0\u{3}retire_epoch\0\u{3}put_tenant_key\0\u{3}create_key\0\u{3}rotate_key\0\u{3}activate_version\0\u{3}disable_key\0\u{3}enable_key\0\u{3}set_tags\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}raise_feature_level\0\u{3}assign_replicas\0\u{1}close\0\u{1}lifecycle\0\u{1}maintenance\0\u{1}backup\0\u{2}\u{10}access\0\u{4}\u{19}import_version\0\u{1}resources\0\u{3}change_tags\0")
 
   fileprivate class _StorageClass {
     var _header: ProtoHeaderRow? = nil
@@ -5307,6 +5374,19 @@ nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._
             _storage._body = .resources(v)
           }
         }()
+        case 67: try {
+          var v: ProtoKeyCommandRow.ChangeTags?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .changeTags(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .changeTags(v)
+          }
+        }()
         default: break
         }
       }
@@ -5426,6 +5506,10 @@ nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._
       case .resources?: try {
         guard case .resources(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 66)
+      }()
+      case .changeTags?: try {
+        guard case .changeTags(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 67)
       }()
       case nil: break
       }
@@ -5619,7 +5703,7 @@ nonisolated extension ProtoKeyCommandRow.PutTenantKey: SwiftProtobuf.Message, Sw
 
 nonisolated extension ProtoKeyCommandRow.CreateKey: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = ProtoKeyCommandRow.protoMessageName + ".CreateKey"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}algorithm\0\u{1}wrapped\0\u{1}tags\0\u{1}specification\0\u{3}expires_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}algorithm\0\u{1}wrapped\0\u{1}tags\0\u{1}specification\0\u{3}expires_at\0\u{1}attachments\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5633,6 +5717,7 @@ nonisolated extension ProtoKeyCommandRow.CreateKey: SwiftProtobuf.Message, Swift
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.tags) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._specification) }()
       case 6: try { try decoder.decodeSingularInt64Field(value: &self._expiresAt) }()
+      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.attachments) }()
       default: break
       }
     }
@@ -5661,6 +5746,9 @@ nonisolated extension ProtoKeyCommandRow.CreateKey: SwiftProtobuf.Message, Swift
     try { if let v = self._expiresAt {
       try visitor.visitSingularInt64Field(value: v, fieldNumber: 6)
     } }()
+    if !self.attachments.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.attachments, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -5671,6 +5759,86 @@ nonisolated extension ProtoKeyCommandRow.CreateKey: SwiftProtobuf.Message, Swift
     if lhs.tags != rhs.tags {return false}
     if lhs._specification != rhs._specification {return false}
     if lhs._expiresAt != rhs._expiresAt {return false}
+    if lhs.attachments != rhs.attachments {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoKeyCommandRow.Attachment: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoKeyCommandRow.protoMessageName + ".Attachment"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}body\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.kind) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.body) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.kind != 0 {
+      try visitor.visitSingularUInt32Field(value: self.kind, fieldNumber: 1)
+    }
+    if !self.body.isEmpty {
+      try visitor.visitSingularBytesField(value: self.body, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoKeyCommandRow.Attachment, rhs: ProtoKeyCommandRow.Attachment) -> Bool {
+    if lhs.kind != rhs.kind {return false}
+    if lhs.body != rhs.body {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoKeyCommandRow.ChangeTags: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoKeyCommandRow.protoMessageName + ".ChangeTags"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}setting\0\u{1}removing\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._name) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.setting) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.removing) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._name {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.setting.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.setting, fieldNumber: 2)
+    }
+    if !self.removing.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.removing, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoKeyCommandRow.ChangeTags, rhs: ProtoKeyCommandRow.ChangeTags) -> Bool {
+    if lhs._name != rhs._name {return false}
+    if lhs.setting != rhs.setting {return false}
+    if lhs.removing != rhs.removing {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -5678,7 +5846,7 @@ nonisolated extension ProtoKeyCommandRow.CreateKey: SwiftProtobuf.Message, Swift
 
 nonisolated extension ProtoKeyCommandRow.RotateKey: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = ProtoKeyCommandRow.protoMessageName + ".RotateKey"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}expected\0\u{1}wrapped\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}expected\0\u{1}wrapped\0\u{1}automatic\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5689,6 +5857,7 @@ nonisolated extension ProtoKeyCommandRow.RotateKey: SwiftProtobuf.Message, Swift
       case 1: try { try decoder.decodeSingularMessageField(value: &self._name) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.expected) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._wrapped) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.automatic) }()
       default: break
       }
     }
@@ -5708,6 +5877,9 @@ nonisolated extension ProtoKeyCommandRow.RotateKey: SwiftProtobuf.Message, Swift
     try { if let v = self._wrapped {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     } }()
+    if self.automatic != false {
+      try visitor.visitSingularBoolField(value: self.automatic, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -5715,6 +5887,7 @@ nonisolated extension ProtoKeyCommandRow.RotateKey: SwiftProtobuf.Message, Swift
     if lhs._name != rhs._name {return false}
     if lhs.expected != rhs.expected {return false}
     if lhs._wrapped != rhs._wrapped {return false}
+    if lhs.automatic != rhs.automatic {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

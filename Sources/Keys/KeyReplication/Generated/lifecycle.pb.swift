@@ -250,7 +250,8 @@ package nonisolated struct ProtoLifecycleCommandRow: Sendable {
   // methods supported on all messages.
 
   /// 1 deactivate, 2 compromise, 3 schedule destruction, 4 cancel it, 5 destroy, 6 set floor, 7 set rotation,
-  /// 8 set a tenant's rotation, 9 configure, 10 request turnover, 11 attest a wipe
+  /// 8 set a tenant's rotation, 9 configure, 10 request turnover, 11 attest a wipe,
+  /// and from feature level 5 on: 12 cancel a destruction and disable
   package var kind: UInt32 = 0
 
   /// of a key, a tenant, or who attests

@@ -35,6 +35,7 @@ enum RedoPlan {
                 }
                 for earlier in schedules[key, default: []] where isCancelled(earlier) { steps[earlier] = [] }
                 schedules[key]?.removeAll(where: isCancelled)
+                if line.effect.hasPrefix(LifecycleCommand.disablingEffect) { steps[place] = [.disableKey(key)] }
             case "destroyKey":
                 // Without a version the call destroyed what was scheduled, and left the others alone.
                 let scheduled = schedules[key, default: []].map { writes[$0].keyVersion }
@@ -63,7 +64,7 @@ enum RedoPlan {
         let notes = effect.split(separator: ";").dropFirst()
         let hasPuts = notes.contains { $0.hasPrefix(" put ") }
         if effect.hasSuffix("]"), !hasPuts { return "MAY HAVE DELETED MORE than this record lists" }
-        return hasPuts ? "a redo repeats no put, so the resource is as it was before" : nil
+        return hasPuts ? "a redo repeats no put: make this change again" : nil
     }
 
     /// Reads the digests behind `SHA-256` and `approved in request`. Records of 0.2 lack the approval.

@@ -119,6 +119,10 @@ struct GrantRow: Encodable {
     let exactContext: Bool
     let issuer: String
     let delegated: Bool
+    /// Only grants of the AWS KMS API have a name and a retiring principal.
+    let name: String?
+    let retiringPrincipal: String?
+    let created: String?
     @Nullable var until: String?
 
     init(_ grant: Claviger_V1_Grant) {
@@ -132,6 +136,9 @@ struct GrantRow: Encodable {
         exactContext = grant.contextExact
         issuer = grant.issuer
         delegated = grant.delegated
+        name = grant.name.unlessEmpty
+        retiringPrincipal = grant.retiringPrincipal.unlessEmpty
+        created = Timestamp.text(grant.created)
         until = Timestamp.text(grant.expires)
     }
 

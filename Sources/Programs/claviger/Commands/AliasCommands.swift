@@ -16,22 +16,9 @@ struct AliasCommand: ParsableCommand {
         subcommands: [Set.self, List.self, Remove.self])
 
     private static func requireThreeParts(_ name: String, of noun: String) throws {
-        let parts = name.split(separator: "/", omittingEmptySubsequences: false)
+        let parts = name.split(separator: "/", maxSplits: 2, omittingEmptySubsequences: false)
         guard parts.count != 3 || parts.contains("") else { return }
         throw ValidationError("the name of \(noun) has three parts, as PLACEMENT/TENANT/NAME")
-    }
-
-    /// A node of 0.2 has no alias service, and says only that it does not know the method.
-    private static func explainingOldNodes<Value>(_ call: () async throws -> Value) async throws -> Value {
-        do {
-            return try await call()
-        } catch let error as ClientError {
-            guard error.code == .unsupported, error.message.hasSuffix("unknown method") else { throw error }
-            throw ClientError(
-                .unsupported,
-                "the node runs a release without aliases: finish the upgrade first, by upgrading every node and "
-                    + "running `claviger federation upgrade`")
-        }
     }
 
     struct Set: AsyncParsableCommand {
@@ -61,19 +48,19 @@ struct AliasCommand: ParsableCommand {
         }
 
         func run() async throws {
-            try await AliasCommand.explainingOldNodes { try await federation.use { try await point(by: $0) } }
+            try await federation.use(needing: "aliases") { try await point(by: $0) }
         }
 
         private func point(by client: FailoverClient) async throws {
-            let before = await client.aliasIfVisible(alias)
-            let after = try await client.setAlias(alias, key: key, generation: generation)
+            let answer = try await client.setAlias(alias, key: key, generation: generation)
+            let after = answer.alias
             var row = Row(after)
             var text = "\(row.name) points to \(after.key)"
-            if let before, before.keyID == after.keyID {
+            if answer.earlierKey == after.key {
                 text += ", as it did before"
-            } else if let before {
-                row.earlierKey = before.key.unlessEmpty
-                text += ", and no longer to \(row.earlierKey ?? "a missing key")"
+            } else if !answer.earlierKey.isEmpty {
+                row.earlierKey = answer.earlierKey
+                text += ", and no longer to \(answer.earlierKey)"
             }
             try federation.output.item(row, text: text)
             guard let target = await client.keyIfVisible(after.key) else { return }
@@ -131,8 +118,8 @@ struct AliasCommand: ParsableCommand {
         }
 
         func run() async throws {
-            let aliases = try await AliasCommand.explainingOldNodes {
-                try await federation.use { try await $0.listAliases(prefix: prefix, key: key ?? "") }
+            let aliases = try await federation.use(needing: "aliases") {
+                try await $0.listAliases(prefix: prefix, key: key ?? "")
             }
             try federation.output.list(aliases.map(Row.init), Row.columns)
         }
@@ -160,9 +147,7 @@ struct AliasCommand: ParsableCommand {
         }
 
         func run() async throws {
-            try await AliasCommand.explainingOldNodes {
-                try await federation.use { try await $0.removeAlias(alias, generation: generation) }
-            }
+            try await federation.use(needing: "aliases") { try await $0.removeAlias(alias, generation: generation) }
             try federation.output.item(["removed": alias], text: "\(alias): removed")
         }
     }

@@ -45,7 +45,7 @@ struct OAEPOptions: ParsableArguments {
     @Flag(help: "Uses an RSA key with OAEP.")
     var oaep = false
 
-    @Option(help: "The hash for OAEP: sha256, sha384 or sha512. The default is sha256.")
+    @Option(help: "The hash for OAEP: sha1, sha256, sha384 or sha512. The default is sha256.")
     var hash: String?
 
     func validate() throws {

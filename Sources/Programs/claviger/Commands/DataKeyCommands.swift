@@ -40,7 +40,7 @@ extension CryptoCommands {
         @OptionGroup var key: KeyOptions
         @OptionGroup var use: UseOptions
 
-        @Option(help: "The length of the key, from 16 to 1024 bytes. The default is 32.")
+        @Option(help: "The length of the key, from 1 to 1024 bytes. The default is 32.")
         var bytes: UInt32?
 
         @Option(
@@ -52,7 +52,7 @@ extension CryptoCommands {
 
         func validate() throws {
             if bytes != nil, pair != nil { throw ValidationError("--pair cannot be combined with --bytes") }
-            if bytes == 0 { throw ValidationError("--bytes: 0 is not in the range 16 to 1024") }
+            if bytes == 0 { throw ValidationError("--bytes: 0 is not in the range 1 to 1024") }
         }
 
         func run() async throws {

@@ -11,7 +11,7 @@ struct KeyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "key", abstract: "Creates and changes keys. A key's full name is placement/tenant/key.",
         subcommands: [Create.self, List.self, Show.self, Rotate.self, Disable.self, Enable.self, Tag.self]
-            + [Public.self, Import.self, Export.self] + KeyLifecycleCommands.all)
+            + [ChangeTags.self, SetDescription.self, Public.self, Import.self, Export.self] + KeyLifecycleCommands.all)
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
@@ -62,7 +62,9 @@ struct KeyCommand: ParsableCommand {
 
         @OptionGroup var key: KeyOptions
 
-        func run() async throws { try await key.show { try await $0.describeKey(key.name, confirmed: true) } }
+        func run() async throws {
+            try key.show(await key.federation.use { try await $0.keyDetails(key.name, confirmed: true) })
+        }
     }
 
     struct Rotate: AsyncParsableCommand {
@@ -139,6 +141,14 @@ struct KeyOptions: ParsableArguments {
 
     @Argument(help: ArgumentHelp("placement/tenant/key", valueName: "name"))
     var name: String
+
+    /// Prints a key with its description and its ARN, where the answer has them.
+    func show(_ answer: Claviger_V1_KeyResponse) throws {
+        var row = KeyRow(answer.key)
+        row.arn = answer.arn.unlessEmpty
+        row.description = answer.keyDescription.unlessEmpty
+        try federation.output.item(row, text: row.details)
+    }
 
     /// Prints the key that a call returns.
     @discardableResult
@@ -228,6 +238,8 @@ struct KeyRow: Encodable {
     @Nullable var created: String?
     let tags: [String: String]
     let versions: [VersionRow]
+    var arn: String?
+    var description: String?
 
     init(_ key: Claviger_V1_Key) {
         name = key.name
@@ -280,14 +292,17 @@ struct KeyRow: Encodable {
 
     /// The text for one key: its fields, then its versions.
     var details: String {
-        [
+        let lines: [String?] = [
             "key         \(name)", "id          \(id)", "state       \(state)", "enabled     \(enabled ? "yes" : "no")",
             "generation  \(generation)", "algorithm   \(algorithm)", "purpose     \(purpose)",
             "exportable  \(exportable ? "yes" : "no")", "imported    \(imported ? "yes" : "no")",
             "floor       \(floor)",
             "rotation    \(rotation?.text ?? (algorithm == "aes-256" && !imported ? "the tenant's default" : "never"))",
             "created     \(created ?? "-")",
-            "tags        \(tags.isEmpty ? "-" : tagText)", "", Output.table(Self.versionColumns, of: versions),
-        ].joined(separator: "\n")
+            "tags        \(tags.isEmpty ? "-" : tagText)", arn.map { "arn         \($0)" },
+            description.map { "description \(TerminalText.line($0))" }, "",
+            Output.table(Self.versionColumns, of: versions),
+        ]
+        return lines.compactMap(\.self).joined(separator: "\n")
     }
 }

@@ -69,8 +69,8 @@ struct LocalApply {
                 continue
             }
             guard
-                (old.host, old.listen, old.listenPorts, old.metricsPort) != (
-                    node.host, node.listen, node.listenPorts, node.metricsPort
+                (old.host, old.listen, old.listenPorts, old.metricsPort, old.httpPort) != (
+                    node.host, node.listen, node.listenPorts, node.metricsPort, node.httpPort
                 )
             else { continue }
             _ = LocalProcess.stop([federation.process(of: node)])

@@ -15,7 +15,7 @@ extension FailoverClient {
     /// Creates an alias or points it to another key. A `generation` of zero means that it must not exist.
     package func setAlias(
         _ name: String, key: String, generation: UInt64? = nil
-    ) async throws(ClientError) -> Claviger_V1_Alias {
+    ) async throws(ClientError) -> Claviger_V1_SetAliasResponse {
         // The call goes to the holders of the alias's placement, and a key's name must not leave its own.
         guard CiphertextRoute.placement(ofKey: key) == CiphertextRoute.placement(ofKey: name) else {
             throw ClientError(.invalidRequest, "an alias must be in the placement and the tenant of its key")
@@ -25,9 +25,8 @@ extension FailoverClient {
         request.key = key
         if let generation { request.expectedGeneration = generation }
         request.idempotencyKey = Data(Self.newIdempotencyKey())
-        let reply: Claviger_V1_SetAliasResponse = try await send(
+        return try await send(
             AliasMethod.setAlias.path, request, toKey: name, isWrite: true, timeout: nil)
-        return reply.alias
     }
 
     /// All pages of the aliases whose names begin with `prefix`. Unless `key` is empty, only those of that key.

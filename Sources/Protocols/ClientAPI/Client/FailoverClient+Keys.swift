@@ -31,13 +31,19 @@ extension FailoverClient {
     package func describeKey(
         _ name: String, confirmed: Bool = false, token: [UInt8] = [], timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_Key {
+        try await keyDetails(name, confirmed: confirmed, token: token, timeout: timeout).key
+    }
+
+    /// As `describeKey`, with the key's description and ARN.
+    package func keyDetails(_ name: String, confirmed: Bool, token: [UInt8] = [], timeout: TimeAmount? = nil)
+        async throws(ClientError) -> Claviger_V1_KeyResponse
+    {
         var request = Claviger_V1_DescribeKeyRequest()
         request.confirmed = confirmed
         request.name = name
         request.consistencyToken = Data(token)
-        let answer: Claviger_V1_KeyResponse = try await send(
+        return try await send(
             KeyMethod.describeKey, request, toKey: name, isWrite: false, timeout: timeout)
-        return answer.key
     }
 
     /// One page of keys. `prefix` names at least the placement: `eu/` or `eu/acme/`.
@@ -88,6 +94,28 @@ extension FailoverClient {
         request.expectedGeneration = expectedGeneration
         request.idempotencyKey = Data(Self.newIdempotencyKey())
         return try await send(method, request, toKey: name, isWrite: true, timeout: timeout)
+    }
+
+    /// Replaces the description. An empty text removes it.
+    package func setKeyDescription(_ name: String, to text: String) async throws(ClientError) -> Claviger_V1_KeyResponse
+    {
+        var request = Claviger_V1_SetKeyDescriptionRequest()
+        request.name = name
+        request.keyDescription = text
+        request.idempotencyKey = Data(Self.newIdempotencyKey())
+        return try await send(KeyMethod.setKeyDescription, request, toKey: name, isWrite: true, timeout: nil)
+    }
+
+    /// Sets and removes some tags, and leaves the others.
+    package func changeKeyTags(_ name: String, setting tags: [String: String], removing names: [String])
+        async throws(ClientError) -> Claviger_V1_KeyResponse
+    {
+        var request = Claviger_V1_ChangeKeyTagsRequest()
+        request.name = name
+        request.set = tags
+        request.remove = names
+        request.idempotencyKey = Data(Self.newIdempotencyKey())
+        return try await send(KeyMethod.changeKeyTags, request, toKey: name, isWrite: true, timeout: nil)
     }
 
     /// Replaces all tags.

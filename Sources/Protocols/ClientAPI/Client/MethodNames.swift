@@ -12,6 +12,8 @@ package enum KeyMethod {
     package static let disableKey = "/claviger.v1.KeyService/DisableKey"
     package static let enableKey = "/claviger.v1.KeyService/EnableKey"
     package static let setKeyTags = "/claviger.v1.KeyService/SetKeyTags"
+    package static let changeKeyTags = "/claviger.v1.KeyService/ChangeKeyTags"
+    package static let setKeyDescription = "/claviger.v1.KeyService/SetKeyDescription"
     package static let putPolicy = "/claviger.v1.KeyService/PutPolicy"
     package static let getPolicy = "/claviger.v1.KeyService/GetPolicy"
     package static let listPolicies = "/claviger.v1.KeyService/ListPolicies"
@@ -21,7 +23,7 @@ package enum KeyMethod {
     package static let all = [
         encrypt, decrypt, encryptBatch, decryptBatch, createKey, describeKey, listKeys,
         rotateKey, disableKey, enableKey, setKeyTags, putPolicy, getPolicy, listPolicies, explainPolicy,
-        deletePolicy, createKeys,
+        deletePolicy, createKeys, changeKeyTags, setKeyDescription,
     ]
 }
 

@@ -209,6 +209,14 @@ package nonisolated struct Claviger_V1_Grant: Sendable {
   /// usable" or "call has no context". An active grant has none, or "outlives its revoked issuer".
   package var cause: String = String()
 
+  /// Grants of the AWS KMS API can have a name, and somebody besides their principal who may retire them.
+  package var name: String = String()
+
+  package var retiringPrincipal: String = String()
+
+  /// 0 for a grant that was made below feature level 5.
+  package var created: Int64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -753,7 +761,7 @@ nonisolated extension Claviger_V1_AdoptRuleRequest: SwiftProtobuf.Message, Swift
 
 nonisolated extension Claviger_V1_Grant: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Grant"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}principal\0\u{1}actions\0\u{1}context\0\u{3}context_exact\0\u{1}expires\0\u{1}id\0\u{1}issuer\0\u{1}delegated\0\u{1}key\0\u{1}status\0\u{1}cause\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}principal\0\u{1}actions\0\u{1}context\0\u{3}context_exact\0\u{1}expires\0\u{1}id\0\u{1}issuer\0\u{1}delegated\0\u{1}key\0\u{1}status\0\u{1}cause\0\u{1}name\0\u{3}retiring_principal\0\u{1}created\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -772,6 +780,9 @@ nonisolated extension Claviger_V1_Grant: SwiftProtobuf.Message, SwiftProtobuf._M
       case 9: try { try decoder.decodeSingularStringField(value: &self.key) }()
       case 10: try { try decoder.decodeSingularStringField(value: &self.status) }()
       case 11: try { try decoder.decodeSingularStringField(value: &self.cause) }()
+      case 12: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 13: try { try decoder.decodeSingularStringField(value: &self.retiringPrincipal) }()
+      case 14: try { try decoder.decodeSingularInt64Field(value: &self.created) }()
       default: break
       }
     }
@@ -811,6 +822,15 @@ nonisolated extension Claviger_V1_Grant: SwiftProtobuf.Message, SwiftProtobuf._M
     if !self.cause.isEmpty {
       try visitor.visitSingularStringField(value: self.cause, fieldNumber: 11)
     }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 12)
+    }
+    if !self.retiringPrincipal.isEmpty {
+      try visitor.visitSingularStringField(value: self.retiringPrincipal, fieldNumber: 13)
+    }
+    if self.created != 0 {
+      try visitor.visitSingularInt64Field(value: self.created, fieldNumber: 14)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -826,6 +846,9 @@ nonisolated extension Claviger_V1_Grant: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.key != rhs.key {return false}
     if lhs.status != rhs.status {return false}
     if lhs.cause != rhs.cause {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.retiringPrincipal != rhs.retiringPrincipal {return false}
+    if lhs.created != rhs.created {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

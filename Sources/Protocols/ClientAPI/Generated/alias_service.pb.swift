@@ -94,6 +94,9 @@ package nonisolated struct Claviger_V1_SetAliasResponse: Sendable {
 
   package var consistencyToken: Data = Data()
 
+  /// The key that the alias pointed to just before, if the caller may list it.
+  package var earlierKey: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -286,7 +289,7 @@ nonisolated extension Claviger_V1_SetAliasRequest: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Claviger_V1_SetAliasResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SetAliasResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}alias\0\u{3}consistency_token\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}alias\0\u{3}consistency_token\0\u{3}earlier_key\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -296,6 +299,7 @@ nonisolated extension Claviger_V1_SetAliasResponse: SwiftProtobuf.Message, Swift
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._alias) }()
       case 2: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.earlierKey) }()
       default: break
       }
     }
@@ -312,12 +316,16 @@ nonisolated extension Claviger_V1_SetAliasResponse: SwiftProtobuf.Message, Swift
     if !self.consistencyToken.isEmpty {
       try visitor.visitSingularBytesField(value: self.consistencyToken, fieldNumber: 2)
     }
+    if !self.earlierKey.isEmpty {
+      try visitor.visitSingularStringField(value: self.earlierKey, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_SetAliasResponse, rhs: Claviger_V1_SetAliasResponse) -> Bool {
     if lhs._alias != rhs._alias {return false}
     if lhs.consistencyToken != rhs.consistencyToken {return false}
+    if lhs.earlierKey != rhs.earlierKey {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

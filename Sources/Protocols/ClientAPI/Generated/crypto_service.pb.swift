@@ -307,7 +307,7 @@ package nonisolated struct Claviger_V1_OAEPRequest: Sendable {
 
   package var input: Data = Data()
 
-  /// Of OAEP and MGF1: sha256, sha384 or sha512. Empty: sha256.
+  /// Of OAEP and MGF1: sha1, sha256, sha384 or sha512. Empty: sha256.
   package var hash: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -331,7 +331,7 @@ package nonisolated struct Claviger_V1_DataKeyRequest: Sendable {
   /// Clears the value of `key`. Subsequent reads from it will return its default value.
   package mutating func clearKey() {self._key = nil}
 
-  /// 16 to 1024 bytes. 0: 32.
+  /// 1 to 1024 bytes. 0: 32.
   package var length: UInt32 = 0
 
   package var withoutPlaintext: Bool = false

@@ -53,6 +53,7 @@ package final class MetricsServer: Sendable {
         configuration.maximumConnections = maximumConnections
         // Probes that wait for a hanging event loop must not keep a scraper out.
         configuration.protectsBusyConnections = false
+        configuration.answersAfterEndOfInput = true
         configuration.backlog = 128
         configuration.maximumHeadBytes = 2 << 20
         configuration.maximumFieldBytes = 80 << 10
@@ -106,7 +107,9 @@ private struct ProbeService: HTTPService {
     func handle(_ exchange: HTTPExchange) {
         let request = exchange.request
         guard request.method == .GET || request.method == .HEAD else {
-            return exchange.respond(HTTPResponse(status: .methodNotAllowed, text: "only GET is served here\n"))
+            var refusal = HTTPResponse(status: .methodNotAllowed, text: "only GET is served here\n")
+            refusal.headers.add(name: "allow", value: "GET, HEAD")
+            return exchange.respond(refusal)
         }
         switch request.path {
         case "/metrics":

@@ -182,6 +182,9 @@ extension Grant {
         row.expires = expiresAt
         row.issuer = issuer
         row.delegated = isDelegated
+        row.name = label?.name ?? ""
+        row.retiringPrincipal = label?.retiringPrincipal ?? ""
+        row.created = createdAt
         return row
     }
 }

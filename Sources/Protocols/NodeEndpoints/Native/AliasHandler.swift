@@ -33,6 +33,7 @@ package struct AliasHandler: NativeHandler {
             idempotencyKey: Array(request.idempotencyKey), in: context)
         var reply = Claviger_V1_SetAliasResponse()
         reply.alias = written.value.message
+        reply.earlierKey = written.value.earlierKey?.description ?? ""
         reply.consistencyToken = Data(written.token.encoded)
         return reply
     }

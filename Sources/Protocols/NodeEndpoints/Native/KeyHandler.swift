@@ -24,6 +24,8 @@ package struct KeyHandler: NativeHandler {
         case explainPolicy = "ExplainPolicy"
         case deletePolicy = "DeletePolicy"
         case createKeys = "CreateKeys"
+        case changeKeyTags = "ChangeKeyTags"
+        case setKeyDescription = "SetKeyDescription"
     }
 
     /// Longer requests would hold up the loop's other calls while they are decoded and checked.
@@ -35,8 +37,10 @@ package struct KeyHandler: NativeHandler {
     private let rotations: RotationService
     private let policies: PolicyService
     private let batches: KeyBatches
+    private let clusterID: [UInt8]
 
-    package init(keys: KeyService, rotations: RotationService, policies: PolicyService) {
+    package init(keys: KeyService, rotations: RotationService, policies: PolicyService, clusterID: [UInt8]) {
+        self.clusterID = clusterID
         self.keys = keys
         self.rotations = rotations
         self.policies = policies
@@ -66,6 +70,8 @@ package struct KeyHandler: NativeHandler {
         case .disableKey: try await change(call, isEnabled: false).buffer
         case .enableKey: try await change(call, isEnabled: true).buffer
         case .setKeyTags: try await setTags(call).buffer
+        case .changeKeyTags: try await changeTags(call).buffer
+        case .setKeyDescription: try encode(await setDescription(call))
         case .putPolicy: try encode(await putPolicy(call))
         case .getPolicy: try encode(await policy(call))
         case .listPolicies: try encode(await listPolicies(call))
@@ -88,11 +94,34 @@ package struct KeyHandler: NativeHandler {
 
     private func describe(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_KeyResponse {
         let request: Claviger_V1_DescribeKeyRequest = try decode(call)
-        var reply = Claviger_V1_KeyResponse()
-        reply.key = try await keys.describeKey(
-            request.name, confirmed: request.confirmed, in: call.context(token: request.consistencyToken)
-        ).message
+        let details = try await keys.details(
+            of: request.name, confirmed: request.confirmed, in: call.context(token: request.consistencyToken))
+        return try response(details.key, description: details.description)
+    }
+
+    private func setDescription(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_KeyResponse {
+        let request: Claviger_V1_SetKeyDescriptionRequest = try decode(call)
+        let written = try await keys.annotate(
+            request.name, with: KeyDescription(request.keyDescription), idempotencyKey: Array(request.idempotencyKey),
+            in: call.context())
+        var reply = try response(written.value, description: request.keyDescription)
+        reply.consistencyToken = .init(written.token.encoded)
         return reply
+    }
+
+    private func response(_ key: Key, description: String) throws(KMSError) -> Claviger_V1_KeyResponse {
+        var reply = Claviger_V1_KeyResponse()
+        reply.key = key.message
+        reply.keyDescription = description
+        reply.arn = try AWSAccount(key.tenant, in: key.placement, clusterID: clusterID).arn(ofKey: key.id)
+        return reply
+    }
+
+    private func changeTags(_ call: UnaryCall) async throws(KMSError) -> Written<Key> {
+        let request: Claviger_V1_ChangeKeyTagsRequest = try decode(call)
+        return try await keys.changeTags(
+            TagChange(setting: request.set.keyTags, removing: request.remove), key: request.name,
+            idempotencyKey: Array(request.idempotencyKey), in: call.context())
     }
 
     private func list(_ call: UnaryCall) async throws(KMSError) -> KeyPage {

@@ -47,7 +47,9 @@ private enum RecordedMethod {
         "DescribeBackupRetention": .createBackup, "DescribeRestore": .restoreBackup, "AbandonRestore": .restoreBackup,
         "RepeatChanges": .restoreBackup, "FinishRedo": .restoreBackup, "OpenPlacement": .restoreBackup,
         "Recover": .recoverPlacement, "ListPublicKeys": .getPublicKey, "ImportKeyVersion": .importKey,
-        "SignReceipt": .describeKey, "SetAlias": .setAlias, "RemoveAlias": .setAlias, "ListAliases": .listKeys,
+        "SignReceipt": .describeKey, "SetAlias": .tagKey, "RemoveAlias": .tagKey, "ListAliases": .listKeys,
+        "SetKeyDescription": .tagKey, "ChangeKeyTags": .tagKey, "CreateCredential": .manageCredentials,
+        "ListCredentials": .manageCredentials, "RevokeCredentials": .manageCredentials,
     ]
 
     private static let nested: [String: Action] = [

@@ -32,16 +32,7 @@ extension PolicyService {
             var notes = Self.notes(
                 on: request, asked: isResolved ? request.target : asked, hadContext: !entries.isEmpty)
             if isResolved { notes.append("\(named.path) stands for the key \(request.target.path)") }
-            var decision = decideCall(request, at: owner.runtime, by: policies, notes: &notes)
-            if isResolved, action == .setAlias, decision.isAllowed, let alias = named.keyName {
-                var onName = request
-                onName.target = AccessTarget(alias, tags: request.target.tags)
-                let forName = core.access.decide(onName, by: policies)
-                if !forName.isAllowed {
-                    decision = forName
-                    notes.append("setAlias is allowed on the key, but not on the alias's name \(alias)")
-                }
-            }
+            let decision = decideCall(request, at: owner.runtime, by: policies, notes: &notes)
             notes += core.access.grants(for: request, by: policies).map { rule, mismatch in
                 "\(rule) \(mismatch.map { "does not apply: \($0)" } ?? "applies")"
             }
@@ -107,8 +98,8 @@ extension PolicyService {
             let whole = request.target.placement.map { "placement \($0)" } ?? "the federation"
             notes.append("\(action) is decided for \(whole) as a whole")
         }
-        if request.action == .setAlias {
-            notes.append("a call requires setAlias on the alias's name, and on each key that gains or loses the alias")
+        if request.action == .tagKey {
+            notes.append("a change of an alias requires tagKey on its name, and on each key that gains or loses it")
         }
         if hadContext, request.context.isEmpty { notes.append("this call has no encryption context") }
         return notes

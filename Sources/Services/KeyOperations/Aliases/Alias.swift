@@ -26,21 +26,26 @@ struct Alias: ResourceModel {
         self.init(key: key, createdAt: Int64(bitPattern: createdAt), updatedAt: Int64(bitPattern: updatedAt))
     }
 
+    init?(named name: String, of tenant: TenantName, in view: KeyView) {
+        guard let kind = view.resourceCatalog.kind(named: Self.kindName),
+            let resource = view.resource(ResourceID(kind: kind.number, tenant: tenant, name: name))
+        else { return nil }
+        self.init(body: resource.body)
+    }
+
     var body: [UInt8] { [Self.format] + key.bytes + [UInt8](bigEndian: createdAt) + [UInt8](bigEndian: updatedAt) }
 }
 
 extension KeyNameResolver {
     /// Lets an alias stand wherever the name of a key does.
     package static let aliases = KeyNameResolver(noun: Alias.kindName) { name, view in
-        guard let kind = view.resourceCatalog.kind(named: Alias.kindName) else { return nil }
-        let resource = view.resource(ResourceID(kind: kind.number, tenant: name.tenant, name: name.key))
-        return resource.flatMap { Alias(body: $0.body) }?.key
+        Alias(named: name.key, of: name.tenant, in: view)?.key
     }
 }
 
 /// An alias as callers see it.
 package struct AliasDescription: Sendable {
-    package let name: KeyName
+    package let name: AliasName
     package let keyID: KeyID
     /// Nil if the placement lacks the key, as it can after the restore of a tenant.
     package let key: KeyName?
@@ -48,8 +53,10 @@ package struct AliasDescription: Sendable {
     /// Milliseconds since 1970.
     package let createdAt: Int64
     package let updatedAt: Int64
+    /// After `setAlias`: the key that the alias pointed to just before, if the caller may list it.
+    package internal(set) var earlierKey: KeyName?
 
-    init(_ name: KeyName, _ alias: Alias, key: KeyName?, generation: UInt64) {
+    init(_ name: AliasName, _ alias: Alias, key: KeyName?, generation: UInt64) {
         self.name = name
         self.key = key
         self.generation = generation

@@ -12,13 +12,15 @@ package struct AliasPage: Sendable {
 
 extension AliasService {
     private static let maximumPageSize = 1000
+    private static let maximumAliasesOfKey = 50
     /// Aliases that are read at once: whoever encrypts waits for the view meanwhile.
     private static let readAtOnce = 500
 
     /// The aliases whose full names begin with `prefix`, which is written as for a list of keys. A caller sees an alias
     /// who may list its key. Unless `key` is empty, only the aliases of that key are listed.
     package func listAliases(
-        prefix: String, key keyText: String, after: String?, limit: Int, in context: RequestContext
+        prefix: String, key keyText: String, after: String?, limit: Int, in context: RequestContext,
+        where isWanted: (Key?) -> Bool = { _ in true }
     ) async throws(KMSError) -> AliasPage {
         try await core.serve(.listKeys, in: context) { call in
             let scope = try KeyListScope(parsing: prefix)
@@ -26,18 +28,40 @@ extension AliasService {
             call.record.effect = "aliases"
             try core.requireOpen(in: runtime.view.rules.stage, call: &call)
             try core.requireJurisdiction(in: runtime.name, call: &call)
+            try core.requireWithinMaximumStaleness(runtime, now: monotonicNow())
             let wanted = keyText.isEmpty ? nil : try key(named: keyText, in: scope, call: &call)
             let visibility = core.access.visibility(of: runtime, by: .listKeys, to: context.principal)
             let pageSize = min(max(limit, 1), Self.maximumPageSize)
             let page = try await page(of: scope, after: after, size: pageSize, at: runtime, in: context) { name, key in
-                let target = AccessTarget(key?.name ?? name, tags: key?.tags ?? [])
-                return (wanted == nil || key?.id == wanted) && visibility.shows(target)
+                let target = key.map { AccessTarget($0.name, tags: $0.tags) } ?? name.target(of: nil)
+                return (wanted == nil || key?.id == wanted) && isWanted(key) && visibility.shows(target)
             }
             // Each alias is decided by itself. A caller who may see none does not learn whether any exist.
             if page.aliases.isEmpty, wanted == nil, after == nil { try core.authorize(scope.target, call: &call) }
             call.record.decision = .allow
             return page
         }
+    }
+
+    /// Throws if the key has as many aliases as it may. Calls that run at the same time can exceed that by a few.
+    func requireRoom(forAliasOf key: Key, in table: ResourceTable) async throws(KMSError) {
+        var count = 0
+        var page: [StoredResource<Alias>] = []
+        repeat {
+            page = try table.list(Alias.self, tenant: key.tenant, after: page.last?.id, limit: Self.readAtOnce)
+            count += page.count { $0.value.key == key.id }
+            await Task.yield()
+        } while page.count == Self.readAtOnce
+        guard count < Self.maximumAliasesOfKey else {
+            throw KMSError(.quotaExceeded, "a key has at most \(Self.maximumAliasesOfKey) aliases: remove one first")
+        }
+    }
+
+    /// Nil unless the principal may list the key.
+    func visibleName(of id: KeyID, at runtime: PlacementRuntime, to principal: String) -> KeyName? {
+        guard let entry = runtime.view.key(id) else { return nil }
+        return core.access.visibility(of: runtime, by: .listKeys, to: principal).shows(entry.target)
+            ? entry.key.name : nil
     }
 
     private func key(named text: String, in scope: KeyListScope, call: inout Call) throws(KMSError) -> KeyID {
@@ -52,13 +76,13 @@ extension AliasService {
     /// A page ends only with an alias that it shows, so that its token names none that is hidden from the caller.
     private func page(
         of scope: KeyListScope, after token: String?, size: Int, at runtime: PlacementRuntime,
-        in context: RequestContext, isShown: (KeyName, Key?) -> Bool
+        in context: RequestContext, isShown: (AliasName, Key?) -> Bool
     ) async throws(KMSError) -> AliasPage {
         let table = ResourceTable(of: runtime, at: core)
         var last: ResourceID?
         if let token {
-            let name = try KeyName(parsing: token)
-            last = try table.id(of: Alias.self, tenant: name.tenant, name: name.key)
+            let name = try AliasName(parsing: token)
+            last = try table.id(of: Alias.self, tenant: name.tenant, name: name.name)
         }
         var page = AliasPage()
         while .now < context.deadline {
@@ -68,7 +92,7 @@ extension AliasService {
                 : try table.list(Alias.self, tenant: scope.tenant, after: last, limit: Self.readAtOnce)
             for stored in read {
                 guard let tenant = stored.id.tenant else { continue }
-                let name = try KeyName(placement: runtime.name, tenant: tenant, key: stored.id.name)
+                let name = AliasName(placement: runtime.name, tenant: tenant, name: stored.id.name)
                 guard name.description.utf8.starts(with: scope.prefix.utf8) else { continue }
                 let key = runtime.view.key(stored.value.key)?.key
                 guard isShown(name, key) else { continue }

@@ -12,8 +12,8 @@ extension CryptoService {
     {
         let action: Action = withPlaintext ? .generateDataKey : .generateDataKeyWithoutPlaintext
         return try await uses.serve(action, of: key, in: context) { admitted, call in
-            guard (16...1024).contains(length) else {
-                throw KMSError(.invalidRequest, "a data key has 16 to 1024 bytes")
+            guard (1...1024).contains(length) else {
+                throw KMSError(.invalidRequest, "a data key has 1 to 1024 bytes")
             }
             let version = try uses.unwrap(key.version, of: admitted, to: .protect, call: &call)
             let secret = SharedSecret(try SystemRandom().secret(length))
@@ -73,6 +73,17 @@ extension CryptoService {
             }
             try core.throttle(tenant: target.tenant, key: nil, now: now, call: &call)
             return call.output(try mapCryptoErrors { try SystemRandom().bytes(length) })
+        }
+    }
+
+    /// Makes the checks of a use, and uses nothing. It serves dry runs that have no ciphertext.
+    package func checkUse(_ action: Action, of key: KeyReference, to use: KeyUse, in context: RequestContext)
+        async throws(KMSError)
+    {
+        var context = context
+        context.isDryRun = true
+        try await uses.serve(action, of: key, in: context) { admitted, call in
+            _ = try uses.unwrap(key.version, of: admitted, to: use, call: &call)
         }
     }
 

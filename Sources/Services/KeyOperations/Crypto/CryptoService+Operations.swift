@@ -92,7 +92,7 @@ extension CryptoService {
     ) async throws(KMSError) -> KeyOutput {
         try await produce(.asymmetricEncrypt, of: key, to: .protect, bytes: plaintext.count, in: context) {
             try $0.privateKey($1).publicKey().encrypt(
-                SharedSecret(copying: plaintext), hash: HashAlgorithm(hash, as: "hash") ?? .sha256)
+                SharedSecret(copying: plaintext), hash: OAEPHash(hash, as: "hash") ?? .sha256)
         }
     }
 
@@ -102,7 +102,7 @@ extension CryptoService {
     ) async throws(KMSError) -> KeyOutput {
         try await uses.serve(.asymmetricDecrypt, of: key, in: context) { admitted, call in
             let opened = try await uses.firstMatch(key, of: admitted, bytes: ciphertext.count, call: &call) {
-                try $0.privateKey($1).decrypt(ciphertext, hash: HashAlgorithm(hash, as: "hash") ?? .sha256)
+                try $0.privateKey($1).decrypt(ciphertext, hash: OAEPHash(hash, as: "hash") ?? .sha256)
             }
             guard let opened else { throw CryptoError.ciphertextRejected }
             return call.output(opened.value.revealed())

@@ -91,7 +91,7 @@ package struct CryptoService: Sendable {
         guard request.expectedKey.isEmpty || core.isName(request.expectedKey, of: admitted.key, call: &call) else {
             // This key's auditor may have no right to know the other key's name.
             call.record.effect = "the caller expected a ciphertext of another key"
-            throw KMSError.ciphertextRejected
+            throw KMSError(reason: .otherKeyExpected, KMSError.ciphertextRejected.message)
         }
         let plaintext = try mapCryptoErrors {
             try lane.cipher.decrypt(

@@ -81,6 +81,7 @@ final class KeyUses: Sendable {
         on lane: CryptoLane, call: inout Call
     ) throws(KMSError) -> AdmittedKey {
         let bound = try mapCryptoErrors { try EncryptionContext(pairs) }
+        try Self.requireReadableByAllHolders(pairs, at: runtime)
         call.record.contextDigest = try mapCryptoErrors { try lane.cipher.digest(of: bound) }
         let now = monotonicNow()
         call.record.freshnessMilliseconds = try core.requireFresh(runtime, now: now) / 1_000_000
@@ -92,6 +93,17 @@ final class KeyUses: Sendable {
         }
         try core.throttle(tenant: key.tenant, key: key.name, now: now, call: &call)
         return AdmittedKey(key: key, runtime: runtime, context: bound, now: now)
+    }
+
+    /// Programs before 0.3 refuse long names and values, so they could not decrypt what is bound to those.
+    private static func requireReadableByAllHolders(
+        _ pairs: [(key: String, value: String)], at runtime: PlacementRuntime
+    ) throws(KMSError) {
+        let hasLongEntry = pairs.contains { $0.key.utf8.count > 256 || $0.value.utf8.count > 1024 }
+        guard hasLongEntry, runtime.view.featureLevel < FeatureLevel.longContexts else { return }
+        throw KMSError(
+            .invalidRequest,
+            "encryption context: until the upgrade is finished, a name has at most 256 bytes and a value 1024")
     }
 
     /// The material of a version, 0 for the primary one, if its state allows the use.
@@ -122,6 +134,7 @@ final class KeyUses: Sendable {
 
     /// Counts a successful use.
     func noteUse(of version: OpenVersion, in key: Key, bytes: Int, call: inout Call) {
+        guard !call.context.isDryRun else { return }
         core.usage.note(
             key, version: version.number, version.use, bytes: bytes, principal: call.context.principal, at: call.time)
         guard version.isCompromised else { return }

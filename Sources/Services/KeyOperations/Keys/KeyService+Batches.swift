@@ -181,8 +181,7 @@ extension KeyService {
             return KMSError(reason: .differentKeyExists, error.message)
         }
         guard error.code == .alreadyExists, let key = runtime.view.key(named: wanted.name)?.key else { return error }
-        let isDestroyed = key.versions.allSatisfy { $0.state == .destroyed }
-        guard isDestroyed || key.specification != wanted.specification else { return error }
+        guard key.isDestroyed || key.specification != wanted.specification else { return error }
         return KMSError(
             reason: .differentKeyExists, "the key \(wanted.name) exists already, and is destroyed or of another kind")
     }

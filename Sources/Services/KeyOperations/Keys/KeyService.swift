@@ -11,33 +11,57 @@ package struct KeyService: Sendable {
     var writer: KeyWriter { KeyWriter(core: core) }
 
     /// Makes a key with its first version. Everything random happens here, before the log.
+    ///
+    /// An `id` must follow from the request and a secret. A request that comes again then finds its own key, even after
+    /// the placement has forgotten the idempotency key.
     package func createKey(
         _ text: String, algorithm: Algorithm, purpose: KeyModel.KeyPurpose? = nil, isExportable: Bool = false,
-        tags: [KeyTag], idempotencyKey: [UInt8], in context: RequestContext
+        tags: [KeyTag], annotations: [any KeyAnnotation] = [], id: KeyID? = nil, idempotencyKey: [UInt8],
+        in context: RequestContext
     ) async throws(KMSError) -> Written<Key> {
         try await core.serve(.createKey, in: context) { call in
             let name = try KeyName(parsing: text)
             let runtime = try await core.admit(to: .newKey(name, tags: tags), call: &call)
             let specification = KeySpecification(algorithm, purpose: purpose, isExportable: isExportable)
             try specification.check(featureLevel: runtime.view.featureLevel)
+            var key = KeyWriter.NewKey(name: name, specification: specification, tags: tags, id: id)
+            if let earlier = earlierResult(for: key, at: runtime, call: &call) { return earlier }
+            for annotation in annotations where !annotation.text.isEmpty {
+                try await core.requireFeatureLevel(FeatureLevel.resources, at: runtime, in: context)
+                key.attachments.append(try annotation.attachment(in: runtime.view))
+            }
             let material = try await KeyMaterial.generate(algorithm, for: name)
-            return try await writer.create(
-                KeyWriter.NewKey(name: name, specification: specification, tags: tags), of: material, at: runtime,
-                idempotencyKey: idempotencyKey, call: &call)
+            do {
+                return try await writer.create(
+                    key, of: material, at: runtime, idempotencyKey: idempotencyKey, call: &call)
+            } catch {
+                guard let earlier = earlierResult(for: key, at: runtime, call: &call) else { throw error }
+                return earlier
+            }
         }
+    }
+
+    /// The key that an earlier attempt of the same request has made.
+    private func earlierResult(for new: KeyWriter.NewKey, at runtime: PlacementRuntime, call: inout Call) -> Written<
+        Key
+    >? {
+        guard let id = new.id, let key = runtime.view.key(id)?.key, key.name == new.name else { return nil }
+        call.record.keyID = id.bytes
+        call.record.effect = "retry of a change that was made before"
+        call.record.change = nil
+        return Written(key, token: runtime.appliedToken)
     }
 
     /// The key as it is here, or with `confirmed` as a quorum has it now.
     package func describeKey(_ text: String, confirmed: Bool, in context: RequestContext) async throws(KMSError) -> Key
     {
-        try await core.serve(.describeKey, in: context) { call in
-            try await core.admitToKey(text, reading: confirmed ? .quorum : .local, call: &call).key
-        }
+        try await details(of: text, confirmed: confirmed, in: context).key
     }
 
     /// The keys of a placement whose full name begins with `prefix`, in the order of their names.
     package func listKeys(
-        prefix: String, after: String?, limit: Int, in context: RequestContext
+        prefix: String, after: String?, limit: Int, in context: RequestContext,
+        where isWanted: (Key) -> Bool = { _ in true }
     ) async throws(KMSError) -> KeyPage {
         try await core.serve(.listKeys, in: context) { call in
             let scope = try KeyListScope(parsing: prefix)
@@ -47,7 +71,7 @@ package struct KeyService: Sendable {
             let visibility = core.access.visibility(of: runtime, by: .listKeys, to: context.principal)
             let page = try KeyPage(
                 of: runtime.view, prefix: scope.prefix, after: after, limit: min(max(limit, 1), Self.maximumPageSize),
-                isVisible: { visibility.shows($0.target) })
+                isVisible: { isWanted($0.key) && visibility.shows($0.target) })
             // Each key is decided by itself. A caller who may see none is refused, whether or not any exist.
             let showsNothing = page.keys.isEmpty && page.next == nil && after == nil
             if showsNothing { try core.authorize(scope.target, call: &call) }
@@ -86,6 +110,21 @@ package struct KeyService: Sendable {
             return try await writer.write(
                 .setTags(key.name, tags), request: "tags\0\(key.name)\0\(tags.requestText)",
                 idempotencyKey: idempotencyKey, expectedGeneration: generation, call: &call)
+        }
+    }
+
+    /// Sets and removes some tags, and leaves the others as they are.
+    package func changeTags(_ change: TagChange, key text: String, idempotencyKey: [UInt8], in context: RequestContext)
+        async throws(KMSError) -> Written<Key>
+    {
+        try await core.serve(.tagKey, in: context) { call in
+            let (runtime, key) = try await core.admitToKey(text, reading: .localForChange, call: &call)
+            _ = try KeyTag.checked(change.setting)
+            _ = try KeyTag.checked(Set(change.removing).map { KeyTag(key: $0, value: "") })
+            try await core.requireFeatureLevel(FeatureLevel.partialKeyChanges, at: runtime, in: context)
+            let written = try await core.proposer.propose(
+                .changeTags(key.name, change), idempotencyKey: idempotencyKey, call: &call)
+            return try written.key(notedIn: &call)
         }
     }
 

@@ -17,14 +17,20 @@ struct KeyWriter: Sendable {
         var expiresAt: Int64?
         /// What else tells two requests for this name apart.
         var detail = ""
+        /// Nil for a random id.
+        var id: KeyID?
+        var attachments: [KeyAttachment] = []
 
         /// What the idempotency key of the creation stands for.
         var request: String {
-            let request = "create\0\(name)\0\(specification.algorithm.rawValue)\0\(tags.requestText)"
+            var request = "create\0\(name)\0\(specification.algorithm.rawValue)\0\(tags.requestText)"
+            for attachment in attachments { request += "\0\(attachment.kind) \(NoteText.digest(of: attachment.body))" }
             guard specification != KeySpecification(specification.algorithm) else { return request }
             let purpose = specification.purpose.rawValue
             return request + "\0\(purpose) \(specification.isExportable) \(expiresAt ?? 0) \(detail)"
         }
+
+        private var variableBytes: Int { attachments.reduce(tags.requestText.utf8.count) { $0 + $1.body.count } }
 
         @inline(never)
         func command(id: KeyID, wrapped: WrappedKeyMaterial, in view: KeyView) throws(KMSError) -> KeyCommand.Body {
@@ -36,6 +42,12 @@ struct KeyWriter: Sendable {
                 id: id, name: name, algorithm: specification.algorithm, wrapped: wrapped, tags: tags)
             command.specification = specification
             command.expiresAt = expiresAt
+            command.attachments = attachments
+            let fitsEntry = attachments.isEmpty || variableBytes + wrapped.bytes.count <= ResourceLimits.entryBytes
+            guard fitsEntry else {
+                throw KMSError(
+                    .quotaExceeded, "the key's tags and texts are too long together: add some of them afterwards")
+            }
             return .createKey(command)
         }
     }
@@ -46,7 +58,7 @@ struct KeyWriter: Sendable {
         call: inout Call
     ) async throws(KMSError) -> Written<Key> {
         try key.specification.check(featureLevel: runtime.view.featureLevel)
-        let id = try newKeyID()
+        let id = if let given = key.id { given } else { try newKeyID() }
         let request = key.request
         let wrapGuard = runtime.view.wrapGuard
         return try await wrapping(material, as: .first, of: id, named: key.name, at: runtime, in: call.context) {

@@ -43,6 +43,18 @@ package struct LifecycleService: Sendable {
         }
     }
 
+    /// Cancels the destruction of a whole key, which stays unusable until somebody enables it.
+    package func cancelAndDisable(_ text: String, idempotencyKey: [UInt8], in context: RequestContext)
+        async throws(KMSError) -> Written<Key>
+    {
+        try await core.serve(.cancelDestruction, in: context) { call in
+            let (runtime, key) = try await core.admitToKey(text, reading: .localForChange, call: &call)
+            try await core.requireFeatureLevel(FeatureLevel.partialKeyChanges, at: runtime, in: context)
+            call.record.effect = LifecycleCommand.disablingEffect
+            return try await write(.cancelAndDisable(key.name), idempotencyKey: idempotencyKey, call: &call)
+        }
+    }
+
     /// Sets the oldest version that may be used. The survey has the callers of older ones; a dry run ends with it.
     package func setFloor(
         _ floor: KeyVersionNumber, of text: String, isDryRun: Bool, expected: UInt64 = 0, idempotencyKey: [UInt8],

@@ -42,6 +42,8 @@ package struct RotationService: Sendable {
         call: inout Call
     ) async throws(KMSError) -> Written<Key> {
         let wrapGuard = runtime.view.wrapGuard
+        let isAutomatic =
+            call.context.authentication == .ownStep && runtime.view.featureLevel >= FeatureLevel.partialKeyChanges
         let material = try await KeyMaterial.generate(key.algorithm, for: key.name)
         let number = KeyVersionNumber(UInt32(key.versions.count) + 1)
         call.record.keyVersion = number.rawValue
@@ -54,7 +56,9 @@ package struct RotationService: Sendable {
         ) {
             wrapped throws(KMSError) in
             try await writer.write(
-                .rotateKey(key.name, expected: expected == 0 ? key.generation : expected, wrapped: wrapped),
+                .rotateKey(
+                    key.name, expected: expected == 0 ? key.generation : expected, wrapped: wrapped,
+                    isAutomatic: isAutomatic),
                 request: "rotate\0\(key.name)\0\(expected)", idempotencyKey: idempotencyKey,
                 expectedGeneration: wrapGuard, call: &call)
         }

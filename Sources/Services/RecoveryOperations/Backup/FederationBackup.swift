@@ -51,6 +51,7 @@ package struct FederationBackup: Sendable {
 
     private func nodes(of state: DirectoryState) throws -> [FederationTopology.Node] {
         var taken = Set(file.nodes.map { "\($0.host):\($0.metricsPort)" })
+        taken.formUnion(file.nodes.compactMap(\.httpEndpoint))
         for node in state.nodes { taken.formUnion([node.peerEndpoint, node.apiEndpoint]) }
         return try state.nodes.filter { !$0.isRemoved }.map { node in
             let peer = try HostPort(parsing: node.peerEndpoint)
@@ -61,7 +62,7 @@ package struct FederationBackup: Sendable {
             return FederationTopology.Node(
                 name: node.name, number: node.number, region: node.region, host: api.host, listen: known?.listen,
                 listenPorts: known?.listenPorts, peerPort: UInt16(clamping: peer.port),
-                apiPort: UInt16(clamping: api.port), metricsPort: UInt16(clamping: metrics))
+                apiPort: UInt16(clamping: api.port), metricsPort: UInt16(clamping: metrics), httpPort: known?.httpPort)
         }
     }
 

@@ -12,6 +12,11 @@ extension KeyCommand.Body {
         switch self {
         case .createKey(let creation): return Self.notes(on: creation)
         case .setTags(_, let tags): return [NoteText.tags(tags)]
+        case .changeTags(_, let change):
+            return [
+                "set \(NoteText.tags(change.setting))",
+                "removed \(NoteText.list(change.removing.map(NoteText.quoted)))",
+            ]
         case .rotateKey: return ["new version added"]
         case .importVersion(let version): return version.expiresAt.map { ["expires \(NoteText.date($0))"] } ?? []
         case .lifecycle(.changeState(_, _, .scheduleDestruction(let wait, _))):
@@ -62,6 +67,10 @@ extension KeyCommand.Body {
     private static func notes(on grant: Grant) -> [String] {
         let entries = NoteText.list(grant.context.map { NoteText.pair($0.key, $0.value) })
         var notes = ["until \(NoteText.date(grant.expiresAt))"]
+        if let label = grant.label {
+            notes.append(
+                "name \(NoteText.quoted(label.name)), retiring principal \(NoteText.quoted(label.retiringPrincipal))")
+        }
         if grant.isDelegated { notes.append("within the issuer's own rights") }
         return notes + ["context \(grant.isContextExact ? "exactly" : "at least") \(entries)"]
     }

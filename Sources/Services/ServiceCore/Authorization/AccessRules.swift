@@ -58,7 +58,11 @@ package struct AccessRules: Sendable {
     /// Whether the topology names the principal as an operator.
     package func isOperator(_ principal: String) -> Bool {
         let operators = directory.state.cluster?.operators ?? []
-        return operators.contains { (try? PrincipalPattern(parsing: $0))?.matches(principal) ?? false }
+        return operators.contains { text in
+            // Every signed request asks, so only a text with a wildcard is parsed.
+            guard text.utf8.contains(UInt8(ascii: "*")) else { return text == principal }
+            return (try? PrincipalPattern(parsing: text))?.matches(principal) ?? false
+        }
     }
 
     /// Operators administer the federation and its policies. To use or change keys they need a policy like anybody.

@@ -87,6 +87,11 @@ extension NodeCore {
     @discardableResult
     package func findPlacement(of subject: CallSubject, call: inout Call) throws(KMSError) -> PlacementRuntime {
         let name = subject.placement
+        if case .accessKey(_, let own) = call.context.authentication, own != name {
+            // The principal names a tenant, so its record belongs to the credential's placement.
+            call.record.placement = own.rawValue
+            throw KMSError(.permissionDenied, "a credential of placement \(own) counts in no other placement")
+        }
         call.record.placement = name.rawValue
         let runtime = try runtime(of: name)
         call.placement = runtime
@@ -123,6 +128,9 @@ extension NodeCore {
         {
             return key
         }
+        if let aliases = call.context.resolvedAliases, let alias = found.flatMap({ aliases[$0.id] }) {
+            call.record.notes = ["through alias \(alias)"]
+        }
         if found == nil, retriesIfAbsent { call.retryAfterQuorumRead(of: runtime.name) }
         try authorize(AccessTarget(name, tags: found?.tags ?? []), context: context, call: &call)
         guard let key = found else { throw KMSError.noKey(name) }
@@ -140,7 +148,7 @@ extension NodeCore {
             guard let key = runtime.view.key(id)?.key else {
                 try requireOpen(in: runtime.view.rules.stage, call: &call)
                 call.retryAfterQuorumRead(of: runtime.name)
-                throw KMSError.ciphertextRejected
+                throw KMSError(reason: .keyOfCiphertextUnknown, KMSError.ciphertextRejected.message)
             }
             call.record.describe(key.name)
             return (key.name, key)

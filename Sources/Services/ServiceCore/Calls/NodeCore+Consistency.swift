@@ -107,14 +107,24 @@ extension NodeCore {
             throw KMSError(.noLeader, "placement \(runtime.name) is being set up")
         }
         if let refusal = record.restoreRefusal { throw KMSError(refusal) }
-        guard let age = runtime.age(now: now), age <= UInt64(record.placement.maxStaleness) * 1_000_000 else {
-            throw KMSError(
-                .stale, "the state of placement \(runtime.name) was not confirmed within its maximum staleness")
-        }
+        let age = try age(of: runtime, within: record.placement.maxStaleness, now: now)
         guard record.placement.permitsPlaintext(region: region) || !locks.enforces(.admission) else {
             throw KMSError(
                 reason: .servedAt(endpoints: endpoints(of: runtime.name)),
                 "plaintext of placement \(runtime.name) is not served in region \(region.name)")
+        }
+        return age
+    }
+
+    /// The part of `requireFresh` that holds for answers without plaintext.
+    package func requireWithinMaximumStaleness(_ runtime: PlacementRuntime, now: UInt64) throws(KMSError) {
+        _ = try age(of: runtime, within: runtime.view.placement?.placement.maxStaleness ?? 0, now: now)
+    }
+
+    private func age(of runtime: PlacementRuntime, within milliseconds: Int64, now: UInt64) throws(KMSError) -> UInt64 {
+        guard let age = runtime.age(now: now), age <= UInt64(milliseconds) * 1_000_000 else {
+            throw KMSError(
+                .stale, "the state of placement \(runtime.name) was not confirmed within its maximum staleness")
         }
         return age
     }
@@ -124,7 +134,16 @@ extension NodeCore {
     package func requireFeatureLevel(
         _ level: UInt32, at runtime: PlacementRuntime, in context: RequestContext
     ) async throws(KMSError) {
-        if runtime.view.featureLevel < level { try await quorumRead(of: runtime, in: context) }
+        guard runtime.view.featureLevel < level else { return }
+        try await quorumRead(of: runtime, in: context)
+        await tryQuorumRead(of: GroupID.directory, in: context)
+        // An upgrade raises the directory first, and each placement's leader follows a moment later.
+        let end = ContinuousClock.now + context.remaining / 2
+        while runtime.view.featureLevel < level, directory.state.cluster?.featureLevel ?? 0 >= level, .now < end,
+            !Task.isCancelled
+        {
+            try? await Task.sleep(for: .milliseconds(20))
+        }
         try FeatureLevel.require(level, inForce: runtime.view.featureLevel)
     }
 }

@@ -53,7 +53,7 @@ extension NodeCore {
             region: region.name)
         record.requestID = context.requestID
         record.principal = context.principal
-        record.authentication = context.authentication.rawValue
+        record.authentication = context.authentication.text
         record.source = context.source
         record.door = context.door
         return Call(action, in: context, record: record)
@@ -73,6 +73,10 @@ extension NodeCore {
             call.record.refuse(error)
             CallTrail.current?.noteRecord(of: error)
             failures.report(error, during: call.record.action, requestID: call.context.requestID)
+        }
+        if call.context.isDryRun {
+            call.record.effect = call.record.effect.isEmpty ? "dry run" : "dry run; \(call.record.effect)"
+            call.record.bytesOut = 0
         }
         call.record.latencyNanoseconds = monotonicNow() &- call.context.receivedAt
         return needsWriting

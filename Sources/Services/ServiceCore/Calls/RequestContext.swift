@@ -20,6 +20,10 @@ package struct RequestContext: Sendable {
     package var token: ConsistencyToken?
     /// What is known of the state that the call is answered from.
     package var confirmation = ReadConfirmation.local
+    /// The caller only asks whether the call would work. It changes nothing, and counts as no use of a key.
+    package var isDryRun = false
+    /// The aliases that a protocol has resolved before it called the service, by the ids of their keys.
+    package var resolvedAliases: [KeyID: String]?
 
     /// Names that nodes give begin with it, and no caller may use it (`RequestID`): whoever reads a record sees who
     /// chose the name.
@@ -48,11 +52,22 @@ package struct RequestContext: Sendable {
     package var remaining: Duration { max(.milliseconds(1), deadline - .now) }
 }
 
-/// How a caller has proved who it is. The raw value stands in audit records.
-package enum Authentication: String, Sendable {
-    case clientCertificate = "mtls"
+/// How a caller has proved who it is.
+package enum Authentication: Hashable, Sendable {
+    case clientCertificate
+    /// A request that is signed with a credential, which counts in its own placement only.
+    indirect case accessKey(id: String, placement: PlacementName)
     /// The node acts without a caller.
-    case ownStep = ""
+    case ownStep
+
+    /// What audit records say.
+    package var text: String {
+        switch self {
+        case .clientCertificate: "mtls"
+        case .accessKey(let id, _): "sigv4:\(id)"
+        case .ownStep: ""
+        }
+    }
 }
 
 /// Whether what a node does not find may exist all the same: a moment ago another holder may have made it.

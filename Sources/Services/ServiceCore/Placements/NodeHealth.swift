@@ -25,6 +25,12 @@ package struct NodeHealth: Sendable {
         }
     }
 
+    /// The names of the holders in whose regions the placement serves plaintext. Empty unless this node holds it.
+    package func nodesServingPlaintext(of name: PlacementName) -> [String] {
+        guard let view = core.placements[name]?.view, let rule = view.placement?.placement else { return [] }
+        return view.holders.filter { $0.jurisdictions.allSatisfy(rule.servePlaintextAt.contains) }.map(\.node)
+    }
+
     /// Whether the caller may do this in the placement, or without one in the federation.
     package func allows(_ action: Action, in name: PlacementName?, to context: RequestContext) -> Bool {
         guard let name else { return core.access.allowsInFederation(action, to: context.principal) }

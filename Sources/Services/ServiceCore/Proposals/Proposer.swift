@@ -40,6 +40,7 @@ package struct Proposer: Sendable {
         _ body: KeyCommand.Body, idempotency: Idempotency?, expectedGeneration: UInt64 = 0, call: inout Call
     ) throws(KMSError) -> CommandEntry {
         let runtime = try call.admittedPlacement()
+        guard !call.context.isDryRun else { throw KMSError(.internalError, "a dry run tried to make a change") }
         var header = CommandHeader(
             proposedAt: core.wallClock(), principal: call.context.principal, idempotency: idempotency,
             expectedGeneration: expectedGeneration)

@@ -15,7 +15,7 @@ package struct StoredResource<Model: ResourceModel>: Sendable {
     package let value: Model
     package let resource: Resource
 
-    init(_ resource: Resource) throws(KMSError) {
+    package init(_ resource: Resource) throws(KMSError) {
         guard let value = Model(body: resource.body) else {
             throw KMSError(.corruption, "the body of a stored \(Model.kindName) cannot be read")
         }
@@ -29,7 +29,7 @@ package struct StoredResource<Model: ResourceModel>: Sendable {
 
 extension ResourceCatalog {
     /// The kind that a model belongs to.
-    func kind<Model: ResourceModel>(of _: Model.Type) throws(KMSError) -> ResourceKind {
+    package func kind<Model: ResourceModel>(of _: Model.Type) throws(KMSError) -> ResourceKind {
         guard let kind = kind(named: Model.kindName) else {
             throw KMSError(.internalError, "\(Model.kindName) is not a kind of resource")
         }

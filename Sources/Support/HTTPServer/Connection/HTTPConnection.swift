@@ -25,6 +25,8 @@ final class HTTPConnection: ChannelDuplexHandler {
         case part(HTTPServerRequestPart)
         /// A decoding error waits in the queue too, so that the requests before it are answered first.
         case error(HTTPRejection)
+        /// The client has closed its output.
+        case end
     }
 
     /// The bytes that may arrive although reading is paused. When a client closes its side, NIO reads all that the
@@ -48,6 +50,7 @@ final class HTTPConnection: ChannelDuplexHandler {
     private var body = ByteBuffer()
     private var bytesWhilePaused = 0
     private var hasDecoderFailed = false
+    private var hasInputEnded = false
     private var hasDeferredRead = false
     private var isProcessingQueue = false
     private var isWriting = false
@@ -102,6 +105,10 @@ final class HTTPConnection: ChannelDuplexHandler {
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if event is ChannelShouldQuiesceEvent { drain() }
+        guard event as? ChannelEvent == .inputClosed else { return }
+        hasInputEnded = true
+        if case .closing = phase { return closeAfterLastWrite(lingers: false) }
+        enqueue(.end)
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
@@ -137,6 +144,9 @@ final class HTTPConnection: ChannelDuplexHandler {
             case .part(.body(let bytes)): receiveBody(bytes)
             case .part(.end): receiveEnd()
             case .error(let rejection): reject(rejection, request: currentRequest)
+            case .end:
+                beginClosing()
+                closeAfterLastWrite(lingers: false)
             }
         }
         isProcessingQueue = false
@@ -165,12 +175,13 @@ final class HTTPConnection: ChannelDuplexHandler {
 
     private func receiveHead(_ head: HTTPRequestHead) {
         beginRequestIfIdle()
-        let request = HTTPRequest(head: head, caller: caller)
+        var request = HTTPRequest(head: head, caller: caller)
         if let refusal { return reject(.certificateRefused(refusal), request: request) }
         switch service.screen(request) {
         case .refuse(let response):
             sendLast(response, to: request, lingers: true)
-        case .readBody(let maximumBytes):
+        case .readBody(let maximumBytes, let findings):
+            request.findings = findings
             beginBody(of: request, maximumBytes: min(maximumBytes, configuration.maximumBodyBytes))
         }
     }
@@ -289,7 +300,7 @@ final class HTTPConnection: ChannelDuplexHandler {
         let written = lastWrite ?? context.eventLoop.makeSucceededVoidFuture()
         written.assumeIsolated().whenComplete { _ in
             self.timer.restart(timeout: self.configuration.lingerTimeout)
-            self.context?.close(mode: lingers ? .output : .all, promise: nil)
+            self.context?.close(mode: lingers && !self.hasInputEnded ? .output : .all, promise: nil)
         }
     }
 

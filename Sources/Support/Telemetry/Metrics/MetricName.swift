@@ -19,6 +19,8 @@ package enum MetricName {
     package static let heldCalls = "claviger_fair_queue_held_total"
     /// Calls that fair queueing refused.
     package static let shedCalls = "claviger_fair_queue_shed_total"
+    /// Requests at the HTTP port whose credentials were refused.
+    package static let failedAuthentications = "claviger_http_authentication_failures_total"
     /// Bytes of replies that callers have not read, and of the requests that wait behind them.
     package static let heldReplyBytes = "claviger_unread_replies_bytes"
     /// Calls that waited until their caller had read earlier replies.

@@ -44,7 +44,7 @@ package struct TLSCredentials: Sendable {
         }
     }
 
-    private static func read<Content>(
+    static func read<Content>(
         _ path: String, expecting kind: String, parse: ([UInt8]) throws -> Content
     ) throws(TransportError) -> Content {
         guard access(path, R_OK) == 0 else {
@@ -59,6 +59,11 @@ package struct TLSCredentials: Sendable {
         } catch {
             throw TransportError("\(path): this is not \(kind) in PEM")
         }
+    }
+
+    /// Reads the authorities of a PEM file. An error names the file and its problem.
+    package static func authorities(inFile path: String) throws(TransportError) -> [NIOSSLCertificate] {
+        try read(path, expecting: "a certificate") { try NIOSSLCertificate.fromPEMBytes($0).map(TrustAnchor.make) }
     }
 
     /// Parses credentials from PEM texts.

@@ -141,7 +141,7 @@ extension SimulatedFederation {
         let wrapped: WrappedKeyMaterial
         switch command.body {
         case .createKey(let creation): wrapped = creation.wrapped
-        case .rotateKey(_, _, let version): wrapped = version
+        case .rotateKey(_, _, let version, _): wrapped = version
         default: return true
         }
         let keys = node.view(of: pending.group)?.tenant(pending.name.tenant)?.keys ?? []

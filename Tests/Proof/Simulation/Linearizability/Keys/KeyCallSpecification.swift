@@ -306,7 +306,7 @@ package struct KeyRequest: Hashable, Sendable {
         let (action, key): (Action, KeyName)
         switch command.body {
         case .createKey(let body): (action, key) = (.create(id: body.id, tags: body.tags), body.name)
-        case .rotateKey(let name, let expected, _): (action, key) = (.rotate(expected: expected), name)
+        case .rotateKey(let name, let expected, _, _): (action, key) = (.rotate(expected: expected), name)
         case .activateVersion(let name, let number): (action, key) = (.activate(number), name)
         case .disableKey(let name): (action, key) = (.disable, name)
         case .enableKey(let name): (action, key) = (.enable, name)

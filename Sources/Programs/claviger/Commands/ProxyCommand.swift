@@ -1,0 +1,121 @@
+import Addressing
+import ArgumentParser
+import FailoverProxy
+import HTTPServer
+import Logging
+import NIOCore
+import NIOPosix
+import ProgramSupport
+import Sovereignty
+import Telemetry
+import Transport
+
+/// `claviger proxy`
+struct ProxyCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "proxy", abstract: "Gives clients of the AWS KMS API one URL that survives the loss of a region.",
+        discussion: """
+            The proxy holds no credentials. It sends each request to the first node that serves the placement, and \
+            to the next one if that fails. On a loopback address it takes plain HTTP. On any other address it \
+            requires --certificate and --jurisdiction.
+
+            Example:
+              claviger proxy eu --listen 127.0.0.1:7700 --ca ca.pem --node a.example:7701 b.example:7701
+            """)
+
+    private static let maximumNodes = 32
+    private static let reloadInterval = Duration.seconds(30)
+
+    @Argument(help: ArgumentHelp("The placement, which clients name as their region.", valueName: "placement"))
+    var placement: String
+
+    @Option(help: ArgumentHelp("The address to listen on.", valueName: "host:port"), transform: HostPort.init(option:))
+    var listen: HostPort
+
+    @Option(
+        parsing: .upToNextOption,
+        help: ArgumentHelp("The httpPort of each holder, the nearest first.", valueName: "host:port"),
+        transform: HostPort.init(option:))
+    var node: [HostPort]
+
+    @Option(
+        name: .customLong("ca"), help: ArgumentHelp("The authorities of the nodes' certificates.", valueName: "file"))
+    var authorities: String
+
+    @Option(help: ArgumentHelp("The directory with the cert.pem and key.pem for serving TLS.", valueName: "dir"))
+    var certificate: String?
+
+    @Option(help: ArgumentHelp("A jurisdiction that this machine is under. Repeat it for each.", valueName: "name"))
+    var jurisdiction: [String] = []
+
+    func validate() throws {
+        guard NameRules.isName(placement) else {
+            throw ValidationError("the argument is the name of a placement, such as eu")
+        }
+        guard node.count <= Self.maximumNodes, Set(node).count == node.count else {
+            throw ValidationError("--node takes at most \(Self.maximumNodes) addresses, each once")
+        }
+        guard jurisdiction.allSatisfy(NameRules.isJurisdiction) else {
+            throw ValidationError("--jurisdiction takes one name as the topology writes it, such as EU")
+        }
+        guard HostKind.isLoopback(listen.host) || certificate != nil && !jurisdiction.isEmpty else {
+            throw ValidationError(
+                "plaintext passes the proxy, so it requires --certificate and --jurisdiction unless it listens on "
+                    + "127.0.0.1 or [::1]")
+        }
+    }
+
+    func run() async throws {
+        LogBootstrap.start(level: .notice)
+        let logger = Logger(label: "proxy")
+        let shown = try certificate.map(ServerCertificate.init(directory:))
+        let service = try ProxyService(
+            placement: placement, nodes: node, authorities: authorities, jurisdictions: jurisdiction, logger: logger)
+        let serving = await service.checkNodes()
+        if let objection = service.objection { throw CommandFailure(objection) }
+        let server = try makeServer(service, showing: shown)
+        // The checks go on while the last requests finish.
+        let watch = Task { await service.watchNodes() }
+        defer { watch.cancel() }
+        do {
+            try await Interruption.guarding {
+                _ = try await server.listen(at: listen)
+                let url = "\(shown == nil ? "http" : "https")://\(listen)"
+                try Console.say(
+                    "proxy of \(placement) listens on \(url); nodes that serve: \(serving) of \(node.count)")
+                ServiceManager.notify(.ready)
+                await keepCurrent(shown, of: server, logger: logger)
+            }
+        } catch is CommandFailure {
+            ServiceManager.notify(.stopping)
+        }
+        await server.shutdown()
+    }
+
+    private func makeServer(_ service: ProxyService, showing shown: ServerCertificate?) throws -> HTTP1Server {
+        var limits = HTTPServerConfiguration()
+        // Each caller's connection can have one to a node, and failover leaves idle ones behind.
+        limits.fit(sockets: DescriptorLimit.raise() / (node.count + 2))
+        let group = MultiThreadedEventLoopGroup.singleton
+        guard let shown else { return HTTP1Server(service: service, configuration: limits, group: group) }
+        return try HTTP1Server(service: service, configuration: limits, group: group, credentials: shown.credentials)
+    }
+
+    /// Takes a renewed certificate into use, until cancelled.
+    private func keepCurrent(_ first: ServerCertificate?, of server: HTTP1Server, logger: Logger) async {
+        var shown = first
+        while (try? await Task.sleep(for: Self.reloadInterval)) != nil {
+            do {
+                guard let next = try certificate.map(ServerCertificate.init(directory:)), next != shown else {
+                    continue
+                }
+                try server.replaceCredentials(next.credentials)
+                shown = next
+                logger.notice("new certificate in force")
+            } catch {
+                logger.error(
+                    "certificate refused; the former one stays in force", metadata: [LogKey.errorReason: "\(error)"])
+            }
+        }
+    }
+}

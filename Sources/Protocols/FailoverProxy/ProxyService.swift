@@ -1,0 +1,144 @@
+package import Addressing
+import HTTPClient
+import HTTPFormats
+package import HTTPServer
+package import Logging
+import NIOCore
+import NIOHTTP1
+import NIOSSL
+import RequestSigning
+import Transport
+
+/// Sends each request to a holder of one placement, and to the next one if that fails. It has no credentials, and
+/// changes nothing that a client signs.
+package final class ProxyService: HTTPService {
+    /// These describe one connection, and not the request.
+    private static let connectionHeaders = [
+        "connection", "keep-alive", "proxy-connection", "te", "trailer", "transfer-encoding", "upgrade", "expect",
+    ]
+    /// How long a request waits for a node to pass its check. A pause of the proxy itself makes all nodes seem silent.
+    private static let grace = Duration.seconds(1)
+    private static let pause = Duration.milliseconds(50)
+
+    private let placement: String
+    private let jurisdictions: [String]
+    private let nodes: [Upstream]
+
+    /// - Parameters:
+    ///   - nodes: their HTTP ports, in the order of preference.
+    ///   - authorities: a PEM file.
+    ///   - jurisdictions: those of the proxy's machine. The placement must allow plaintext in all of them.
+    package init(placement: String, nodes: [HostPort], authorities: String, jurisdictions: [String], logger: Logger)
+        throws
+    {
+        var configuration = TLSConfiguration.makeClientConfiguration()
+        configuration.minimumTLSVersion = .tlsv13
+        configuration.trustRoots = .certificates(try TLSCredentials.authorities(inFile: authorities))
+        let tls = try NIOSSLContext(configuration: configuration)
+        self.placement = placement
+        self.jurisdictions = jurisdictions
+        self.nodes = nodes.map { Upstream($0, placement: placement, tls: tls, logger: logger) }
+    }
+
+    /// Checks every node once, and returns how many serve.
+    package func checkNodes() async -> Int {
+        await withDiscardingTaskGroup { group in
+            for node in nodes { group.addTask { await node.check() } }
+        }
+        return nodes.count { $0.health != nil }
+    }
+
+    /// Checks the nodes until cancelled.
+    package func watchNodes() async {
+        await withDiscardingTaskGroup { group in
+            for node in nodes { group.addTask { await node.watch() } }
+        }
+    }
+
+    /// Why plaintext must not pass this proxy; nil if no node objects. One node suffices, because others may lag.
+    package var objection: String? {
+        for allowed in nodes.compactMap(\.health?.plaintextJurisdictions) {
+            guard let outside = jurisdictions.first(where: { !allowed.contains($0) }) else { continue }
+            return "placement \(placement) serves plaintext in \(allowed.joined(separator: ", ")), and not in "
+                + "\(outside): run the proxy there"
+        }
+        return nil
+    }
+
+    /// Refuses before the body what the placement's rule does not cover. A node may hold other placements too.
+    package func screen(_ request: HTTPRequest) -> HTTPScreening {
+        if let objection { return .refuse(Self.unavailable(objection)) }
+        let region = request.headers.first(name: "authorization").flatMap(AuthorizationHeader.init)?.scope.region
+        guard region ?? placement == placement else {
+            return .refuse(
+                AWSError(
+                    .invalidSignature, "This proxy serves the region \(placement) only. Set the client's region to it."
+                ).response())
+        }
+        let isRuleUnknown = !jurisdictions.isEmpty && nodes.allSatisfy { $0.health == nil }
+        return isRuleUnknown ? .refuse(noNodeLeft) : .readBody()
+    }
+
+    package func handle(_ exchange: HTTPExchange) {
+        let request = exchange.request
+        guard HolderHealth.isRequested(by: request) else {
+            return exchange.respondInTask { await self.forward(request) }
+        }
+        let best = nodes.compactMap(\.health).min { $0.ageMilliseconds < $1.ageMilliseconds }
+        let isOwnPlacement = request.path == HolderHealth.pathPrefix + placement
+        exchange.respond((isOwnPlacement ? best?.response : nil) ?? HolderHealth.unavailable)
+    }
+
+    package func response(to rejection: HTTPRejection, of request: HTTPRequest?) -> HTTPResponse? {
+        AWSError(rejection).response()
+    }
+
+    private func forward(_ request: HTTPRequest) async -> HTTPResponse {
+        let head = Self.head(of: request)
+        let body = [UInt8](buffer: request.body)
+        var choice = NodeChoice()
+        var waited = Duration.zero
+        var lastFailure: HTTPResponse?
+        while waited < Self.grace, !Task.isCancelled, objection == nil {
+            guard let index = choice.next(among: nodes.map(\.health)) else {
+                try? await Task.sleep(for: Self.pause)
+                waited += Self.pause
+                continue
+            }
+            guard let answer = try? await nodes[index].send(head, body: body) else { continue }
+            let response = HTTPResponse(
+                status: answer.head.status, headers: Self.endToEnd(answer.head.headers),
+                body: ByteBuffer(bytes: answer.body))
+            guard response.status.code >= 500 else { return response }
+            lastFailure = response
+        }
+        // A node's own answer tells the cause, and has the id of its audit record.
+        lastFailure?.status = .serviceUnavailable
+        return lastFailure ?? noNodeLeft
+    }
+
+    private var noNodeLeft: HTTPResponse {
+        Self.unavailable("No node serves placement \(placement) now. The proxy's log says why.")
+    }
+
+    private static func unavailable(_ message: String) -> HTTPResponse {
+        AWSError(.dependencyTimeout, message).response()
+    }
+
+    private static func head(of request: HTTPRequest) -> HTTPRequestHead {
+        var headers = endToEnd(request.headers)
+        if !headers.contains(name: "content-length") {
+            headers.add(name: "content-length", value: "\(request.body.readableBytes)")
+        }
+        if headers["idempotency-key"].allSatisfy(\.isEmpty) {
+            headers.add(name: "idempotency-key", value: AWSResponse.newRequestID())
+        }
+        return HTTPRequestHead(version: .http1_1, method: request.method, uri: request.target, headers: headers)
+    }
+
+    private static func endToEnd(_ headers: HTTPHeaders) -> HTTPHeaders {
+        var headers = headers
+        for name in connectionHeaders { headers.remove(name: name) }
+        return headers
+    }
+}

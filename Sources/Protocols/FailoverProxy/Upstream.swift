@@ -1,0 +1,120 @@
+import Addressing
+import HTTPClient
+import HTTPFormats
+import Logging
+import NIOCore
+import NIOHTTP1
+import NIOSSL
+import Synchronization
+import Telemetry
+
+/// One node as a proxy sees it: its health, and the requests that wait for its answer.
+final class Upstream: Sendable {
+    /// What the last health check has found.
+    enum Condition: Hashable, Sendable {
+        case serving(HolderHealth)
+        case unavailable(reason: String)
+    }
+
+    private struct Endpoint: HTTPEndpoint, Sendable {
+        let usesTLS = true
+        let host: String
+        let port: Int
+    }
+
+    private static let checkInterval = Duration.milliseconds(200)
+    private static let silenceLimit = Duration.seconds(1)
+    /// A node ends every call within a minute.
+    private static let patience = TimeAmount.seconds(65)
+    private static let maximumAnswerBytes = 4 << 20
+
+    let address: HostPort
+    private let healthPath: String
+    private let logger: Logger
+    private let calls: HTTPConnections
+    private let checks: HTTPConnections
+    private let latest = Mutex<Condition?>(nil)
+    private let attempts = Mutex<Set<Task<HTTPAnswer, any Error>>>([])
+
+    init(_ address: HostPort, placement: String, tls: NIOSSLContext, logger: Logger) {
+        self.address = address
+        self.logger = logger
+        healthPath = HolderHealth.pathPrefix + placement
+        let endpoint = Endpoint(host: address.host, port: address.port)
+        calls = HTTPConnections(endpoint: endpoint, tls: tls, requiresCloseNotify: true)
+        checks = HTTPConnections(endpoint: endpoint, tls: tls, requiresCloseNotify: true)
+    }
+
+    /// Nil unless the node has passed its last check.
+    var health: HolderHealth? {
+        if case .serving(let health) = latest.withLock({ $0 }) { health } else { nil }
+    }
+
+    /// Throws if the connection breaks, or if the node falls silent before it answers.
+    func send(_ head: HTTPRequestHead, body: [UInt8]) async throws -> HTTPAnswer {
+        let attempt = Task {
+            try await calls.exchange(head, body: body, limit: Self.maximumAnswerBytes, patience: Self.patience)
+        }
+        attempts.withLock { _ = $0.insert(attempt) }
+        defer { attempts.withLock { _ = $0.remove(attempt) } }
+        return try await withTaskCancellationHandler {
+            try await attempt.value
+        } onCancel: {
+            attempt.cancel()
+        }
+    }
+
+    /// Checks the node until cancelled.
+    func watch() async {
+        while (try? await Task.sleep(for: Self.checkInterval)) != nil { await check() }
+    }
+
+    /// A node that refuses the check may be draining, so only silence ends the requests that it has.
+    func check() async {
+        let found = await withTaskGroup(of: Condition?.self) { group in
+            group.addTask { await self.ask() }
+            group.addTask {
+                try? await Task.sleep(for: Self.silenceLimit)
+                return nil
+            }
+            defer { group.cancelAll() }
+            return await group.next() ?? nil
+        }
+        guard !Task.isCancelled else { return }
+        note(found ?? .unavailable(reason: "no answer within a second"))
+        guard found == nil else { return }
+        calls.close()
+        for attempt in attempts.withLock({ $0 }) { attempt.cancel() }
+    }
+
+    private func ask() async -> Condition {
+        let head = HTTPRequestHead(version: .http1_1, method: .GET, uri: healthPath, headers: ["host": "\(address)"])
+        do {
+            let answer = try await checks.exchange(head, body: [], limit: 4096)
+            guard let health = HolderHealth(head: answer.head, body: answer.body) else {
+                return .unavailable(reason: "\(healthPath) returns \(answer.head.status.code): see `claviger doctor`")
+            }
+            return .serving(health)
+        } catch is NIOSSLExtraError {
+            return .unavailable(
+                reason: "its certificate does not name \(address.host): issue one with that name or address")
+        } catch NIOSSLError.handshakeFailed {
+            return .unavailable(
+                reason: "TLS failed: check that this is the node's httpPort, and that its authority is trusted")
+        } catch {
+            return .unavailable(reason: "no connection: check that the node runs, and that this is its httpPort")
+        }
+    }
+
+    private func note(_ condition: Condition) {
+        let former = latest.withLock { exchange(&$0, with: condition) }
+        switch (former, condition) {
+        case (.serving, .serving): break
+        case (_, .serving): logger.notice("node serves", metadata: [LogKey.address: "\(address)"])
+        case (_, .unavailable(let reason)):
+            guard former != condition else { return }
+            logger.warning(
+                "node does not serve", metadata: [LogKey.address: "\(address)", LogKey.errorReason: "\(reason)"])
+        }
+    }
+}

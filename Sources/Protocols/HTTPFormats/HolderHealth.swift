@@ -1,0 +1,41 @@
+package import HTTPServer
+import NIOCore
+package import NIOHTTP1
+
+/// What a node that serves a placement answers to `GET /healthz/PLACEMENT` at its HTTP port.
+package struct HolderHealth: Hashable, Sendable {
+    package static let pathPrefix = "/healthz/"
+    /// The answer of every other node. It gives no reason, because anybody can ask.
+    package static let unavailable = HTTPResponse(status: .serviceUnavailable, headers: ["cache-control": "no-store"])
+    private static let jurisdictionsHeader = "claviger-serve-plaintext-at"
+
+    /// How long ago a quorum confirmed the node's state.
+    package let ageMilliseconds: UInt64
+    /// The placement's `servePlaintextAt`. A proxy has no credentials with which it could ask otherwise.
+    package let plaintextJurisdictions: [String]
+
+    package init(ageMilliseconds: UInt64, plaintextJurisdictions: [String]) {
+        self.ageMilliseconds = ageMilliseconds
+        self.plaintextJurisdictions = plaintextJurisdictions
+    }
+
+    /// Nil for any other answer than that of a serving node.
+    package init?(head: HTTPResponseHead, body: [UInt8]) {
+        guard head.status == .ok, let age = UInt64(String(decoding: body.dropLast(), as: UTF8.self)) else { return nil }
+        self.init(
+            ageMilliseconds: age,
+            plaintextJurisdictions: head.headers[canonicalForm: Self.jurisdictionsHeader].map(String.init))
+    }
+
+    /// Whether the request is a health check.
+    package static func isRequested(by request: HTTPRequest) -> Bool {
+        (request.method == .GET || request.method == .HEAD) && request.path.hasPrefix(pathPrefix)
+    }
+
+    package var response: HTTPResponse {
+        var response = HTTPResponse(status: .ok, text: "\(ageMilliseconds)\n")
+        response.headers.add(name: "cache-control", value: "no-store")
+        response.headers.add(name: Self.jurisdictionsHeader, value: plaintextJurisdictions.joined(separator: ", "))
+        return response
+    }
+}

@@ -1,0 +1,40 @@
+package import KeyModel
+import Sovereignty
+
+/// `spiffe://DOMAIN/tenant/TENANT/user/NAME`, or the same with `role`. Credentials stand for such principals only, so
+/// none can stand for a node or a workload.
+package struct TenantPrincipal: Hashable, Sendable {
+    /// Credentials are for users. A role can be named by grants and policies.
+    package enum Kind: String, Sendable { case user, role }
+
+    package let tenant: TenantName
+    package let kind: Kind
+    package let name: String
+
+    /// Throws unless the name is one segment of a SPIFFE id.
+    package init(_ kind: Kind, named name: String, of tenant: TenantName) throws(KMSError) {
+        let isSegment = name.utf8.allSatisfy {
+            NameRules.isLowercaseOrDigit($0) || NameRules.isCapital($0) || "._-".utf8.contains($0)
+        }
+        guard isSegment, (1...64).contains(name.utf8.count), name != ".", name != ".." else {
+            throw KMSError(
+                .invalidRequest, "the name of a \(kind) has 1 to 64 characters of A-Z, a-z, 0-9, '.', '_' and '-'")
+        }
+        self.tenant = tenant
+        self.kind = kind
+        self.name = name
+    }
+
+    /// Nil for every other SPIFFE id.
+    package init?(uri: String, trustDomain: String) {
+        let prefix = "spiffe://\(trustDomain)/tenant/"
+        let parts = uri.dropFirst(prefix.count).split(separator: "/", omittingEmptySubsequences: false).map(String.init)
+        guard uri.hasPrefix(prefix), parts.count == 3, let kind = Kind(rawValue: parts[1]) else { return nil }
+        try? self.init(kind, named: parts[2], of: TenantName(parts[0]))
+    }
+
+    /// The SPIFFE id.
+    package func uri(in trustDomain: String) -> String {
+        "spiffe://\(trustDomain)/tenant/\(tenant)/\(kind.rawValue)/\(name)"
+    }
+}

@@ -1,0 +1,36 @@
+import FoundationEssentials
+import NIOSSL
+
+/// The `cert.pem` and `key.pem` of a server whose clients check its host name. Any authority may have issued it.
+package struct ServerCertificate: Equatable, Sendable {
+    private let directory: String
+    private let chain: [NIOSSLCertificate]
+    private let privateKey: NIOSSLPrivateKey
+
+    /// Throws unless the certificate is valid now and belongs to the key. An error names the file and its problem.
+    package init(directory: String) throws(TransportError) {
+        self.directory = directory
+        chain = try TLSCredentials.read("\(directory)/cert.pem", expecting: "a certificate") {
+            try NIOSSLCertificate.fromPEMBytes($0)
+        }
+        privateKey = try TLSCredentials.read("\(directory)/key.pem", expecting: "a private key without a passphrase") {
+            try NIOSSLPrivateKey(bytes: $0, format: .pem)
+        }
+        let term = credentials.term
+        let now = Int64(Date().timeIntervalSince1970)
+        guard term.begins <= now, now < term.ends else {
+            throw TransportError(
+                "\(directory)/cert.pem: the certificate is valid from \(CertificateTerm.text(term.begins)) to "
+                    + "\(CertificateTerm.text(term.ends)): install a current one")
+        }
+        _ = try credentials.serverContext()
+    }
+
+    /// Credentials that accept callers without a certificate, and trust no authority.
+    package var credentials: TLSCredentials {
+        var credentials = TLSCredentials(trustRoots: [], chain: chain, privateKey: privateKey)
+        credentials.directory = directory
+        credentials.admitsAnonymous = true
+        return credentials
+    }
+}
