@@ -140,22 +140,29 @@ extension SimulatedFederation {
         else { return }
         let isEqual = view.image().keys.elementsEqual(backup.image.keys) { loaded, saved in
             KeyFacts(loaded) == KeyFacts(saved) && loaded.versions.map(\.wrapped) == saved.versions.map(\.wrapped)
+                && loaded.versions.map(\.isAutomatic) == saved.versions.map(\.isAutomatic)
         }
         checker.require(isEqual, "I38", "the restore of \(backup.name) has loaded other keys than the backup has")
         let saved = backup.image.resources.filter { $0.id.kind != ResourceHistory.token.number }
         checker.require(
             view.image().resources == saved, "I38", "the restore of \(backup.name) has loaded other resources")
         if !saved.isEmpty { events.note(.resourcesRestored) }
+        if !view.credentialPairs.isEmpty { events.note(.credentialRestored) }
+        checker.require(
+            view.grantsByKey == backup.image.grants, "I38", "the restore of \(backup.name) has loaded other grants")
         checkProtection(restoredFrom: backup.image, in: view)
     }
 
     // MARK: Redoing and abandoning
 
-    /// Disables some keys, takes versions of the operators' keys for destroyed, and deletes a resource.
+    /// Disables some keys, takes versions of the operators' keys for destroyed, deletes a resource, and revokes a
+    /// credential.
     private func redo(_ job: Disaster.Job, attempt: UInt64, at node: SimulatedNode) {
         guard let view = node.view(of: job.group) else { return }
         let keys = view.image().keys.filter { _ in random.draw(below: 2) == 0 }
-        let deletions = view.image().resources.prefix(1).map {
+        let others = view.image().resources.filter { $0.id.accessKeyName == nil }
+        let doomed = others.isEmpty ? [] : [others[random.draw(below: others.count)]]
+        let deletions = (doomed + (view.credentialPairs.first ?? [])).map {
             RepeatedChange.deleteResource($0.id, generation: $0.generation)
         }
         let changesOfKeys = keys.map { key in
@@ -170,7 +177,7 @@ extension SimulatedFederation {
                     checker.require(view.key(id)?.key.isEnabled == false, "I38", "a redo has left a key enabled")
                 }
                 for case .deleteResource(let id, _) in changes {
-                    events.note(.resourceDeletionRedone)
+                    events.note(id.accessKeyName == nil ? .resourceDeletionRedone : .revocationRedone)
                     checker.require(view.resource(id) == nil, "I38", "a redo has left a deleted resource")
                 }
             }

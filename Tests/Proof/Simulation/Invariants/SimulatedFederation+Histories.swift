@@ -121,7 +121,7 @@ extension SimulatedFederation {
         wraps.isFollowed = true
         wraps.hasNewVersions = false
         wraps.checked.epoch = view.epochStatus.current ?? .first
-        wraps.resources.restart(from: view.image().resources, epoch: wraps.checked.epoch)
+        wraps.resources.restart(from: view, epoch: wraps.checked.epoch)
         let facts = Dictionary(uniqueKeysWithValues: keys.map { ($0.name, KeyFacts($0)) })
         known.services.append(GroupHistory.Service(keys: facts, after: view.position.index))
     }

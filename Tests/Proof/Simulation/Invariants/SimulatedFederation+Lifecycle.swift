@@ -59,6 +59,7 @@ extension SimulatedFederation {
         defer { known.wraps.versions[key.id] = versions }
         if key.versions.count > versions.count { known.wraps.hasNewVersions = true }
         if key.isImported, key.versions.count > max(1, versions.count) { events.note(.versionImported) }
+        if case .cancelAndDisable = request?.command { followDisablingCancellation(of: key, &versions) }
         versions += key.versions.dropFirst(versions.count).map(WrapHistory.Version.init)
         guard let request, case .changeState(_, let number, let change) = request.command else { return }
         for (place, version) in zip(versions.indices, key.versions) where version.number == number ?? version.number {
@@ -73,6 +74,19 @@ extension SimulatedFederation {
             case .destroy where versions[place].destructibleFrom != nil: versions[place].destructibleFrom = 0
             default: break
             }
+        }
+    }
+
+    /// I49: the command cancels every destruction, leaves no use of the key, and never disables a key in use.
+    private func followDisablingCancellation(of key: Key, _ versions: inout [WrapHistory.Version]) {
+        events.note(.cancelledAndDisabled)
+        for (place, version) in zip(versions.indices, key.versions) where version.state != .destroyed {
+            let isUsable =
+                key.permits(.protect, version: version.number) || key.permits(.process, version: version.number)
+            checker.require(!key.isEnabled && !isUsable, "I49", "a cancellation has left \(key.name) usable")
+            checker.require(!version.state.isEnding, "I49", "\(key.name) still waits for its destruction")
+            checker.require(versions[place].destructibleFrom != nil, "I49", "\(key.name) was in use, and is disabled")
+            versions[place].destructibleFrom = nil
         }
     }
 
@@ -97,6 +111,7 @@ extension SimulatedFederation {
             return checker.fail("I32", "\(name) is missing")
         }
         let version = key.versions[place]
+        checker.require(version.isAutomatic == known.isAutomatic, "I50", "\(name) has changed its mark of rotation")
         guard known.isDestroyed || version.state == .destroyed else {
             return checker.require((try? wrapper.open(version, of: key)) == known.key, "I32", "no holder opens \(name)")
         }

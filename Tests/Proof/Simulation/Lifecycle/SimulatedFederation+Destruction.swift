@@ -44,10 +44,13 @@ extension SimulatedFederation {
         var creation = KeyCommand.CreateKey(id: id, name: name, algorithm: .aes256, wrapped: wrapped)
         creation.specification.isImported = view.featureLevel >= FeatureLevel.importedVersions && id.bytes[0] < 128
         creation.specification.isExportable = placement == exportingPlacement?.name
+        if usesKeyDetails(in: view) { creation.attachments = drawAttachments() }
         return .createKey(creation)
     }
 
     private func nextChange(of key: Key, by wrapper: SymbolicWrapper) -> KeyCommand.Body? {
+        let usesDetails = usesKeyDetails(in: wrapper.view)
+        if usesDetails, !key.isEnabled { return .enableKey(key.name) }
         if let pending = key.pendingVersion { return .activateVersion(key.name, pending.number) }
         let living = key.versions.filter { $0.state != .destroyed }
         let version = living[random.draw(below: living.count)]
@@ -55,6 +58,7 @@ extension SimulatedFederation {
         switch (version.state, random.draw(below: 8)) {
         case (.pendingDestruction, 0): change = .cancelDestruction
         case (.pendingDestruction, 1): change = .destroy(evenIfUsed: false)
+        case (.pendingDestruction, 2) where usesDetails: return .lifecycle(.cancelAndDisable(key.name))
         case (.pendingDestruction, _): return nil
         case (.active, 0..<5) where key.isImported:
             let fingerprint = [UInt8](repeating: 1, count: KeyCommand.ImportVersion.fingerprintSize)
@@ -62,8 +66,9 @@ extension SimulatedFederation {
                 .importVersion(.init(name: key.name, expected: key.generation, wrapped: $0, fingerprint: fingerprint))
             }
         case (.active, 0..<5):
+            let isAutomatic = usesDetails && random.draw(below: 2) == 0
             return wrapper.makeVersion(of: key.tenant).map {
-                .rotateKey(key.name, expected: key.generation, wrapped: $0)
+                .rotateKey(key.name, expected: key.generation, wrapped: $0, isAutomatic: isAutomatic)
             }
         default:
             let wait = Int64(1 + random.draw(below: 20)) * Milliseconds.minute

@@ -23,6 +23,7 @@ extension WrappedKeyMaterial {
 final class WrapHistory {
     struct Version {
         let key: SymbolicKey
+        let isAutomatic: Bool
         /// The true time from which it may be destroyed.
         var destructibleFrom: UInt64?
         var isDestroyed = false
@@ -31,6 +32,7 @@ final class WrapHistory {
         /// A version as rows show it. Nothing is known of the material or the deadline that it had before.
         init(_ version: KeyVersion) {
             key = version.wrapped?.inner ?? 0
+            isAutomatic = version.isAutomatic
             isDestroyed = version.state == .destroyed
             if version.state.isEnding { destructibleFrom = 1 }
         }

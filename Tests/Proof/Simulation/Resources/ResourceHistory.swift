@@ -1,10 +1,12 @@
 import KeyModel
+import KeyReplication
 
-/// What the accepted entries of a placement say of its resources. It shares no code with the state machine.
+/// What the accepted entries of a placement say of its resources and grants.
+/// It shares no code with the state machine.
 struct ResourceHistory {
     /// A resource as its latest put left it.
     struct Known {
-        let resource: Resource
+        var resource: Resource
         /// The true time from which it may expire; nil if it never may.
         var expirableFrom: UInt64?
         /// Whether an entry that may have deleted it has come since the rows were looked at.
@@ -22,10 +24,17 @@ struct ResourceHistory {
 
     /// Its bodies are in the store, and the next regular turnover erases its data keys.
     static let secret = ResourceKind(901, "secret", level: 5, [.backedUp, .blocksRemoval, .erasedWithNextEpoch])
-    static let credential = ResourceKind(902, "credential", level: 5, [.backedUp, .inMemory])
+    static let password = ResourceKind(902, "password", level: 5, [.backedUp, .inMemory])
     static let token = ResourceKind(903, "token", level: 5, [.inMemory, .deletedAtExpiry])
-    static let kinds = [secret, credential, token]
+    static let kinds = [secret, password, token]
     static let catalog = ResourceCatalog(ResourceKind.shipped + kinds)
+    /// The shipped kinds `description` and `keyPolicy`.
+    static let attachedKinds = [ResourceKindNumber(2), ResourceKindNumber(3)]
+    static let credential = ResourceKindNumber(4)
+    static let accessKey = ResourceKindNumber(5)
+    static let expiringKinds = [token.number, credential, accessKey]
+    /// Stands for the generation of a new key's attachment until rows show it, because the outcome does not.
+    static let unseenGeneration = UInt64.max
 
     var known: [ResourceID: Known] = [:]
     var erasures: [Erasure] = []
@@ -37,6 +46,13 @@ struct ResourceHistory {
     var wasAccepted: [[UInt8]: Bool] = [:]
     /// Whether an entry has changed resources since stored bodies were last read.
     var areBodiesUnchecked = false
+    var createdKeys: Set<KeyID> = []
+    /// Attachments that may have been put after the destruction of their key, which apply does not refuse.
+    var lateAttachments: Set<ResourceID> = []
+    /// The access keys of revoked credentials.
+    var revoked: Set<Substring> = []
+    /// By key, and then by their own ids.
+    var grants: [KeyID: [String: KnownGrant]] = [:]
 
     /// Notes an accepted entry. True if it only got the answer of an earlier entry with its idempotency key.
     mutating func isRepeated(accepting payload: [UInt8]) -> Bool {
@@ -48,11 +64,20 @@ struct ResourceHistory {
     /// Notes that a resource is deleted, or gets `next` as its data key.
     mutating func dropDataKey(of id: ResourceID, for next: WrappedKeyMaterial? = nil) {
         guard let key = known[id]?.resource.dataKey?.inner, key != next?.inner else { return }
-        erasures.append(Erasure(key: key, epoch: currentEpoch, isUrgent: id.kind != Self.secret.number))
+        let isUrgent = id.kind != Self.secret.number && id.kind != Self.credential
+        erasures.append(Erasure(key: key, epoch: currentEpoch, isUrgent: isUrgent))
     }
 
     /// Goes on from the rows that a restore or a recovery has left. Nothing is known of their deadlines.
-    mutating func restart(from resources: [Resource], epoch: EpochNumber) {
+    mutating func restart(from view: KeyView, epoch: EpochNumber) {
+        let image = view.image()
+        let resources = image.resources
+        createdKeys = Set(image.keys.map(\.id))
+        lateAttachments = Set(resources.map(\.id).filter(view.mayHaveDetached))
+        revoked = []
+        grants = image.grants.mapValues { grants in
+            grants.reduce(into: [:]) { $0[$1.id] = KnownGrant(grant: $1, createdAt: $1.createdAt...$1.createdAt) }
+        }
         known = Dictionary(uniqueKeysWithValues: resources.map { ($0.id, Known(resource: $0, expirableFrom: 0)) })
         erasures = []
         highestGeneration = resources.map(\.generation).max() ?? 0

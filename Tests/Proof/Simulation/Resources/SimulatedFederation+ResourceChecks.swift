@@ -36,6 +36,7 @@ extension SimulatedFederation {
             let mayConflict = changes.contains { change in
                 let present = wraps.resources.known[change.id]
                 guard let expected = change.expectedGeneration else { return false }
+                if wraps.view.mayHaveDetached(change.id) { return true }
                 return present?.mayHaveExpired == true || present?.resource.generation ?? 0 != expected
             }
             checker.require(mayConflict, "I43", "entry \(index.rawValue) is refused for a conflict that there is not")
@@ -45,7 +46,25 @@ extension SimulatedFederation {
                 wraps.resources.known[id]?.mayHaveExpired = true
             }
             wraps.resources.areBodiesUnchecked = true
-        case (.maintenance(.rewrap), .accepted) where !command.body.resourceIDs.isEmpty: events.note(.dataKeyRewrapped)
+        case (.maintenance(.rewrap), .accepted) where !command.body.resourceIDs.isEmpty:
+            events.note(.dataKeyRewrapped)
+            if command.body.resourceIDs.contains(where: { $0.accessKeyName != nil }) {
+                events.note(.credentialRewrapped)
+            }
+        default: followKeyDetails(command, outcome, in: wraps)
+        }
+    }
+
+    private func followKeyDetails(_ command: KeyCommand, _ outcome: CommandOutcome, in wraps: WrapHistory) {
+        switch (command.body, outcome) {
+        // I17 covers the creations that have an idempotency key.
+        case (.createKey(let creation), _) where command.header.idempotency == nil: follow(creation, outcome, in: wraps)
+        case (.access(let access), .accepted): followGrants(access, proposedAt: command.header.proposedAt, in: wraps)
+        case (.changeTags, .updated(let key)) where key.tags.count > 1: events.note(.tagsMerged)
+        case (.rotateKey(_, let expected, _, let isAutomatic), .updated(let key)) where key.generation > expected:
+            if isAutomatic { events.note(.rotatedAutomatically) }
+            checker.require(
+                key.versions.last?.isAutomatic == isAutomatic, "I50", "a rotation of \(key.name) has the wrong mark")
         default: break
         }
     }
@@ -56,6 +75,10 @@ extension SimulatedFederation {
         guard let expected = change.expectedGeneration else { return events.note(.resourcePartStored) }
         let id = change.id
         if expected == 0, wraps.resources.known[id]?.mayHaveExpired == true { noteExpiry(of: id, in: wraps) }
+        if expected == 0, wraps.view.mayHaveDetached(id) {
+            wraps.resources.known[id] = nil
+            wraps.resources.lateAttachments.insert(id)
+        }
         let present = wraps.resources.known[id]?.resource
         checker.require(present?.generation ?? 0 == expected, "I43", "a write to \(id.path) has overwritten another")
         switch change {
@@ -65,7 +88,7 @@ extension SimulatedFederation {
             resource.generation = generation
             wraps.resources.dropDataKey(of: id, for: resource.dataKey)
             var next = ResourceHistory.Known(resource: resource)
-            if id.kind == ResourceHistory.token.number, let end = resource.expiresAt {
+            if ResourceHistory.expiringKinds.contains(id.kind), let end = resource.expiresAt {
                 // Apply may count the wait from the group's clock, which can be a minute ahead of the proposer's.
                 let wait = UInt64(clamping: end - header.proposedAt - Milliseconds.minute)
                 let fastest = machines.map(\.clock.rate).max() ?? 1000
@@ -74,6 +97,9 @@ extension SimulatedFederation {
             }
             wraps.resources.known[id] = next
         case .delete:
+            if let name = id.accessKeyName, wraps.resources.revoked.insert(name).inserted {
+                events.note(.credentialRevoked)
+            }
             wraps.resources.dropDataKey(of: id)
             wraps.resources.known[id] = nil
         case .require, .putPart: break
@@ -93,6 +119,9 @@ extension SimulatedFederation {
     func checkResources(of group: GroupID, by wrapper: SymbolicWrapper) {
         let wraps = wrapper.history
         let shown = wraps.view.image().resources
+        checkAttachments(in: wraps)
+        checkCredentials(among: shown, in: wraps)
+        checkGrants(in: wraps)
         for id in wraps.resources.known.keys.sorted() where !shown.contains(where: { $0.id == id }) {
             guard wraps.resources.known[id]?.mayHaveExpired == true else {
                 return checker.fail("I44", "the resource \(id.path) is lost, or has expired early")
@@ -148,7 +177,10 @@ extension SimulatedFederation {
 
     /// I36: what is left to do for resources, or nil.
     func pendingResourceWork(in wraps: WrapHistory) -> String? {
-        if wraps.view.resourceCount(of: ResourceHistory.token.number) > 0 { return "a resource waits for its expiry" }
+        let isExpiryAhead = wraps.resources.known.values.contains {
+            $0.resource.expiresAt != nil && ResourceHistory.expiringKinds.contains($0.resource.id.kind)
+        }
+        if isExpiryAhead { return "a resource waits for its expiry" }
         if !wraps.view.uploads.isEmpty { return "an abandoned upload is still there" }
         return wraps.resources.erasures.contains(where: \.isUrgent) ? "a deleted data key is not erased" : nil
     }

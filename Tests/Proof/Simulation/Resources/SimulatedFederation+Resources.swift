@@ -8,6 +8,14 @@ extension SimulatedFederation {
     /// The second tenant has no keys, so only its resources hold its tenant keys.
     private static let resourceTenants = ["acme", "delta"]
 
+    /// Who makes the next proposal. The number tells equal requests apart in the log.
+    var servicePrincipal: String { "service/\(lastOperation)" }
+
+    /// Whether callers use attachments, credentials, grants and partial changes of keys in this placement.
+    func usesKeyDetails(in view: KeyView?) -> Bool {
+        plan.faults.contains(.resources) && view?.featureLevel ?? 0 >= FeatureLevel.partialKeyChanges
+    }
+
     func operateResources() {
         guard phase == .trouble, let group = plan.placements.first?.group else { return }
         schedule(at: now + milliseconds(10..<120)) { self.operateResources() }
@@ -28,6 +36,28 @@ extension SimulatedFederation {
         propose(bodies[...], to: group, at: node)
     }
 
+    /// Changes credentials, and the attachments and grants of the keys that operators make and destroy.
+    func operateKeyDetails() {
+        guard phase == .trouble, let group = plan.placements.first?.group else { return }
+        schedule(at: now + milliseconds(20..<160)) { self.operateKeyDetails() }
+        guard checker.groups[group]?.mayLoseItsRows == false, !target.isUpgrading, let node = anyNode(in: group),
+            let wrapper = wrapper(at: node, group), usesKeyDetails(in: wrapper.view), !wrapper.view.tenants.isEmpty
+        else { return }
+        let view = wrapper.view
+        let keys = view.image().keys.filter { $0.name.key.hasPrefix("d") }
+        let key = keys.isEmpty ? nil : keys[random.draw(below: keys.count)]
+        let body: KeyCommand.Body?
+        switch (key, random.draw(below: 8)) {
+        case (let key?, 0): body = repeatedCreation(of: key, by: wrapper)
+        case (let key?, 1...2) where !key.isDestroyed: body = nextAnnotation(of: key, in: view)
+        case (let key?, 3...5): body = nextGrantChange(on: key, in: view)
+        default:
+            let tenant = view.tenants.map(\.name).sorted()[random.draw(below: view.tenants.count)]
+            body = nextCredentialChange(of: tenant, by: wrapper, date: node.clock.date(now))
+        }
+        if let body { propose([body], to: group, at: node) }
+    }
+
     /// The entries of one write: perhaps parts, and then one or two changes.
     private func nextEntries(of tenant: TenantName, by wrapper: SymbolicWrapper, date: Int64) -> [[ResourceChange]] {
         let kind = ResourceHistory.kinds[random.draw(below: ResourceHistory.kinds.count)]
@@ -38,7 +68,7 @@ extension SimulatedFederation {
         if present != nil, random.draw(below: 8) == 0 { return [[.delete(id, expectedGeneration: expected)]] }
         var resource = present ?? Resource(id)
         resource.body = [UInt8](bigEndian: random.next())
-        // Credentials get end dates too, and must outlive them.
+        // Passwords get end dates too, and must outlive them.
         resource.expiresAt = date + Int64(2 + random.draw(below: 20)) * Milliseconds.minute
         var parts: [ResourceChange] = []
         if present == nil || random.draw(below: 4) == 0 {
@@ -62,7 +92,7 @@ extension SimulatedFederation {
 
     /// A second change, which shows whether an entry applies all or nothing.
     private func changeWithoutTenant(in view: KeyView) -> ResourceChange {
-        let id = ResourceID(kind: ResourceHistory.credential.number, tenant: nil, name: "shared")
+        let id = ResourceID(kind: ResourceHistory.password.number, tenant: nil, name: "shared")
         let expected = view.resource(id)?.generation ?? 0
         switch random.draw(below: 3) {
         case 0: return .delete(id, expectedGeneration: expected)
@@ -77,7 +107,7 @@ extension SimulatedFederation {
             checker.groups[group]?.mayLoseItsRows == false
         else { return }
         record(.management, node, about: group, body.words)
-        var header = CommandHeader(proposedAt: node.clock.date(now), principal: "service/\(lastOperation)")
+        var header = CommandHeader(proposedAt: node.clock.date(now), principal: servicePrincipal)
         // Without its idempotency key, a late copy of a creation would bring a deleted resource back.
         if case .resources = body, bodies.count == 1 {
             header.idempotency = Idempotency(key: [UInt8](bigEndian: random.next()), requestDigest: [1])

@@ -73,7 +73,8 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let auditRecords = Faults(rawValue: 1 << 36)
     /// Approvers come and go, and decide on the minimum audit retention and on prunes inside it.
     package static let approvals = Faults(rawValue: 1 << 37)
-    /// Services write and delete resources, some of which expire.
+    /// Services write and delete resources, some of which expire. They also use attachments, credentials, grants and
+    /// partial changes of keys.
     package static let resources = Faults(rawValue: 1 << 38)
     package static let disasters: Faults = [.recoveries, .restores, .returningDisks, .rivalOperators]
     /// What a disaster switches off: all else that takes disks away, moves replicas or changes feature levels.

@@ -97,6 +97,8 @@ extension SimulatedFederation {
         case (let key?, _, 3): body = .activateVersion(name, key.pendingVersion?.number ?? key.primary)
         case (_, _, 4): body = .disableKey(name)
         case (_, _, 5): body = .enableKey(name)
+        case _ where usesKeyDetails(in: node.view(of: group)) && random.draw(below: 4) > 0:
+            body = .changeTags(name, drawTagChange())
         default: body = .setTags(name, [KeyTag(key: "t", value: "\(random.draw(below: 1000))")])
         }
         var header = CommandHeader(
@@ -106,11 +108,23 @@ extension SimulatedFederation {
         return KeyCommand(body, header: header)
     }
 
+    /// Sets one of a few tags, removes one, or does both.
+    private func drawTagChange() -> TagChange {
+        let names = ["t", "u", "v"]
+        let tag = KeyTag(key: names[random.draw(below: names.count)], value: "\(random.draw(below: 1000))")
+        let removed = names[random.draw(below: names.count)]
+        switch random.draw(below: 4) {
+        case 0: return TagChange(removing: [removed])
+        case 1: return TagChange(setting: [tag], removing: [removed])
+        default: return TagChange(setting: [tag])
+        }
+    }
+
     private func bytes(_ count: Int) -> [UInt8] { (0..<count).map { _ in UInt8(truncatingIfNeeded: random.next()) } }
 
     private func attempt(_ place: Int) {
         guard var pending = clients[place].pending else { return }
-        guard let node = anyNode(in: pending.group), couldHaveWrapped(pending, at: node) else {
+        guard let node = anyNode(in: pending.group), couldHaveProposed(pending, at: node) else {
             return schedule(at: now + 200_000_000) { [operation = pending.operation] in self.timeOut(place, operation) }
         }
         let operation = newOperation()
@@ -133,8 +147,8 @@ extension SimulatedFederation {
     }
 
     /// Real nodes wrap anew for each attempt. Here the wrap travels with the call, and another history may have given
-    /// its tenant key's number to other material.
-    private func couldHaveWrapped(_ pending: SimulatedClient.Pending, at node: SimulatedNode) -> Bool {
+    /// its tenant key's number to other material. That history may also be at a lower feature level.
+    private func couldHaveProposed(_ pending: SimulatedClient.Pending, at node: SimulatedNode) -> Bool {
         guard checker.groups[pending.group]?.start != nil, case .write(let command, _) = pending.call else {
             return true
         }
@@ -142,6 +156,7 @@ extension SimulatedFederation {
         switch command.body {
         case .createKey(let creation): wrapped = creation.wrapped
         case .rotateKey(_, _, let version, _): wrapped = version
+        case .changeTags: return usesKeyDetails(in: node.view(of: pending.group))
         default: return true
         }
         let keys = node.view(of: pending.group)?.tenant(pending.name.tenant)?.keys ?? []

@@ -59,7 +59,10 @@ extension SimulatedFederation {
         if plan.isReconfigured { beginReconfigurations() }
         if plan.faults.contains(.turnover) { operateKeys() }
         if plan.faults.contains(.approvals) { operateApprovals() }
-        if plan.faults.contains(.resources) { operateResources() }
+        if plan.faults.contains(.resources) {
+            operateResources()
+            operateKeyDetails()
+        }
         exportKeys()
         if plan.hasDisaster { prepareDisaster() }
     }

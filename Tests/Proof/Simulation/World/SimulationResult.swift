@@ -124,6 +124,8 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case versionExported
     case resourceConflict, resourcePartStored, uploadAbandoned, resourceExpired, dataKeyRewrapped, dataKeyErased
     case resourceWriteRepeated, resourcesRestored, resourceDeletionRedone
+    case attachmentRemoved, creationRepeated, tagsMerged, cancelledAndDisabled, rotatedAutomatically, grantReplaced
+    case credentialRevoked, credentialRewrapped, credentialRestored, revocationRedone
     case droppedByLoss, duplicated, delivered, digestsCompared
     case refusalStoredAsSentence, refusalStoredAsCode
     case placementRecovered, directoryRecovered, groupFounded, crashInHistoryStart, claimRefused

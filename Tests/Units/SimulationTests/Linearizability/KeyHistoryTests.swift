@@ -118,6 +118,20 @@ struct KeyHistoryTests {
         #expect(violation.diagram == expected)
     }
 
+    @Test("A change of one tag that loses another tag is a violation") func lostTag() {
+        let added = KeyTag(key: "zone", value: "1")
+        for (tags, isViolation) in [([KeyTag.x, added], false), ([added], true)] {
+            var changed = Self.tagged
+            changed.generation += 1
+            changed.tags = tags
+            let steps = [
+                Self.create, Step(1, .orders(.changeTags(TagChange(setting: [.x]))), 2, 9, .key(Self.tagged)),
+                Step(2, .orders(.changeTags(TagChange(setting: [added]))), 3, 8, .key(changed)),
+            ]
+            #expect((verdict(steps).violation != nil) == isViolation)
+        }
+    }
+
     @Test("A lost update: two changes count from one generation") func lostUpdate() throws {
         let other = Self.changed { $0.tags = [.y] }
         let steps = [

@@ -29,6 +29,7 @@ struct RealKeys {
         apply(.activateEpoch(.first))
         let wrapped = WrappedKeyMaterial(bytes: [1], wrapping: .epoch(.first))
         apply(.putTenantKey(KeyCommand.PutTenantKey(tenant: Self.orders.tenant, number: .first, wrapped: wrapped)))
+        apply(.raiseFeatureLevel(FeatureLevel.partialKeyChanges))
     }
 
     @discardableResult
@@ -53,6 +54,7 @@ struct RealKeys {
         case .disable: body = .disableKey(request.key)
         case .enable: body = .enableKey(request.key)
         case .setTags(let tags): body = .setTags(request.key, tags)
+        case .changeTags(let change): body = .changeTags(request.key, change)
         case .describe: return key.map { .key(KeyFacts($0)) } ?? .refused(.keyNotFound)
         case .encrypt(let number):
             guard let key else { return .refused(.keyNotFound) }
@@ -85,7 +87,9 @@ struct KeyRequests {
         case 6, 7, 8: action = .activate(number)
         case 9: action = .disable
         case 10, 11: action = .enable
-        case 12, 13: action = .setTags(tags(&generator))
+        case 12: action = .setTags(tags(&generator))
+        case 13:
+            action = .changeTags(TagChange(setting: tags(&generator), removing: ids.isMultiple(of: 2) ? ["a"] : []))
         case 14, 15, 16: action = .describe
         case 17, 18: action = .encrypt(generator.draw(below: 2) == 0 ? nil : number)
         default: action = .decrypt(number)

@@ -18,7 +18,10 @@ struct DisasterTests {
             [.groupFounded, .claimRefused, .backupRestored, .restoreTakenOver, .restoreAbandoned, .abandonRefused]
         ),
         ([.restores, .turnover], [.keysRestoredInPart, .versionReturned]),
-        ([.restores, .turnover, .resources], [.resourcesRestored, .resourceDeletionRedone]),
+        (
+            [.restores, .turnover, .resources],
+            [.resourcesRestored, .resourceDeletionRedone, .credentialRestored, .revocationRedone, .tagsMerged]
+        ),
         ([.restores, .writeCrashes], [.crashInHistoryStart]),
     ]
 

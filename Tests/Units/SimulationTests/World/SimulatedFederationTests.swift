@@ -38,7 +38,7 @@ struct SimulatedFederationTests {
     ]
 
     @Test("What was mended stays mended", arguments: regressions.map(\.seed)) func staysMended(seed: UInt64) {
-        let later: Faults = [.reconfigurations, .lifecycle, .disasters, .auditRecords]
+        let later: Faults = [.reconfigurations, .lifecycle, .disasters, .auditRecords, .resources]
         let result = SeedRun.result(of: seed, faults: SimulationPlan(seed: seed).faults.subtracting(later))
         #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation))")
     }
@@ -96,7 +96,9 @@ struct SimulatedFederationTests {
             [.resources, .lifecycle, .crashes, .shortLogs],
             [
                 .resourceConflict, .resourcePartStored, .uploadAbandoned, .resourceExpired, .dataKeyRewrapped,
-                .dataKeyErased, .resourceWriteRepeated, .snapshotInstalled,
+                .dataKeyErased, .resourceWriteRepeated, .snapshotInstalled, .attachmentRemoved, .creationRepeated,
+                .cancelledAndDisabled, .rotatedAutomatically, .grantReplaced, .credentialRevoked,
+                .credentialRewrapped,
             ]
         ),
     ]

@@ -87,7 +87,7 @@ package struct KeyCallSpecification: SequentialSpecification {
         else { return nil }
         switch request.action {
         case .create, .rotate: break
-        case .activate, .disable, .enable, .setTags, .describe, .encrypt, .decrypt: return nil
+        case .activate, .disable, .enable, .setTags, .changeTags, .describe, .encrypt, .decrypt: return nil
         }
         let name = remembered(request)
         if let name, state.answered[name] != nil { return nil }
@@ -130,7 +130,7 @@ package struct KeyCallSpecification: SequentialSpecification {
             case .describe: return .key(try present(key))
             case .encrypt(let number): return try encrypt(try present(key), number)
             case .decrypt(let number): return try decrypt(key, number)
-            case .rotate, .activate, .disable, .enable, .setTags:
+            case .rotate, .activate, .disable, .enable, .setTags, .changeTags:
                 var facts = try present(key)
                 let before = facts
                 try change(&facts, request.action)
@@ -178,6 +178,9 @@ package struct KeyCallSpecification: SequentialSpecification {
         case .disable: key.isEnabled = false
         case .enable: key.isEnabled = true
         case .setTags(let tags): key.tags = try KeyTag.checked(tags)
+        case .changeTags(let change):
+            for name in change.removing + change.setting.map(\.key) { key.tags.removeAll { $0.key == name } }
+            key.tags = try KeyTag.checked(key.tags + change.setting)
         case .create, .describe, .encrypt, .decrypt: break
         }
     }
@@ -206,6 +209,7 @@ package struct KeyCallSpecification: SequentialSpecification {
         case .disable: words = "disable"
         case .enable: words = "enable"
         case .setTags(let tags): words = "set tags\(text(of: tags))"
+        case .changeTags(let change): words = "change tags\(text(of: change.setting)), removing \(change.removing)"
         case .describe: words = "describe"
         case .encrypt(let number): words = "encrypt\(number.map { " with \($0)" } ?? "")"
         case .decrypt(let number): words = "decrypt from \(number)"
@@ -271,6 +275,7 @@ package struct KeyRequest: Hashable, Sendable {
         case activate(KeyVersionNumber)
         case disable, enable
         case setTags([KeyTag])
+        case changeTags(TagChange)
 
         /// Reads what a quorum has now.
         case describe
@@ -297,7 +302,7 @@ package struct KeyRequest: Hashable, Sendable {
     package var isReading: Bool {
         switch action {
         case .describe, .encrypt, .decrypt: true
-        case .create, .rotate, .activate, .disable, .enable, .setTags: false
+        case .create, .rotate, .activate, .disable, .enable, .setTags, .changeTags: false
         }
     }
 
@@ -311,6 +316,9 @@ package struct KeyRequest: Hashable, Sendable {
         case .disableKey(let name): (action, key) = (.disable, name)
         case .enableKey(let name): (action, key) = (.enable, name)
         case .setTags(let name, let tags): (action, key) = (.setTags(tags), name)
+        case .changeTags(let name, let change):
+            action = .changeTags(change)
+            key = name
         case .initialize, .admitHolder, .removeHolder, .updatePlacement, .beginEpoch, .recordReceipt, .activateEpoch,
             .retireEpoch, .putTenantKey, .putPolicy, .deletePolicy, .raiseFeatureLevel, .assignReplicas, .close,
             .lifecycle, .maintenance, .access, .backup, .importVersion, .resources:
