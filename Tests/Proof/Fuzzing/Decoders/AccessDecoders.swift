@@ -7,7 +7,7 @@ import KeyReplication
 enum AccessDecoders {
     static let all = [
         guardedCommand, KeyDecoders.row("approval-row") { _ in try prepared.get().approvalRequests() },
-        KeyDecoders.row("grant-row") { _ in [grant] },
+        KeyDecoders.row("grant-row") { _ in [grant, KeyDetailDecoders.grant] },
     ]
 
     private static let header = CommandHeader(proposedAt: 2_000, principal: "spiffe://claviger.local/operator/ann")

@@ -6,12 +6,13 @@ import KeyReplication
 enum KeyDecoders {
     static let all =
         [keyCommand, directoryCommand, idempotencyRow] + [
-            row("key-row") { [$0.key] }, row("tenant-row") { [$0.tenant] }, row("epoch-row") { [$0.epoch] },
+            row("key-row") { [$0.key, try KeyDetailDecoders.rotatedKey()] }, row("tenant-row") { [$0.tenant] },
+            row("epoch-row") { [$0.epoch] },
             row("policy-row") { [$0.policy] },
             row("placement-row") { [PlacementRecord(placement: $0.placement, regions: KeySamples.regions)] },
             row("bucket-row") { [Bucket(rows: [$0.key.bytes, []])] },
             row("group-row") { [DirectoryGroup(id: 2, placement: $0.placement.name, replicas: [65537])] },
-        ] + AccessDecoders.all + LifecycleDecoders.all + ResourceDecoders.all
+        ] + AccessDecoders.all + LifecycleDecoders.all + ResourceDecoders.all + KeyDetailDecoders.all
 
     private static let keyCommand = FuzzedDecoder(
         "key-command", from: "the log", shape: .protobuf, isCanonical: true,

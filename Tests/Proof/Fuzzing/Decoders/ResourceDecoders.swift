@@ -5,7 +5,10 @@ import KeyReplication
 /// The commands, rows and audit notes of resources.
 enum ResourceDecoders {
     static let all = [
-        command, KeyDecoders.row("resource-row") { _ in try stages.get().suffix(1).flatMap(\.resources) },
+        command,
+        KeyDecoders.row("resource-row") { _ in
+            try stages.get().suffix(1).flatMap(\.resources) + KeyDetailDecoders.resources()
+        },
         KeyDecoders.row("resource-upload-row") { _ in try stages.get().suffix(1).flatMap { $0.uploads() } }, notes,
     ]
 
@@ -21,7 +24,7 @@ enum ResourceDecoders {
             }
         })
 
-    private static func check(_ resource: Resource, in table: InMemoryKeyTable) throws {
+    static func check(_ resource: Resource, in table: InMemoryKeyTable) throws {
         // A row that cannot be read back would halt the group.
         guard (try? Resource(bytes: resource.bytes)) == resource else {
             throw FuzzFinding("a row was written that cannot be read")
