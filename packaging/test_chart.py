@@ -13,6 +13,7 @@ ROOT = Path(__file__).resolve().parent.parent
 KUBERNETES = ROOT / "topology/kubernetes"
 FULL = yaml.safe_load((KUBERNETES / "chart/ci/full-values.yaml").read_text())
 JOB = {"placement": "eu", "endpoints": ["eu-1:7201"], "identitySecret": "id", "to": "/b", "shares": "/s"}
+PROXY = FULL["proxies"][0]
 ON = {"enabled": True}
 
 
@@ -84,8 +85,67 @@ class Nodes(unittest.TestCase):
         self.assertEqual((secret["optional"], secret.get("items")), (True, None))
 
     def test_the_values_of_an_earlier_chart_are_enough(self) -> None:
-        absent = dict.fromkeys(["seals", "disruptionBudget", "jobs", "jobAlerts"])
+        absent = dict.fromkeys(["seals", "disruptionBudget", "jobs", "jobAlerts", "http", "proxies"])
         self.assertEqual(render("StatefulSet", nodes(3) | absent), render("StatefulSet", nodes(3)))
+
+
+class HTTPPort(unittest.TestCase):
+    def test_the_port_is_closed_unless_it_is_set(self) -> None:
+        ports = render("Service", nodes(1))["claviger-n0"]["spec"]["ports"]
+        self.assertEqual([port["name"] for port in ports], ["peer", "api"])
+        self.assertEqual(render("NetworkPolicy", nodes(1) | {"ports": {"http": 7701}}), {})
+
+    def test_the_port_reaches_the_container_and_the_service(self) -> None:
+        (node,) = pod(render("StatefulSet", FULL)["claviger-eu-1"])["containers"]
+        self.assertEqual(named(node["ports"], "http")["containerPort"], 7701)
+        self.assertEqual(named(render("Service", FULL)["claviger-eu-1"]["spec"]["ports"], "https")["port"], 7701)
+        mount = named(node["volumeMounts"], "http-certificate")
+        self.assertIn(f"--http-certificate={mount['mountPath']}", node["args"])
+
+    def test_a_node_can_have_its_own_certificate_or_none(self) -> None:
+        values = FULL | nodes(2)
+        values["nodes"][0]["httpCertificateSecret"] = "own"
+        values["nodes"][1]["httpCertificateSecret"] = ""
+        sets = render("StatefulSet", values)
+        self.assertEqual(named(pod(sets["claviger-n0"])["volumes"], "http-certificate")["secret"]["secretName"], "own")
+        self.assertNotIn("http-certificate", json.dumps(sets["claviger-n1"]))
+
+    def test_the_policy_admits_gateways_and_leaves_the_other_ports_open(self) -> None:
+        others, http = render("NetworkPolicy", FULL)["claviger-nodes"]["spec"]["ingress"]
+        self.assertEqual(others, {"ports": [{"port": 7101}, {"port": 7201}, {"port": 7301}]})
+        labels = render("Deployment", FULL)["claviger-proxy-eu"]["spec"]["template"]["metadata"]["labels"]
+        self.assertLessEqual(http["from"][0]["podSelector"]["matchLabels"].items(), labels.items())
+        self.assertEqual(http["from"][1:], FULL["http"]["networkPolicy"]["from"])
+
+    def test_settings_of_a_closed_port_are_refused(self) -> None:
+        for http in ({"certificateSecret": "tls"}, {"networkPolicy": ON}):
+            self.assertIn("needs ports.http", helm(nodes(1) | {"http": http}).stderr)
+
+
+class Proxies(unittest.TestCase):
+    def test_a_gateway_has_tls_and_stays_in_its_regions(self) -> None:
+        gateway = pod(render("Deployment", {"proxies": [PROXY]})["claviger-proxy-eu"])
+        (proxy,) = gateway["containers"]
+        self.assertIn(f"--certificate={named(proxy['volumeMounts'], 'certificate')['mountPath']}", proxy["args"])
+        files = named(gateway["volumes"], "certificate")["secret"]["items"]
+        self.assertEqual([file["path"] for file in files], ["cert.pem", "key.pem"])
+        self.assertEqual(proxy["args"][3:], ["--jurisdiction=EU", "--jurisdiction=IE", "--node", *PROXY["nodes"]])
+        self.assertEqual(proxy["readinessProbe"]["httpGet"]["path"], "/healthz/eu")
+        required = gateway["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]
+        self.assertEqual(required["nodeSelectorTerms"][0]["matchExpressions"][0]["values"], PROXY["regions"])
+
+    def test_gateways_that_cannot_work_are_refused(self) -> None:
+        for field in PROXY:
+            with self.subTest(field):
+                rest = {key: value for key, value in PROXY.items() if key != field}
+                self.assertIn(field, helm({"proxies": [rest]}).stderr)
+        self.assertIn("jurisdictions", helm({"proxies": [PROXY | {"jurisdictions": []}]}).stderr)
+        self.assertIn("is there twice", helm({"proxies": [PROXY] * 2}).stderr)
+
+    def test_the_sidecar_listens_where_its_client_calls(self) -> None:
+        spec = of_kind("Pod", (KUBERNETES / "proxy-sidecar.pod.yaml").read_text())["shop"]["spec"]
+        url = named(spec["containers"][0]["env"], "AWS_ENDPOINT_URL_KMS")["value"]
+        self.assertIn(url.replace("http://", "--listen="), spec["initContainers"][0]["args"])
 
 
 class Jobs(unittest.TestCase):
@@ -146,7 +206,7 @@ class Jobs(unittest.TestCase):
                 self.assertEqual([name for name in names if not re.fullmatch(pattern, name)], [])
 
     def test_the_examples_of_the_manual_render(self) -> None:
-        for page in ("guides/jobs.md", "guides/kubernetes.md"):
+        for page in ("guides/jobs.md", "guides/kubernetes.md", "guides/running-the-proxy.md"):
             (example,) = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs" / page).read_text(), re.DOTALL)
             self.assertEqual(helm(nodes(3) | yaml.safe_load(example)).stderr, "")
 

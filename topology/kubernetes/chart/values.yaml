@@ -3,21 +3,26 @@ image:
   repository: registry.example/claviger
   # The chart's version if empty.
   tag: ""
-  # For nodes only: the plugin must start without reading a Secret.
+  # Not for the plugin, which must start without reading a Secret.
   pullSecrets: []
 
 # The nodes of the topology that run in this cluster. Each needs the Secret RELEASE-NAME and gets a Service of that name.
 #   - name: eu-1
 #     region: eu-west-1     # topology.kubernetes.io/region of the machines that may hold its keys
-#     zone: eu-west-1a      # optional, as are nodeSelector, tolerations and seals
+#     zone: eu-west-1a      # optional, as are nodeSelector, tolerations, seals and httpCertificateSecret
 nodes: []
 # The text of the topology file (--set-file). If empty, make the ConfigMap RELEASE-topology with the key topology.yaml.
 topology: ""
 # HOST:PORT. With it a node joins by the `token` of its Secret and renews by itself; without it the Secret holds ca.pem,
 # cert.pem and key.pem. The Secret also holds the `passphrase`, and PINs and passphrases of further seals.
 signer: ""
-# As in the topology.
+# As in the topology. Add `http` if the nodes have an httpPort.
 ports: {peer: 7101, api: 7201, metrics: 7301}
+http:
+  # A Secret of the type kubernetes.io/tls, which the HTTP port presents instead of the node's own certificate.
+  certificateSecret: ""
+  # Admits only `proxies` and the peers under `from` to the HTTP port, and everybody to the other ports.
+  networkPolicy: {enabled: false, from: []}
 service:
   # LoadBalancer where peers or callers are outside the cluster.
   type: ClusterIP
@@ -59,6 +64,15 @@ jobs: []
 jobAlerts:
   enabled: false
   labels: {}
+
+# Gateways for clients of the AWS KMS API, one entry for each placement; see docs/guides/running-the-proxy.md.
+#   - placement: eu
+#     nodes: [eu-1.keys.example:7701, eu-2.keys.example:7701, eu-3.keys.example:7701]
+#     caConfigMap: claviger-ca           # with the ca.pem of the nodes' certificates
+#     certificateSecret: kms-tls         # of the type kubernetes.io/tls
+#     regions: [eu-west-1]               # topology.kubernetes.io/region of the machines that may see plaintext
+#     jurisdictions: [EU]                # of those regions
+proxies: []
 
 # Reads plugin.yaml and its identity from /etc/claviger of each control-plane host.
 plugin:

@@ -51,3 +51,25 @@ jobs:
     sharesCredentials: ann-shares
     resources: {limits: {memory: 256Mi}}
     wipe: {enabled: true}
+ports: {http: 7701}
+http:
+  certificateSecret: nodes-tls
+  networkPolicy: {enabled: true, from: [{ipBlock: {cidr: 192.0.2.0/24}}]}
+proxies:
+  - placement: eu
+    nodes: [eu-1.keys.example:7701, "[2001:db8::2]:7701"]
+    caConfigMap: claviger-ca
+    certificateSecret: kms-tls
+    jurisdictions: [EU, IE]
+    regions: [eu-west-1]
+  - placement: us
+    nodes: [us-1.keys.example:7701]
+    caConfigMap: claviger-ca
+    certificateSecret: kms-us-tls
+    jurisdictions: [US]
+    regions: [us-east-1, us-west-2]
+    replicas: 3
+    service: {type: LoadBalancer, annotations: {example.org/internal: "true"}}
+    nodeSelector: {pool: keys}
+    tolerations: [{key: keys, operator: Exists}]
+    resources: {limits: {memory: 256Mi}}

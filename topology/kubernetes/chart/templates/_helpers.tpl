@@ -20,3 +20,15 @@ volumeMounts:
   - {name: topology, mountPath: /etc/claviger/topology, readOnly: true}
   - {name: secret, mountPath: /etc/claviger/secret, readOnly: true}
 {{- end }}
+
+{{- define "claviger.proxyLabels" -}}
+app.kubernetes.io/name: claviger-proxy, app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{/* Shows a Secret of the type kubernetes.io/tls as cert.pem and key.pem, with mode 0440. */}}
+{{- define "claviger.certificateVolume" -}}
+secret:
+  secretName: {{ quote . }}
+  defaultMode: 288
+  items: [{key: tls.crt, path: cert.pem}, {key: tls.key, path: key.pem}]
+{{- end }}

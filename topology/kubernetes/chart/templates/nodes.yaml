@@ -14,6 +14,10 @@
 {{- if not $startsAlone }}
 {{- fail (printf "node %s: without seals.passphrase, seals.definitions needs a pkcs11 or a passphraseFile" .name) }}
 {{- end }}
+{{- $certificate := dig "httpCertificateSecret" ($.Values.http | default dict).certificateSecret . }}
+{{- if and $certificate (not $.Values.ports.http) }}
+{{- fail (printf "node %s: a certificate for the HTTP port needs ports.http" .name) }}
+{{- end }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -40,6 +44,10 @@ spec:
   ports:
     - {name: peer, port: {{ $.Values.ports.peer }}}
     - {name: api, port: {{ $.Values.ports.api }}}
+    {{- with $.Values.ports.http }}
+    # Meshes and load balancers take a port named http for plaintext.
+    - {name: https, port: {{ . }}}
+    {{- end }}
 ---
 # One for each node: a node has its own region and Secret, and any one of them may be removed.
 apiVersion: apps/v1
@@ -111,6 +119,9 @@ spec:
             {{- end }}
             - --seals=/etc/claviger/seals/seals.yaml
             - --profile=production
+            {{- if $certificate }}
+            - --http-certificate=/etc/claviger/http
+            {{- end }}
             {{- if $.Values.signer }}
             - --identity=/var/lib/claviger/identity
             - --signer={{ $.Values.signer }}
@@ -120,6 +131,9 @@ spec:
           {{- include "claviger.nodeContainer" $ | nindent 10 }}
             # No subPath: a kubelet brings changes only to a whole directory, and `claviger seal add` needs them.
             - {name: seals, mountPath: /etc/claviger/seals, readOnly: true}
+            {{- if $certificate }}
+            - {name: http-certificate, mountPath: /etc/claviger/http, readOnly: true}
+            {{- end }}
             {{- with $own.volumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
             {{- range $port, $number := $.Values.ports }}
@@ -141,6 +155,10 @@ spec:
           {{- else }}
           secret: {secretName: {{ $name }}, defaultMode: 288}
           {{- end }}
+        {{- with $certificate }}
+        - name: http-certificate
+          {{- include "claviger.certificateVolume" . | nindent 10 }}
+        {{- end }}
         {{- with $own.volumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     {{- range list "data" "audit" }}
