@@ -4,6 +4,16 @@ import FoundationEssentials
 /// The calls that do not change anything, by the names of their workloads.
 enum CryptoOperation: String, CaseIterable, ExpressibleByArgument { case encrypt, decrypt, encryptBatch, decryptBatch }
 
+/// The API through which Claviger is called.
+enum CryptoProtocol: String, CaseIterable, ExpressibleByArgument {
+    case grpc, aws
+
+    var operations: [CryptoOperation] { self == .aws ? [.encrypt, .decrypt] : CryptoOperation.allCases }
+    var shapes: [LoadShape] {
+        self == .aws ? [LoadShape(64, 1)] : [LoadShape(1, 1), LoadShape(8, 8), LoadShape(64, 1)]
+    }
+}
+
 /// `claviger-bench crypto`
 struct CryptoCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -12,13 +22,20 @@ struct CryptoCommand: AsyncParsableCommand {
     @OptionGroup var federation: FederationOptions
     @OptionGroup var load: LoadOptions
 
+    @Option(name: .customLong("protocol"), help: "With aws, measures in turn: the AWS KMS API, gRPC twice, that API.")
+    var api = CryptoProtocol.grpc
+
     @Option(
         parsing: .upToNextOption,
-        help: "Connections x calls outstanding on each; batches are measured at 1x1 and 4x1 in a closed loop.")
-    var shapes = [LoadShape(1, 1), LoadShape(8, 8), LoadShape(64, 1)]
+        help: """
+            Connections x calls outstanding on each; 1x1 8x8 64x1 if absent, or 64x1 for aws. Batches are measured \
+            at 1x1 and 4x1 in a closed loop.
+            """)
+    var shapes: [LoadShape] = []
 
-    @Option(parsing: .upToNextOption, help: "What is measured, with spaces between.")
-    var operations = CryptoOperation.allCases
+    @Option(
+        parsing: .upToNextOption, help: "What is measured, with spaces between; all that the protocol has if absent.")
+    var operations: [CryptoOperation] = []
 
     @Option(help: "Items of a batch.")
     var batch = 100
@@ -42,9 +59,16 @@ struct CryptoCommand: AsyncParsableCommand {
         guard (1...1000).contains(batch), (1...4096).contains(size) else {
             throw ValidationError("--batch is from 1 to 1000, --size from 1 to 4096")
         }
+        guard api == .aws else { return }
+        guard federation.isOwn else {
+            throw ValidationError("--protocol aws makes a credential and a policy, so it excludes --dir and --endpoint")
+        }
+        guard operations.allSatisfy(api.operations.contains), shapes.allSatisfy({ $0.streams == 1 }) else {
+            throw ValidationError("--protocol aws has no batches, and one call at a time on a connection, as in 64x1")
+        }
     }
 
-    /// Claviger's figures over OpenBao's, each the mean of two measurements.
+    /// Claviger's figures over OpenBao's, or the AWS KMS API's over gRPC's, each the mean of two measurements.
     private struct Ratio: Encodable {
         let operation: String
         let shape: String
@@ -69,6 +93,7 @@ struct CryptoCommand: AsyncParsableCommand {
         let openbaoVersion: String?
         let measurements: [Measurement]
         let ratios: [Ratio]?
+        let ratiosOverGRPC: [Ratio]?
     }
 
     func run() async throws {
@@ -86,27 +111,40 @@ struct CryptoCommand: AsyncParsableCommand {
         }
         let name: String
         if let node { name = node } else { name = try await bench.leader() }
-        let ours = try await bench.generator(for: bench.node(name))
+        let asked = try await bench.node(name)
+        let grpc = bench.generator(for: asked)
+        let aws = api == .aws ? try await AWSWorkloads(bench, at: asked, size: size) : nil
         var measurements: [Measurement] = []
         var comparisons: [Comparison] = []
+        var overGRPC: [Comparison] = []
         for (workload, plan) in try await loads(on: bench) {
-            guard let cluster, let other = transit.first(where: { $0.name == workload.name }) else {
-                measurements.append(try await ours.measure(workload, plan))
-                continue
+            func ours() async throws -> Measurement {
+                guard let aws else { return try await grpc.measure(workload, plan) }
+                return try await aws.measure(workload.name, plan)
             }
-            let comparison = try await Comparison(
-                ours: { try await ours.measure(workload, plan) }, theirs: { try await cluster.measure(other, plan) })
-            measurements += comparison.measurements
-            comparisons.append(comparison)
+            if api == .aws {
+                let comparison = try await Comparison(ours: ours, theirs: { try await grpc.measure(workload, plan) })
+                measurements += comparison.measurements
+                overGRPC.append(comparison)
+            }
+            if let cluster, let other = transit.first(where: { $0.name == workload.name }) {
+                let comparison = try await Comparison(ours: ours, theirs: { try await cluster.measure(other, plan) })
+                measurements += comparison.measurements
+                comparisons.append(comparison)
+            } else if api == .grpc {
+                measurements.append(try await ours())
+            }
         }
         await bench.close()
         let results = Results(
             node: name, plaintextBytes: size, openbaoVersion: cluster?.version, measurements: measurements,
-            ratios: againstOpenbao ? comparisons.map(Ratio.init) : nil)
+            ratios: againstOpenbao ? comparisons.map(Ratio.init) : nil,
+            ratiosOverGRPC: api == .aws ? overGRPC.map(Ratio.init) : nil)
         let report = Report("crypto", started: started, machine: machine, results)
         try report.emit(federation.output, titles: Measurement.titles, rows: measurements.map(\.row))
+        try report.append(federation.output, titles: Comparison.titles(over: "gRPC"), rows: overGRPC.map(\.row))
         try report.append(federation.output, titles: Comparison.titles(over: "OpenBao"), rows: comparisons.map(\.row))
-        if againstOpenbao { for measurement in measurements { try measurement.check() } }
+        if againstOpenbao || api == .aws { for measurement in measurements { try measurement.check() } }
     }
 
     private func findOpenBao() throws -> String {
@@ -116,6 +154,8 @@ struct CryptoCommand: AsyncParsableCommand {
 
     private func loads(on bench: BenchFederation) async throws -> [(CannedWorkload, LoadPlan)] {
         let workloads = try await KeyWorkloads.crypto(bench, size: size, batch: batch)
+        let operations = operations.isEmpty ? api.operations : operations
+        let shapes = shapes.isEmpty ? api.shapes : shapes
         return workloads.filter { operations.map(\.rawValue).contains($0.name) }.flatMap { workload in
             // A batch is a load of its own: many at a time would only queue.
             let shapes = workload.itemsPerCall > 1 && load.rate == nil ? [LoadShape(1, 1), LoadShape(4, 1)] : shapes

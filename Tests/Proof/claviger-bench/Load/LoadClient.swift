@@ -1,3 +1,4 @@
+import FederationHarness
 import NIOCore
 import UnaryGRPC
 
@@ -12,6 +13,13 @@ protocol LoadClient: Sendable {
 extension UnaryClient: LoadClient {
     func send(_ method: String, _ message: ByteBuffer, deadline: NIODeadline, then: @escaping Completion) {
         call(method, message, deadline: deadline, completion: then)
+    }
+}
+
+extension HTTP1Connection: LoadClient {
+    /// The message is a whole request, which names its method itself.
+    func send(_ method: String, _ message: ByteBuffer, deadline: NIODeadline, then: @escaping UnaryClient.Completion) {
+        send(message, deadline: deadline, then: then)
     }
 }
 
@@ -31,12 +39,19 @@ enum LoadTarget: Sendable {
     case unary(UnaryTarget)
     /// For a server that speaks JSON instead of gRPC.
     case http2(HTTP2Target)
+    /// The HTTP port of a node that holds the placement.
+    case http1(HTTP1Target, placement: String)
 
     /// Returns when the connection carries calls.
     func connect(on loop: any EventLoop) async throws -> any LoadClient {
         switch self {
         case .http2(let target):
             return try await HTTP2Client(target, on: loop)
+        case .http1(let target, let placement):
+            let connection = try await HTTP1Connection(target, on: loop)
+            let check = "GET /healthz/\(placement) HTTP/1.1\r\nhost: localhost\r\n\r\n"
+            _ = try await connection.answer(to: Array(check.utf8), within: .seconds(10))
+            return connection
         case .unary(let target):
             var configuration = UnaryClientConfiguration()
             configuration.maximumInFlight = 65_536

@@ -1,0 +1,92 @@
+import FoundationEssentials
+package import NIOCore
+package import StrictJSON
+import Synchronization
+import TestSupport
+
+/// A client of the AWS KMS API that keeps its connections, and never repeats a request.
+package final class AWSClient: Sendable {
+    /// A proxy may spend a node's ten seconds before it asks the next one.
+    private static let patience = TimeAmount.seconds(20)
+
+    package let user: AWSUser
+    package let target: HTTP1Target
+    private let loop: any EventLoop
+    private let idle = Mutex<[HTTP1Connection]>([])
+
+    package init(_ user: AWSUser, at target: HTTP1Target, on loop: any EventLoop) {
+        self.user = user
+        self.target = target
+        self.loop = loop
+    }
+
+    /// The parameters of an Encrypt.
+    package static func encryption(of plaintext: [UInt8], key: String) -> JSON {
+        JSON(["KeyId": .string(key), "Plaintext": .string(Data(plaintext).base64EncodedString())])
+    }
+
+    /// The parameters of a Decrypt. The ciphertext is in base64.
+    package static func decryption(of ciphertext: String) -> JSON { JSON(["CiphertextBlob": .string(ciphertext)]) }
+
+    /// The body of the answer. Throws unless its status is 200.
+    package func answer(to operation: String, _ parameters: JSON) async throws -> [UInt8] {
+        let kept = idle.withLock { $0.popLast() }
+        let connection = if let kept { kept } else { try await HTTP1Connection(target, on: loop) }
+        do {
+            let request = user.request(operation, body: parameters.bytes)
+            let body = try await connection.answer(to: request, within: Self.patience)
+            idle.withLock { $0.append(connection) }
+            return body
+        } catch {
+            await connection.close()
+            throw error
+        }
+    }
+
+    /// Makes a symmetric key, and returns its ARN.
+    package func createKey() async throws -> String {
+        try Self.text("Arn", in: await call("CreateKey", .object([]))["KeyMetadata"])
+    }
+
+    /// The ARNs of all keys of the user's tenant.
+    package func listKeys() async throws -> [String] {
+        var keys: [String] = []
+        var marker: JSON?
+        repeat {
+            let page = try await call("ListKeys", JSON(["Marker": marker]))
+            guard case .array(let items) = page["Keys"] else { throw TestFailure("the answer has no Keys") }
+            keys += try items.map { try Self.text("KeyArn", in: $0) }
+            marker = page["NextMarker"]
+        } while marker != nil
+        return keys
+    }
+
+    /// Returns the ciphertext in base64.
+    package func encrypt(_ plaintext: [UInt8], key: String) async throws -> String {
+        try Self.text("CiphertextBlob", in: await call("Encrypt", Self.encryption(of: plaintext, key: key)))
+    }
+
+    /// Throws unless the ciphertext opens to this plaintext. Returns the body of the answer.
+    @discardableResult
+    package func decrypt(_ ciphertext: String, expecting plaintext: [UInt8]) async throws -> [UInt8] {
+        let body = try await answer(to: "Decrypt", Self.decryption(of: ciphertext))
+        guard try Self.text("Plaintext", in: JSON(parsing: body)) == Data(plaintext).base64EncodedString() else {
+            throw TestFailure("another plaintext came back")
+        }
+        return body
+    }
+
+    /// Closes the idle connections. A later call makes a new one.
+    package func close() async {
+        for connection in idle.withLock({ exchange(&$0, with: []) }) { await connection.close() }
+    }
+
+    private func call(_ operation: String, _ parameters: JSON) async throws -> JSON {
+        try JSON(parsing: await answer(to: operation, parameters))
+    }
+
+    private static func text(_ name: String, in object: JSON?) throws -> String {
+        guard let text = object?[name]?.text else { throw TestFailure("the answer has no \(name)") }
+        return text
+    }
+}
