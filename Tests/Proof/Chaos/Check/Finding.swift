@@ -32,6 +32,10 @@ package struct Finding: Sendable, Codable, Equatable {
         case falseAllClear
         /// An answer about a policy that its history does not explain.
         case policy
+        /// A call through a proxy failed.
+        case proxyCall
+        /// The CreateKey calls through a proxy have not made exactly one key each.
+        case keyCount
         /// A node's reply without a row in its audit record, or with a row that contradicts it.
         case auditMissing
         /// More than one row for one attempt.

@@ -29,6 +29,7 @@ package struct Judgement: Sendable, Equatable {
         checker.checkFences()
         checker.checkRestores()
         checker.checkDoctor()
+        checker.checkProxies()
         checker.checkAudit(of: record)
         for leak in record.leaks { checker.report(.leak, leak) }
         for problem in record.turnoverProblems { checker.report(.turnover, problem) }

@@ -36,6 +36,9 @@ extension Scenario {
         let length = try length(fields.required("length"))
         let schedule = try fields.optional("schedule").map(reader.schedule) ?? []
         try ScheduleRules(subject: subject, length: length, loads: loads).check(schedule)
+        for case .change in schedule.map(\.step.fault) where loads.contains(where: { $0.kind == .proxy }) {
+            throw try fields.required("load").error("a load of 'proxy' excludes changes to the federation")
+        }
         try reader.checkChanges(in: schedule)
         let expectations = ExpectationReader(subject: subject, loads: loads, schedule: schedule)
         return Scenario(

@@ -121,7 +121,7 @@ struct ScenarioReader: Sendable {
         for item in try value.items() {
             let load = try load(item)
             guard !loads.contains(where: { $0.kind == load.kind && $0.placement == load.placement }) else {
-                throw item.error("there is another load of '\(load.kind.rawValue)' on '\(load.placement)'")
+                throw item.error("there is another load of '\(load.kind.word)' on '\(load.placement)'")
             }
             loads.append(load)
         }
@@ -130,13 +130,14 @@ struct ScenarioReader: Sendable {
     }
 
     private func load(_ value: YAMLValue) throws(DocumentError) -> Load {
-        let kinds = subject == .etcd ? [.writes, .registers] : Load.Kind.ofFiles.filter { $0 != .registers }
-        let known = kinds.map(\.rawValue)
+        let ours = Load.Kind.ofFiles.filter { $0 != .registers } + [.proxy]
+        let kinds = subject == .etcd ? [.writes, .registers] : ours
+        let known = kinds.map(\.word)
         let members = try value.members()
         guard let (name, body) = members.first, members.count == 1 else {
             throw value.error("a load is one kind and its settings; kinds: \(known.joined(separator: ", "))")
         }
-        guard let kind = kinds.first(where: { $0.rawValue == name }) else {
+        guard let kind = kinds.first(where: { $0.word == name }) else {
             throw body.error(
                 "there is no such load of \(subject.rawValue); \(KnownWords.help(for: name, among: known))")
         }
@@ -159,11 +160,11 @@ struct ScenarioReader: Sendable {
         switch kind {
         case .writes, .crypto, .kubernetes: ["rate", "regions"]
         case .lifecycle, .registers: ["rate", "clients", "keys", "regions"]
-        case .probe, .pinned: ["rate"]
+        case .probe, .pinned, .callers: ["rate"]
         case .policies: ["rate", "keys", "regions"]
         case .listing: ["rate", "clients", "regions"]
         case .revocation, .turnover, .destruction: ["regions"]
-        case .overload, .finalRead, .callers: []
+        case .overload, .finalRead: []
         }
     }
 }

@@ -102,7 +102,13 @@ package struct ChaosCampaign: Sendable {
         }
         let play = ScenarioRun(scenario, seed: seed, folder: folder.path, progress: tell)
         let founders = stage.nodes.map { ($0, stage.region(of: $0)) }
-        let record = await play.play(on: stage)
+        var record = await play.play(on: stage)
+        if let proxies = (stage as? FederationUnderTest)?.proxies {
+            record.calls += await proxies.finishLoads(numberingFrom: record.calls.count)
+        }
+        for call in record.calls.of(.proxy) {
+            if case .done(.listed(let count)) = call.outcome { tell("\(count) CreateKey calls have made one key each") }
+        }
         tell("judge the history")
         defer { tell("done") }
         let staleness = Self.staleness(in: scenario)

@@ -34,7 +34,7 @@ package struct ChaosPrograms: Sendable {
             || scenario.schedule.contains { if case .storm = $0.fault { true } else { false } }
         if usesPlugin { try Self.check(plugin, "build it") }
         let asksDoctor = scenario.schedule.contains { if case .doctor = $0.fault { true } else { false } }
-        if asksDoctor || !scenario.changes.isEmpty { try Self.check(command, "build it") }
+        if asksDoctor || scenario.needsProxy || !scenario.changes.isEmpty { try Self.check(command, "build it") }
         if scenario.needsRelease { try scenario.release.checkPrograms() }
     }
 

@@ -9,6 +9,8 @@ import TestSupport
 /// Reads the digests of replicas' rows from their stores.
 extension FederationUnderTest {
     package func replicaDigests() async throws -> [RunRecord.ReplicaDigest] {
+        // The nodes are stopped next, and these loads need them to count their keys.
+        await proxies.finishLoads()
         let placements = scenario.changes.compactMap { change in
             switch change {
             case .restore(let placement, _), .recover(let placement): placement

@@ -15,6 +15,7 @@ extension FederationUnderTest {
         let federation = federation
         try await blocking { try federation.prepare() }
         if scenario.needsHSMs { try await blocking { try self.prepareSeals() } }
+        if scenario.needsProxy { try await blocking { try self.certifyAddresses() } }
         try await callers.enter()
         let statusClient = try NodeStatusClient(topology, identity: adminIdentity, loop: callers.harnessLoop)
         let client = try await callers.client(configuration(), on: callers.harnessLoop)
@@ -37,6 +38,7 @@ extension FederationUnderTest {
             try await backups(of: placement).prepare()
         }
         for placement in topology.placements.map(\.name) { try await settle(placement) }
+        for load in scenario.loads where load.kind == .proxy { try await startProxy(for: load) }
         let version = await statusClient.status(of: nodes.first ?? "", timeout: .seconds(2))?.version ?? ""
         if !version.isEmpty { state.withLock { $0.version = "clavigerd \(version)" } }
     }
@@ -119,6 +121,7 @@ extension FederationUnderTest {
         await watch?.stop()
         network.mendAll()
         for name in nodes { pages[name]?.reset() }
+        await proxies.stop()
         let plugins = plugins
         try? await blocking { plugins.stop() }
         await processes.close()

@@ -57,6 +57,7 @@ package final class FederationUnderTest: FederationSystem {
     let network: SiteNetwork
     let callers: RegionClients
     let plugins: RegionPlugins
+    let proxies = RunningProxies()
     let clock = RunClock()
     let processes: NodeProcesses
     /// By node; empty without the library that is loaded into nodes.
@@ -79,7 +80,8 @@ package final class FederationUnderTest: FederationSystem {
     ) async throws {
         try programs.check(for: scenario)
         let original = try FederationTopology.load(from: scenario.topology)
-        let path = try RunTopology.write(original, isNetworked: network != nil, to: folder)
+        let path = try RunTopology.write(
+            original, isNetworked: network != nil, servesHTTP: scenario.needsProxy, to: folder)
         let federation = try LocalFederation(
             topologyPath: path, layout: try LocalLayout("\(folder)/f"), hosts: network == nil ? .loopback : .any)
         let nodes = federation.topology.nodes
@@ -127,7 +129,10 @@ package final class FederationUnderTest: FederationSystem {
 
     package func observe(_ body: @escaping @Sendable (RunRecord.Event) -> Void) { clock.observe(body) }
 
-    package func beginClock() { clock.begin() }
+    package func beginClock() {
+        clock.begin()
+        proxies.beginLoads(for: scenario.length, in: self)
+    }
 
     // MARK: - Clients
 

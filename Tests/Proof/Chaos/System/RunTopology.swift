@@ -11,10 +11,12 @@ package enum RunTopology {
 
     /// Writes the topology into the folder. Returns its path.
     package static func write(
-        _ original: FederationTopology, isNetworked: Bool, to folder: String
+        _ original: FederationTopology, isNetworked: Bool, servesHTTP: Bool = false, to folder: String
     ) throws -> String {
-        let nodes = isNetworked ? try networked(original.nodes) : try onLoopback(original.nodes)
-        let rewritten = try original.with(nodes: nodes)
+        let span = servesHTTP ? 3 * original.nodes.count : 0
+        let nodes = isNetworked ? try networked(original.nodes) : try onLoopback(original.nodes, spare: span)
+        var rewritten = try original.with(nodes: nodes)
+        if servesHTTP { rewritten = try rewritten.withHTTPPorts(aboveMetrics: UInt16(span)) }
         let path = "\(folder)/\(file)"
         try PrivateFile.write(rewritten.text, to: path, replacing: true)
         guard try FederationTopology.load(from: path) == rewritten else {
@@ -32,12 +34,12 @@ package enum RunTopology {
         }
     }
 
-    /// The first block of free ports below those that the system gives to clients.
+    /// The first block of free ports below those that the system gives to clients. It ends with `spare` unused ones.
     static func onLoopback(
-        _ nodes: [FederationTopology.Node]
+        _ nodes: [FederationTopology.Node], spare: Int = 0
     ) throws(TestFailure) -> [FederationTopology.Node] {
         let host = "127.0.0.1"
-        let count = 3 * nodes.count
+        let count = 3 * nodes.count + spare
         for first in stride(from: 17_000, to: 32_000 - count, by: max(100, count)) {
             let isFree = (0..<count).allSatisfy { LoopbackProbe.isFree(host: host, port: UInt16(first + $0)) }
             guard isFree else { continue }

@@ -53,7 +53,7 @@ struct ScenarioMistakeTests {
     static let regions = "expected one of: eu-west, eu-central, eu-north, us-east, us-central, us-west"
     static let noLoad =
         "there is no such load of claviger; expected one of: writes, lifecycle, crypto, kubernetes, probe, pinned, "
-        + "policies, listing, revocation, turnover, destruction"
+        + "policies, listing, revocation, turnover, destruction, proxy"
     static let noRegion = "needs a fault that is about a region's clients: 'lose', 'split', or clients cut off"
     static let nothing =
         "schedule[1]: nothing happens; one of 'kill', 'end', 'start', 'pause', 'resume', 'roll', 'lose', 'losePower', "

@@ -21,6 +21,15 @@ struct RunTopologyTests {
         #expect(Set(written.nodes.map(\.metricsPort)) == [7300])
     }
 
+    @Test("Nodes have an HTTP port only where it is asked for", arguments: [false, true], [false, true])
+    func httpPorts(isNetworked: Bool, servesHTTP: Bool) throws {
+        let scratch = try TemporaryFolder()
+        let path = try RunTopology.write(
+            Self.original(), isNetworked: isNetworked, servesHTTP: servesHTTP, to: scratch.path)
+        let endpoints = Set(try FederationTopology.load(from: path).nodes.compactMap(\.httpEndpoint))
+        #expect(endpoints.count == (servesHTTP ? 6 : 0))
+    }
+
     @Test("Nothing else of the file changes")
     func rest() throws {
         let scratch = try TemporaryFolder()
