@@ -8,4 +8,10 @@ package enum HostilePort: String, CaseIterable, Sendable, Encodable {
     case metrics
     /// gRPC over the unix socket of the Kubernetes plugin.
     case plugin
+    /// HTTP/1.1 over TLS for callers without a certificate.
+    case http
+    /// The same port under a flood of wrong signatures and unknown access keys.
+    case signatures
+
+    var needsHTTPPort: Bool { self == .http || self == .signatures }
 }

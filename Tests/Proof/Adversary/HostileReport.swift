@@ -20,6 +20,8 @@ package struct HostileReport: Sendable, Encodable {
     /// Acknowledged, and not there in the end.
     package let writesLost: Int
     package let processes: [ProcessRecord]
+    /// Nil without the flood of wrong signatures.
+    package let audit: AuditGrowth?
 
     /// One sentence for every broken promise.
     package var broken: [String] {
@@ -28,6 +30,10 @@ package struct HostileReport: Sendable, Encodable {
             if attack.hung > 0 {
                 let kinds = attack.kinds.filter { $0.hung > 0 }.map { "\($0.kind): \($0.hung)" }.joined(separator: ", ")
                 broken.append("port \(attack.port): owed an end or an answer and gave none: \(kinds)")
+            }
+            for kind in attack.kinds {
+                guard let mistake = kind.firstMistake else { continue }
+                broken.append("port \(attack.port): \(kind.kind): \(kind.misanswered) misanswered, as with \(mistake)")
             }
             if attack.inputs == 0 { broken.append("port \(attack.port): nothing got in") }
         }
@@ -49,6 +55,7 @@ package struct HostileReport: Sendable, Encodable {
                 broken.append("\(process.process): grew from \(process.beforeMB) to \(process.peakMB) MB")
             }
         }
+        if let sentence = audit?.broken { broken.append(sentence) }
         return broken
     }
 }

@@ -3,6 +3,7 @@ import FederationHarness
 import LocalDeployment
 import NIOCore
 import NIOPosix
+import TestSupport
 import Topology
 
 /// An attack on one port after the other, with healthy callers at all of them all the time.
@@ -13,21 +14,25 @@ package struct HostileRun: Sendable {
     private let ports: [HostilePort]
     private let promise: HostileReport.Promise
 
-    /// - Parameter inputs: malformed inputs for each port, about.
+    /// - Parameters:
+    ///   - inputs: malformed inputs for each port, about.
+    ///   - ports: all that the node has if nil.
     package init(
-        _ setup: HostileSetup, inputs: Int, seed: UInt64, ports: [HostilePort] = HostilePort.allCases,
+        _ setup: HostileSetup, inputs: Int, seed: UInt64, ports: [HostilePort]? = nil,
         promise: HostileReport.Promise = .init()
     ) {
         self.setup = setup
         self.inputs = inputs
         self.seed = seed
-        self.ports = ports
+        self.ports = ports ?? HostilePort.allCases.filter { !$0.needsHTTPPort || setup.target.httpPort != nil }
         self.promise = promise
     }
 
     /// Throws when the attack cannot take place; what it breaks is in the report.
     package func run(progress: @escaping @Sendable (String) -> Void = { _ in }) async throws -> HostileReport {
-        let healthy = try await HealthyClients(setup)
+        let needsHTTPPort = ports.contains(where: \.needsHTTPPort)
+        if needsHTTPPort { _ = try setup.httpPort() }
+        let healthy = try await HealthyClients(setup, callsHTTPPort: needsHTTPPort)
         // A thread of its own, so that the callers' times are not the attacker's.
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         do {
@@ -56,6 +61,7 @@ package struct HostileRun: Sendable {
         let session = ScenarioSession(scenario, on: try setup.system(), callers: healthy.callers)
         let watch = ProcessWatch(setup.processes())
         var attacks: [AttackTally] = []
+        let began = ContinuousClock.now
         let record = try await session.play {
             async let watching: Void = watch.run()
             defer { watch.end() }
@@ -63,7 +69,7 @@ package struct HostileRun: Sendable {
             for (index, port) in ports.enumerated() {
                 let attack = Attack(
                     port: port, address: try setup.address(of: port),
-                    kinds: try await setup.volleys(for: port, healthy.client),
+                    kinds: try await setup.volleys(for: port, healthy.client, aws: healthy.aws?.volleys),
                     contexts: try setup.contexts(for: port), group: group)
                 let tally = await attack.run(inputs: inputs, seed: seed &+ UInt64(index) << 40) {
                     progress("\(port): \($0) inputs")
@@ -85,6 +91,14 @@ package struct HostileRun: Sendable {
             attacks: attacks, callers: callers + [HealthyCaller("replicated writes", writes)],
             writesAcknowledged: writes.answered.count,
             writesLost: record.finalReads.count { $0.exists != true } + record.fallenBack.count,
-            processes: watch.finish())
+            processes: watch.finish(), audit: try await auditGrowth(since: began, healthy.aws))
+    }
+
+    private func auditGrowth(since start: ContinuousClock.Instant, _ aws: AWSAccess?) async throws -> AuditGrowth? {
+        guard let aws, ports.contains(.signatures) else { return nil }
+        let directory = "\(setup.federation.layout.node(setup.target.name).dataPath)/audit"
+        let signers: Set = [aws.client.user.principal, aws.volleys.user.principal]
+        let records = try await blocking { try AuditGrowth.records(in: directory, signers: signers) }
+        return AuditGrowth(records: records, within: .now - start)
     }
 }

@@ -34,10 +34,10 @@ package struct HostileSetup: Sendable {
     }
 
     var host: String { LoopbackProbe.loopbackAddress(of: target.host) ?? target.host }
+    var tenant: String { key.split(separator: "/").dropFirst().first.map(String.init) ?? "" }
 
     /// The federation for healthy callers, whose keys are of the same tenant as `key`.
     func system() throws -> LocalSystem {
-        let tenant = key.split(separator: "/").dropFirst().first.map(String.init) ?? ""
         let names = LoadNames(tenants: [plugin.placement: tenant], mark: "written-", needsPolicy: false)
         return try LocalSystem(RunningFederation(federation, daemon: ""), names: names, without: [captured.name])
     }
@@ -64,11 +64,17 @@ package struct HostileSetup: Sendable {
         await socket.close()
     }
 
+    func httpPort() throws -> Int {
+        guard let port = target.httpPort else { throw TestFailure("node \(target.name) has no httpPort") }
+        return Int(port)
+    }
+
     func address(of port: HostilePort) throws -> SocketAddress {
         switch port {
         case .peer: try SocketAddress(ipAddress: host, port: Int(target.peerPort))
         case .api: try SocketAddress(ipAddress: host, port: Int(target.apiPort))
         case .metrics: try SocketAddress(ipAddress: host, port: Int(target.metricsPort))
+        case .http, .signatures: try SocketAddress(ipAddress: host, port: httpPort())
         case .plugin: try SocketAddress(unixDomainSocketPath: plugin.files.socketPath)
         }
     }

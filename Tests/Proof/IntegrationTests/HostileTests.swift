@@ -1,5 +1,7 @@
 import Adversary
 import ClientAPI
+import FederationHarness
+import Files
 import LocalDeployment
 import TestSupport
 import Testing
@@ -8,11 +10,12 @@ import Topology
 /// A smaller volume of what `claviger-bench hostile` throws.
 @Suite(.serialized, .enabled(if: Programs.areBuilt, Programs.absence), .timeLimit(.minutes(4)))
 struct HostileTests {
-    @Test("Malformed input on every port disturbs nobody", arguments: [UInt64(20_261_123)])
-    func hostile(seed: UInt64) async throws {
-        // us-east never runs: the attacker has its certificate.
-        try await TestFederation.run(without: ["us-east"]) { federation, client in
+    @Test("Malformed input on every port disturbs nobody", arguments: [UInt64(20_261_123)], [true, false])
+    func hostile(seed: UInt64, attacksHTTP: Bool) async throws {
+        // The attacker has the certificate of us-east. That node runs only where credentials need the feature level.
+        try await TestFederation.run(without: attacksHTTP ? [] : ["us-east"]) { federation, client in
             try await federation.allowPlugins(client)
+            let opened = attacksHTTP ? try await openHTTPPorts(of: federation) : federation
             let name = try await federation.leader(client)
             let holders = federation.federation.topology.nodes.filter { TestFederation.holders.contains($0.name) }
             let plugin = try LocalPlugin(
@@ -21,7 +24,7 @@ struct HostileTests {
             defer { plugin.stop() }
             try await blocking { try plugin.waitUntilServing() }
             let setup = HostileSetup(
-                federation: federation.federation, target: try federation.node(name),
+                federation: opened.federation, target: try opened.node(name),
                 captured: try federation.node("us-east"), plugin: plugin, key: TestFederation.key)
             try await eventually("the plugin serves") {
                 try await setup.checkPlugin()
@@ -30,13 +33,28 @@ struct HostileTests {
             // How long a call takes is for claviger-bench to judge, on a machine that does nothing else.
             var promise = HostileReport.Promise()
             promise.longestCallMilliseconds = 20_000
-            let report = try await HostileRun(setup, inputs: 4000, seed: seed, promise: promise).run()
+            let ports: [HostilePort]? = attacksHTTP ? [.http, .signatures] : nil
+            let report = try await HostileRun(setup, inputs: 4000, seed: seed, ports: ports, promise: promise).run()
             #expect(report.broken.isEmpty, "\(report.broken)")
+            #expect(report.attacks.map(\.port) == ports ?? [.peer, .api, .metrics, .plugin])
             for attack in report.attacks {
                 #expect(attack.inputs >= 4000)
                 for kind in attack.kinds { #expect(kind.inputs > 0, "\(attack.port): \(kind.kind)") }
             }
             #expect(LocalFederation.isReady(try federation.node(name)))
         }
+    }
+
+    /// Restarts the holders, because a node reads its HTTP port only at the start.
+    private func openHTTPPorts(of federation: TestFederation) async throws -> TestFederation {
+        let local = federation.federation
+        try await federation.stop()
+        // The federation has a block of a hundred ports, and uses the first twelve.
+        let topology = try local.topology.withHTTPPorts(aboveMetrics: 12)
+        try PrivateFile.write(topology.text, to: local.topologyPath, replacing: true)
+        let opened = TestFederation(
+            federation: try LocalFederation(topologyPath: local.topologyPath, layout: local.layout))
+        try await opened.begin(without: ["us-east"])
+        return opened
     }
 }

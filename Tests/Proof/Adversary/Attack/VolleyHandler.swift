@@ -8,6 +8,8 @@ struct VolleyOutcome: Sendable {
     /// The server did not do within `patience` what it must.
     var isHung = false
     var isConnected = true
+    /// What was wrong with the answers.
+    var mistake: String?
     /// From the last byte sent to the end of the connection.
     var seconds = 0.0
 
@@ -24,6 +26,7 @@ final class VolleyHandler: ChannelInboundHandler {
     private let done: EventLoopPromise<VolleyOutcome>
     private var outcome = VolleyOutcome()
     private var answers = HTTP2AnswerCounter()
+    private var statuses: HTTP1StatusCheck?
     private var started = NIODeadline.now()
     private var timer: Scheduled<Void>?
     private var hasBegun = false
@@ -31,6 +34,7 @@ final class VolleyHandler: ChannelInboundHandler {
     init(_ volley: Volley, done: EventLoopPromise<VolleyOutcome>) {
         self.volley = volley
         self.done = done
+        if case .statuses(let allowed, let count) = volley.ending { statuses = HTTP1StatusCheck(allowed, count: count) }
     }
 
     func channelActive(context: ChannelHandlerContext) {
@@ -55,6 +59,8 @@ final class VolleyHandler: ChannelInboundHandler {
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        statuses?.read(unwrapInboundIn(data))
+        if statuses?.isOver == true { return sever(context) }
         guard case .answers(let count) = volley.ending else { return }
         answers.read(unwrapInboundIn(data).readableBytesView)
         if answers.ended >= count { context.close(promise: nil) }
@@ -72,6 +78,7 @@ final class VolleyHandler: ChannelInboundHandler {
     private func finish() {
         timer?.cancel()
         outcome.seconds = Double((NIODeadline.now() - started).nanoseconds) / 1e9
+        if hasBegun, !outcome.isHung { outcome.mistake = statuses?.mistake }
         done.succeed(outcome)
     }
 
@@ -86,8 +93,9 @@ final class VolleyHandler: ChannelInboundHandler {
             context.write(wrapOutboundOut(piece), promise: nil)
         }
         context.flush()
+        trickle(volley.trickle[...], context)
         switch volley.ending {
-        case .server, .answers:
+        case .server, .answers, .statuses:
             after(VolleyOutcome.patience, context) { handler, context in
                 handler.outcome.isHung = true
                 handler.sever(context)
@@ -95,6 +103,14 @@ final class VolleyHandler: ChannelInboundHandler {
         case .leave(let time): after(.milliseconds(Int64(time)), context) { $1.close(promise: nil) }
         case .stay(let time): after(.milliseconds(Int64(time)), context) { $0.sever($1) }
         case .reset(let time), .deaf(let time): after(.milliseconds(Int64(time)), context) { $0.reset($1) }
+        }
+    }
+
+    private func trickle(_ bytes: ArraySlice<UInt8>, _ context: ChannelHandlerContext) {
+        guard let byte = bytes.first, context.channel.isActive else { return }
+        context.writeAndFlush(wrapOutboundOut(ByteBuffer(integer: byte)), promise: nil)
+        context.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(50)) {
+            self.trickle(bytes.dropFirst(), context)
         }
     }
 

@@ -14,6 +14,8 @@ import UnaryGRPC
 final class HealthyClients: Sendable {
     /// An operator's, with all nodes to choose from.
     let client: FailoverClient
+    /// Nil unless the HTTP port is attacked.
+    let aws: AWSAccess?
     private let setup: HostileSetup
     private let node: UnaryClient
     private let socket: KMSSocket
@@ -21,28 +23,34 @@ final class HealthyClients: Sendable {
     /// Every so many calls one comes over a connection of its own: newcomers must get in, too.
     private static let newcomer = 20
 
-    init(_ setup: HostileSetup) async throws {
+    init(_ setup: HostileSetup, callsHTTPPort: Bool) async throws {
         self.setup = setup
         var configuration = ClientConfiguration(
             endpoints: setup.federation.topology.clientEndpoints.filter { $0.node != setup.captured.name },
             credentials: try setup.operatorCredentials(), preferredRegions: [setup.target.region])
         configuration.trustDomain = setup.federation.topology.trustDomain
         client = try await FailoverClient(configuration)
+        aws = callsHTTPPort ? try await AWSAccess(setup, by: client) : nil
         node = try Self.connection(to: setup)
         socket = try KMSSocket(placement: setup.plugin.placement, path: setup.plugin.files.socketPath)
     }
 
     /// Those beside the one whose writes must be replicated.
     var callers: [Callers] {
-        [
+        let always = [
             Callers("encrypt and decrypt at the node", perSecond: 50) { try await self.crypt($0) },
             Callers("encrypt and decrypt at the plugin", perSecond: 50) { try await self.seal($0) },
             Callers("GET /metrics", perSecond: 10) { _ in try await self.scrape() },
+        ]
+        guard let aws else { return always }
+        return always + [
+            Callers("encrypt and decrypt over HTTP", perSecond: 20) { try await Self.crypt($0, with: aws) }
         ]
     }
 
     func close() async {
         await client.close()
+        await aws?.client.close()
         await node.close()
         await socket.close()
     }
@@ -76,6 +84,12 @@ final class HealthyClients: Sendable {
         decrypt.ciphertext = sealed.ciphertext
         let opened: Claviger_V1_DecryptResponse = try await Self.call(KeyMethod.decrypt, decrypt, over: node)
         guard opened.plaintext == encrypt.plaintext else { throw TestFailure("another plaintext came back") }
+    }
+
+    private static func crypt(_ number: Int, with aws: AWSAccess) async throws {
+        if number % newcomer == 0 { await aws.client.close() }
+        let plaintext = Array("message \(number)".utf8)
+        try await aws.client.decrypt(aws.client.encrypt(plaintext, key: aws.volleys.key), expecting: plaintext)
     }
 
     private static func call<Request: Message, Response: Message>(

@@ -15,7 +15,8 @@ enum HTTP1Volleys {
                 return Volley(bytes: chance.mutated(request), ending: .leave(after: chance.number(0...15)))
             },
             VolleyKind("bad lengths and chunks", 0.12) { chance in
-                Volley(bytes: badBody(&chance), ending: .leave(after: chance.number(0...15)))
+                let bytes = badBody(&chance) { Array("POST /readyz HTTP/1.1\r\nHost: a\r\n\($0)\r\n\r\n".utf8) }
+                return Volley(bytes: bytes, ending: .leave(after: chance.number(0...15)))
             },
             VolleyKind("oversize head", 0.03) { chance in
                 Volley(bytes: oversizeHead(&chance), ending: .leave(after: 30))
@@ -35,18 +36,19 @@ enum HTTP1Volleys {
         ]
     }
 
-    private static func badBody(_ chance: inout Chance) -> [UInt8] {
+    /// `head` makes a head with the given headers, which delimit the body.
+    static func badBody(_ chance: inout Chance, head: (String) -> [UInt8]) -> [UInt8] {
         let lengths = [
             "Content-Length: -1", "Content-Length: 99999999999999999999", "Content-Length: 5\r\nContent-Length: 7",
             "Content-Length: 3\r\nTransfer-Encoding: chunked", "Transfer-Encoding: chunked, identity",
             "Transfer-Encoding: gzip", "Content-Length: 0x10", "Content-Length:", "Transfer-Encoding: chunked",
         ]
         let chunks = ["FFFFFFFFFFFFFFFFFF\r\n", "-5\r\nhello\r\n", "5\r\nhello", "5;ext=\"\r\n", "G\r\n", "\r\n\r\n"]
-        let head = "POST /readyz HTTP/1.1\r\nHost: a\r\n\(chance.one(of: lengths, else: ""))\r\n\r\n"
-        return Array((head + chance.one(of: chunks, else: "")).utf8) + chance.bytes(0...100)
+        let start = head(chance.one(of: lengths, else: ""))
+        return start + Array(chance.one(of: chunks, else: "").utf8) + chance.bytes(0...100)
     }
 
-    private static func oversizeHead(_ chance: inout Chance) -> [UInt8] {
+    static func oversizeHead(_ chance: inout Chance) -> [UInt8] {
         let long = String(repeating: "x", count: chance.number(20_000...200_000))
         switch chance.number(0...3) {
         case 0: return Array("GET /\(long) HTTP/1.1\r\nHost: a\r\n\r\n".utf8)

@@ -18,6 +18,8 @@ package struct Volley: Sendable {
         case server
         /// The server must end so many streams, or the connection.
         case answers(Int)
+        /// The server must answer so many requests of HTTP/1.1, each with one of these statuses.
+        case statuses(Range<Int>, count: Int)
         /// Leaves when the server has ended the connection, or after a while.
         case leave(after: Int)
         /// The same with a reset instead of an orderly end.
@@ -31,6 +33,8 @@ package struct Volley: Sendable {
     package var entry = Entry.plain
     package var tamper: Tamper?
     package var bytes: [UInt8]
+    /// These follow slowly, one at a time.
+    package var trickle: [UInt8] = []
     /// Malformed units in the bytes.
     package var inputs = 1
     package var ending: Ending

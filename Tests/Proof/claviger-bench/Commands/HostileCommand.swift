@@ -23,8 +23,10 @@ struct HostileCommand: AsyncParsableCommand {
     @Option(help: "The same seed gives the same inputs.")
     var seed: UInt64 = 20_261_123
 
-    @Option(parsing: .upToNextOption, help: "peer, api, metrics, plugin; all if absent.")
-    var ports: [HostilePort] = []
+    @Option(
+        parsing: .upToNextOption, help: "What is attacked. http and signatures need a run without peer."
+    )
+    var ports: [HostilePort] = [.peer, .api, .metrics, .plugin]
 
     @Option(help: "The node that is attacked.")
     var target = "eu-west"
@@ -41,7 +43,12 @@ struct HostileCommand: AsyncParsableCommand {
     @Option(help: "Megabytes that no process may grow by.")
     var growth = 256.0
 
+    /// Credentials need a feature level that a federation reaches only after all its nodes have run. The attack on the
+    /// peer port needs a node that has never run.
+    private var attacksHTTP: Bool { ports.contains(.http) || ports.contains(.signatures) }
+
     func validate() throws {
+        if attacksHTTP, ports.contains(.peer) { throw ValidationError("--ports: peer excludes http and signatures") }
         guard (1...10_000_000).contains(inputs) else { throw ValidationError("--inputs is from 1 to 10000000") }
         guard target != captured else { throw ValidationError("--target and --captured are two nodes") }
         guard federation.isOwn else { throw ValidationError("only a federation that is started here is attacked") }
@@ -50,22 +57,29 @@ struct HostileCommand: AsyncParsableCommand {
     func run() async throws {
         let started = Date()
         var options = federation
-        options.topology = options.topology ?? "topology/hostile.yaml"
-        // Four attacks of minutes each: the usual limit is for shorter measurements.
+        // Each attack takes minutes: the usual limit is for shorter measurements.
         options.limit = max(options.limit, 600 + inputs * HostilePort.allCases.count / 100)
-        let bench = try await BenchFederation.open(options, without: captured)
+        let bench = try await BenchFederation.open(
+            options, topology: defaultTopology(), without: attacksHTTP ? nil : captured)
         let machine = Machine(directory: bench.directory)
         let setup = try await setup(bench)
         var promise = HostileReport.Promise()
         promise.longestCallMilliseconds = longestCall
         promise.growthMB = growth
         let run = HostileRun(
-            setup, inputs: inputs, seed: seed, ports: ports.isEmpty ? HostilePort.allCases : ports, promise: promise)
+            setup, inputs: inputs, seed: seed, ports: ports, promise: promise)
         let report = try await run.run(progress: Progress.tell)
         await bench.close()
         try emit(report, started: started, machine: machine)
         for sentence in report.broken { Console.complain("broken: \(sentence)") }
         if !report.broken.isEmpty { throw ExitCode(1) }
+    }
+
+    /// Nil if the options name a topology, which is then taken as it is.
+    private func defaultTopology() throws -> String? {
+        guard federation.topology == nil else { return nil }
+        let topology = try FederationTopology.load(from: "topology/hostile.yaml")
+        return try (attacksHTTP ? topology.withHTTPPorts(aboveMetrics: 400) : topology).text
     }
 
     private func setup(_ bench: BenchFederation) async throws -> HostileSetup {
@@ -116,10 +130,12 @@ struct HostileCommand: AsyncParsableCommand {
             broken: report.broken)
         let frame = Report("hostile", started: started, machine: machine, results)
         try frame.emit(
-            federation.output, titles: ["port", "inputs", "connections", "not taken", "hung", "seconds"],
+            federation.output,
+            titles: ["port", "inputs", "connections", "not taken", "hung", "misanswered", "seconds"],
             rows: report.attacks.map {
                 [
                     $0.port.rawValue, "\($0.inputs)", "\($0.connections)", "\($0.unconnected)", "\($0.hung)",
+                    "\($0.misanswered)",
                     "\($0.seconds.rounded(to: 1))",
                 ]
             })
@@ -150,6 +166,9 @@ struct HostileCommand: AsyncParsableCommand {
                     $0.afterAttackMB.map { "\($0)" }.joined(separator: " "), "\($0.peakMB)", "\($0.endMB)",
                 ]
             })
+        try frame.append(
+            .table, titles: ["audit records of failed authentications", "allowed"],
+            rows: report.audit.map { [["\($0.records)", "\($0.allowed)"]] } ?? [])
     }
 }
 
