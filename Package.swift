@@ -273,7 +273,8 @@ let package = Package(
             name: "FederationHarness",
             dependencies: [
                 "Files", "Transport", "UnaryGRPC", "KeyModel", "ClientAPI", "EtcdClient", "Topology", "Identity",
-                "LocalDeployment", "KubernetesKMS", "TestSupport", nio, nioPosix, protobuf,
+                "LocalDeployment", "KubernetesKMS", "TestSupport", nio, nioPosix, protobuf, "RequestSigning",
+                "StrictJSON", "TimeFormats", nioSSL,
             ]),
 
         .target(
@@ -281,7 +282,7 @@ let package = Package(
             dependencies: [
                 "Files", "Transport", "UnaryGRPC", "Raft", "ClientAPI", "Wire", "Topology", "Identity", "Authority",
                 "LocalDeployment", "KubernetesKMS", "FederationHarness", "TestSupport", nio, nioPosix, nioSSL, nioTLS,
-                protobuf,
+                protobuf, "StrictJSON", "Audit",
             ]),
 
         .target(
@@ -291,7 +292,8 @@ let package = Package(
                 "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Authority", "Storage", "Peering", "Cluster",
                 "KeyReplication", "KubernetesKMS", "Addressing", "Enrollment", "Sealing", "Adversary",
                 "InMemoryTables", "Backup", "Compliance", "KeyFormats", "StreamEncryption", "AccessOperations",
-                "FederationOperations", "ServiceCore", "Transport", nio, nioHPACK, nioSSL, protobuf,
+                "FederationOperations", "ServiceCore", "Transport", nio, nioHPACK, nioSSL, protobuf, "RequestSigning",
+                "StrictJSON", "AWSKMS", "HTTPFormats", "Serving", "KeyOperations", nioHTTP1,
             ]),
 
         .target(
@@ -300,6 +302,7 @@ let package = Package(
                 "CChaos", "CFaultPage", "Sovereignty", "Files", "UnaryGRPC", "KeyModel", "KeyCrypto", "Raft",
                 "ClientAPI", "EtcdClient", "YAMLGuard", "Audit", "Topology", "Identity", "LocalDeployment",
                 "Storage", "Verification", "Simulation", "FederationHarness", "TestSupport", nio, nioPosix, protobuf,
+                "Authority",
             ]),
 
         // 8: programs
@@ -345,7 +348,7 @@ let package = Package(
             dependencies: [
                 "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "EtcdClient", "ProgramSupport",
                 "Topology", "Identity", "LocalDeployment", "FederationHarness", "Adversary", "TestSupport", nio,
-                nioPosix, protobuf, arguments, histogram, nioHPACK, nioHTTP2, nioSSL,
+                nioPosix, protobuf, arguments, histogram, nioHPACK, nioHTTP2, nioSSL, "StrictJSON",
             ]),
 
         // Tests, one target per module
@@ -463,6 +466,12 @@ let package = Package(
                 "CChaos", "CFaultPage", "Files", "KeyModel", "KeyCrypto", "Topology", "LocalDeployment", "Verification",
                 "Simulation", "FederationHarness", "Chaos", "TestSupport",
             ]),
+        .testTarget(
+            name: "AWSKMSTests",
+            dependencies: [
+                "AWSKMS", "FailoverProxy", "HTTPEndpoints", "HTTPFormats", "KeyModel", "Serving", "StrictJSON",
+                nioHTTP1,
+            ]),
         .testTarget(name: "YAMLGuardTests", dependencies: ["YAMLGuard"]),
         // Whether the reference pages of the documentation are true.
         .testTarget(
@@ -537,7 +546,7 @@ let waiting = [
     "AdversaryTests", "FederationHarnessTests", "IntegrationTests", "KeyOperationsTests", "KubernetesKMSTests",
     "LocalDeploymentTests", "NodeEndpointsTests", "ObjectStorageTests", "AuditTests", "BackupTests", "ComplianceTests",
     "ChaosTests", "ReferenceTests", "PeeringTests", "SealingTests", "UnaryGRPCTests", "TransportTests",
-    "HTTPServerTests",
+    "HTTPServerTests", "AWSKMSTests",
 ]
 for target in package.targets where waiting.contains(target.name) {
     target.swiftSettings?.append(.unsafeFlags(["-Onone"]))

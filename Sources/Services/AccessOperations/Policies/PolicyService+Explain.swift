@@ -33,6 +33,13 @@ extension PolicyService {
                 on: request, asked: isResolved ? request.target : asked, hadContext: !entries.isEmpty)
             if isResolved { notes.append("\(named.path) stands for the key \(request.target.path)") }
             let decision = decideCall(request, at: owner.runtime, by: policies, notes: &notes)
+            if isResolved, action == .tagKey, decision.isAllowed {
+                var onName = request
+                onName.target.key = named.key
+                if !core.access.decide(onName, by: policies).isAllowed {
+                    notes.append("tagKey is allowed on the key, but not on the alias's name \(named.path)")
+                }
+            }
             notes += core.access.grants(for: request, by: policies).map { rule, mismatch in
                 "\(rule) \(mismatch.map { "does not apply: \($0)" } ?? "applies")"
             }
@@ -98,9 +105,7 @@ extension PolicyService {
             let whole = request.target.placement.map { "placement \($0)" } ?? "the federation"
             notes.append("\(action) is decided for \(whole) as a whole")
         }
-        if request.action == .tagKey {
-            notes.append("a change of an alias requires tagKey on its name, and on each key that gains or loses it")
-        }
+
         if hadContext, request.context.isEmpty { notes.append("this call has no encryption context") }
         return notes
     }

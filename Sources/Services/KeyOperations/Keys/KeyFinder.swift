@@ -43,8 +43,12 @@ package struct KeyFinder: Sendable {
     ) async throws(KMSError) -> Never {
         try await core.serve(action, in: context) { call -> Void in
             try core.findPlacement(of: .placement(runtime.name), call: &call)
-            call.record.describe(target)
-            call.record.keyID = target.keyName.flatMap { runtime.view.key(named: $0) }?.key.id.bytes ?? []
+            call.record.tenant = target.tenant?.rawValue ?? ""
+            // An id or an alias does not say whose it is. An unknown one may belong to another jurisdiction.
+            if let key = target.keyName.flatMap({ runtime.view.key(named: $0) })?.key {
+                call.record.keyName = key.name.key
+                call.record.keyID = key.id.bytes
+            }
             try core.authorize(target, context: entries, call: &call)
             throw error
         }
