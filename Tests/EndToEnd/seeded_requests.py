@@ -43,6 +43,7 @@ class Requests:
         self._imported: list[str] = []
         self._scheduled: list[str] = []
         self._makers = self._uses() | self._keys() | self._lifecycle() | self._access() | self._aliases()
+        self._makers |= self._credentials()
 
     def make(self, method: str) -> Request | bytes:
         """A method that is new in the protocol gets empty requests until it has a line here."""
@@ -200,6 +201,8 @@ class Requests:
             "DisableKey": lambda: {"name": self._changed()},
             "EnableKey": lambda: {"name": self._changed()},
             "SetKeyTags": lambda: {"name": self._changed(), "tags": self._tags()},
+            "ChangeKeyTags": lambda: {"name": self._changed(), "set": self._tags()},
+            "SetKeyDescription": lambda: {"name": self._changed(), "key_description": self._mostly("x", "x" * 8193)},
             "PutPolicy": lambda: {**policy(), "document": document()},
             "GetPolicy": policy,
             "DeletePolicy": policy,
@@ -251,6 +254,12 @@ class Requests:
             "ListAliases": lambda: {"prefix": self._placement(), "key": self._mostly("", "eu/fixed/aes", "eu")},
             "RemoveAlias": lambda: {"name": name()},
         }
+
+    def _credentials(self) -> dict[str, Callable[[], Request]]:
+        def user() -> Request:
+            return {"scope": self._mostly("eu/fixed", "eu", "mars/acme"), "user": self._mostly("shop", "no name")}
+
+        return {"CreateCredential": user, "ListCredentials": user, "RevokeCredentials": user}
 
     def _access(self) -> dict[str, Callable[[], Request]]:
         def grant() -> Request:

@@ -2,6 +2,7 @@
 
 import json
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from typing import Any
 
@@ -161,7 +162,7 @@ def test_pointing_an_alias_elsewhere_requires_its_own_right_on_both_keys(site: S
     others = ["use", "createKey", "tagKey", "rotateKey", "disableKey"]
     assert "permissionDenied" in site.refusal(f"alias set @/current @/new {site.caller('user', others, names)}")
     for lacking in names:
-        caller = site.caller(f"no-{lacking}", ["setAlias"], [name for name in names if name != lacking])
+        caller = site.caller(f"no-{lacking}", ["tagKey"], [name for name in names if name != lacking])
         refusal = site.refusal(f"alias set @/current @/new {caller}")
         assert "permissionDenied" in refusal and "/old" not in refusal
         if lacking != "new":
@@ -169,14 +170,14 @@ def test_pointing_an_alias_elsewhere_requires_its_own_right_on_both_keys(site: S
             assert code in site.refusal(f"alias remove @/current {caller}")
     assert site.aliases() == {"current": "old"}
 
-    site.run(f"alias set @/current @/new {site.caller('keeper', ['setAlias'], names)}")
+    site.run(f"alias set @/current @/new {site.caller('keeper', ['tagKey'], names)}")
 
     old = site.json("key show @/old")["id"]
     wait_for(
         "the change has its record",
         lambda: any(
             record["keyName"] == "new" and f"alias current moved here from the key with id {old}" in record["effect"]
-            for record in site.records("setAlias")
+            for record in site.records("tagKey")
         ),
     )
 
@@ -226,24 +227,24 @@ def test_both_keys_have_a_record_of_a_move_and_a_repetition_changes_nothing(site
     site.run("alias set @/current @/new")
 
     def moves() -> dict[str, str]:
-        return {row["keyName"]: row["effect"] for row in site.records("setAlias") if "moved" in row["effect"]}
+        return {row["keyName"]: row["effect"] for row in site.records("tagKey") if "moved" in row["effect"]}
 
     wait_for("both keys have a record", lambda: len(moves()) == 2)
     assert moves()["old"] == "alias current moved to another key"
 
 
 def test_a_right_on_the_name_alone_does_not_reveal_the_alias(site: Site) -> None:
-    caller = site.caller("by-name", ["setAlias"], ["current", "unknown", "new"])
+    caller = site.caller("by-name", ["tagKey"], ["current", "unknown", "new"])
     for line in ["alias remove @/NAME", "alias set @/NAME @/new --generation 7"]:
         unknown = site.refusal(f"{line.replace('NAME', 'unknown')} {caller}")
         assert site.refusal(f"{line.replace('NAME', 'current')} {caller}") == unknown.replace("/unknown", "/current")
 
 
 def test_explain_also_decides_for_the_name_of_the_alias(site: Site) -> None:
-    site.caller("by-key", ["setAlias"], ["old"])
-    site.caller("by-both", ["setAlias"], ["old", "current"])
+    site.caller("by-key", ["tagKey"], ["old"])
+    site.caller("by-both", ["tagKey"], ["old", "current"])
     for name, is_refused in [("by-key", True), ("by-both", False)]:
-        words = site.words(f"policy explain @/current --principal {site.principal(name)} --action setAlias")
+        words = site.words(f"policy explain @/current --principal {site.principal(name)} --action tagKey")
         assert ("not on the alias's name" in site.federation.claviger(*words, check=False).text) == is_refused
 
 
@@ -337,3 +338,14 @@ def test_aliases_return_with_their_tenant_and_with_their_placement(federation: F
     assert [row["name"] for row in site.json("alias list eu")] == ["eu/acme/kept", "eu/acme/lost"]
     assert site.json("grant list eu/acme/orders") == []
     site.expect_opens("orders", "eu/acme/lost")
+
+
+def test_moves_at_the_same_time_each_name_the_key_that_they_replaced(site: Site) -> None:
+    keys = [f"{site.tenant}/k{number}" for number in range(6)]
+    for key in keys:
+        site.run(f"key create {key}")
+    with ThreadPoolExecutor(len(keys)) as pool:
+        moves = sorted(
+            pool.map(lambda key: site.json(f"alias set @/current {key}"), keys), key=lambda row: row["generation"]
+        )
+    assert [row["earlierKey"] for row in moves] == [f"{site.tenant}/old"] + [row["key"] for row in moves[:-1]]

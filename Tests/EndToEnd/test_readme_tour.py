@@ -2,6 +2,8 @@
 
 import re
 
+from aws_site import AWSSite
+
 from local_federation import ROOT
 
 # The fixture does the work of these lines, on free ports and with the programs under test.
@@ -19,7 +21,9 @@ def tour_script() -> str:
 def test_every_command_of_the_tour_succeeds(start_federation):
     federation = start_federation(ROOT / "topology/local.yaml")
 
-    result = federation.run("bash", "-euxo", "pipefail", "-c", tour_script())
+    result = AWSSite(federation).shell(tour_script())
+
+    assert "CiphertextBlob" in result.text
 
     assert re.search(r"^order 7$.*^Verified OK$", result.text, re.MULTILINE | re.DOTALL)
     assert b"order 7" not in (federation.folder / "order.clv").read_bytes()

@@ -126,6 +126,10 @@ def _alias_to_remove(scene: Scene) -> Fields:
     return {"name": scene.new_name()}
 
 
+def _user(scene: Scene) -> Fields:
+    return {"scope": f"{scene.placement}/{TENANT}", "user": "shop"}
+
+
 def _limit(scene: Scene) -> Fields:
     return {"placement": scene.placement, "limit": {"scope": "tenant", "subject": TENANT, "rate": 9999, "burst": 9999}}
 
@@ -206,6 +210,8 @@ _KEYS = {
     "DisableKey": _change(),
     "EnableKey": _change(State.DISABLED),
     "SetKeyTags": _change(tags={"tier": "gold"}, flaw=_BAD_TAGS),
+    "ChangeKeyTags": _change(set={"tier": "gold"}, flaw={"remove": [""]}),
+    "SetKeyDescription": _change(key_description="Orders", flaw={"key_description": "x" * 8193}),
     "DeactivateKey": _change(reason="retired", flaw=_LONG_REASON),
     "CompromiseKey": _change(reason="leaked", flaw=_LONG_REASON),
     "ScheduleDestruction": _change(days=10, flaw={"days": 3}),
@@ -243,6 +249,9 @@ _ACCESS = {
     "SetAlias": Sample(Names.KEY, _alias, {"key": "no name"}),
     "ListAliases": Sample(Names.PLACEMENT, lambda s: {"prefix": f"{s.placement}/{TENANT}/"}, {"key": "no name"}),
     "RemoveAlias": Sample(Names.NEW_KEY, _alias_to_remove, {"name": "no name"}),
+    "CreateCredential": Sample(Names.PLACEMENT, _user, {"user": "no name"}),
+    "ListCredentials": Sample(Names.PLACEMENT, _user, {"user": "no name"}),
+    "RevokeCredentials": Sample(Names.PLACEMENT, _user, {"user": "no name"}),
     "CreateGrant": Sample(Names.KEY, lambda s: _grant(s.own_key()), {"grant": {"actions": ["fly"]}}),
     "ListGrants": Sample(Names.KEY, lambda s: {"key": s.spare_key()}, {"page_token": b"junk"}),
     "RevokeGrant": Sample(Names.KEY, _grant_to_revoke, {"id": "Bad Name"}),

@@ -91,7 +91,10 @@ LONG_STAGE = SwiftStage(
 )
 _LONG_FOLDER = "Tests/EndToEnd/long"
 LONG_PYTEST_STAGE = PytestStage("pytest-long", folders=(_LONG_FOLDER,), limit_seconds=3600)
-LONG_STAGES = (LONG_STAGE, LONG_PYTEST_STAGE)
+# These tests need 2 GB of foreign clients.
+_AWS_FOLDER = "Tests/EndToEnd/aws_clients"
+AWS_STAGE = PytestStage("aws-clients", folders=(_AWS_FOLDER,))
+LONG_STAGES = (LONG_STAGE, LONG_PYTEST_STAGE, AWS_STAGE)
 
 # A stage is defined by what it leaves out. A second --filter would add to the user's filter instead of narrowing it.
 STAGES: tuple[Stage, ...] = (
@@ -106,6 +109,7 @@ STAGES: tuple[Stage, ...] = (
         starts_federations=True,
     ),
     LONG_STAGE,
-    PytestStage("pytest", folders=("Tests/EndToEnd", "Tests/Tools"), ignored=(_LONG_FOLDER,)),
+    PytestStage("pytest", folders=("Tests/EndToEnd", "Tests/Tools"), ignored=(_LONG_FOLDER, _AWS_FOLDER)),
     LONG_PYTEST_STAGE,
+    AWS_STAGE,
 )

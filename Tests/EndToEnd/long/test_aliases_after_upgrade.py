@@ -18,12 +18,23 @@ def test_no_alias_reaches_a_node_of_the_former_release(programs: Programs) -> No
             federation.start(node)
         upgraded = f"--only --endpoint {federation.endpoints()['eu-west']}"
         policy = federation.folder / "aliases.yaml"
-        policy.write_text(f"statements: [{{id: a, effect: allow, principals: ['{OPERATOR}'], actions: [setAlias]}}]")
+        statement = f"{{id: a, effect: allow, principals: ['{OPERATOR}'], actions: [manageCredentials]}}"
+        policy.write_text(f"statements: [{statement}]")
+        long_context = f"encrypt eu/acme/orders --context note={'x' * 2000} {upgraded}"
 
         assert "finish the upgrade first" in site.refusal(f"alias set eu/acme/current eu/acme/orders {upgraded}")
         former = f"--only --endpoint {federation.endpoints()['eu-north']}"
         assert "finish the upgrade first" in site.refusal(f"alias set eu/acme/current eu/acme/orders {former}")
         assert "finish the upgrade first" in site.refusal(f"policy put eu aliases {policy} {upgraded}")
+
+        for line in [
+            "credential create eu/acme shop",
+            "key set-description eu/acme/orders x",
+            "key change-tags eu/acme/orders a=1",
+        ]:
+            for node in [upgraded, former]:
+                assert "finish the upgrade first" in site.refusal(f"{line} {node}")
+        assert "until the upgrade is finished" in site.refusal(long_context, stdin=b"x")
 
         # The node of 0.2 has not halted: with one other node it is a majority.
         federation.kill("eu-central")
@@ -32,7 +43,8 @@ def test_no_alias_reaches_a_node_of_the_former_release(programs: Programs) -> No
         federation.kill("eu-north")
         federation.start("eu-north")
         site.insist("cluster upgrade")
-        site.insist("alias set eu/acme/current eu/acme/orders")
+        site.claviger(f"alias set eu/acme/current eu/acme/orders {upgraded}")
+        site.claviger(long_context, stdin=b"x")
         site.claviger(f"policy put eu aliases {policy}")
         site.expect_opens("orders", "eu/acme/current")
 

@@ -147,7 +147,7 @@ struct ActionCalls: Sendable {
             .exportKey:
             [Row(level: .key, hasContext: true, call: Self.done { try await use(action, $0, in: $1) })]
         case .rotateKey, .disableKey, .enableKey, .tagKey, .deactivateKey, .compromiseKey, .setKeyFloor, .getKeyUsage,
-            .scheduleDestruction, .cancelDestruction, .destroyKey, .createGrant, .revokeGrant, .setAlias:
+            .scheduleDestruction, .cancelDestruction, .destroyKey, .createGrant, .revokeGrant:
             [Row(level: .key, call: Self.done { try await manage(action, $0.key, in: $1) })]
         case .createKey, .importKey, .describeKey, .generateRandom, .setRotation: rowsOfNames(action)
         case .listKeys, .listGrants, .listLimits, .readAudit, .createReport: rowsOfLists(action)
@@ -159,7 +159,7 @@ struct ActionCalls: Sendable {
                 Row(level: .federation, call: whole(action, of: "")),
             ]
         case .manageEpochs, .describeEpochs, .setApprovers, .approve, .listApprovals, .manageBackups, .createBackup,
-            .describeBackups:
+            .describeBackups, .manageCredentials:
             [Row(level: .placement, call: whole(action, of: "eu"))]
         case .applyTopology, .readCluster, .manageNodes, .transferLeadership:
             [Row(level: .federation, call: whole(action, of: ""))]
@@ -331,9 +331,7 @@ struct ActionCalls: Sendable {
         case .setKeyFloor:
             return try await node.lifecycle.setFloor(.first, of: key, isDryRun: true, idempotencyKey: [], in: context)
         case .getKeyUsage: return try await node.lifecycle.usage(of: key, in: context)
-        case .setAlias:
-            return try await node.aliases.setAlias(
-                key + "-alias", to: key, expected: Self.stale, idempotencyKey: [], in: context)
+
         case .createGrant:
             let ended = Grant(principal: Federation.workload, actions: [.encrypt], expiresAt: 1)
             return try await node.grants.createGrant(ended, on: key, idempotencyKey: [], in: context)
@@ -343,6 +341,9 @@ struct ActionCalls: Sendable {
 
     private func administer(_ action: Action, _ name: String, in context: RequestContext) async throws -> Any {
         switch action {
+        case .manageCredentials:
+            return try await CredentialService(core: node.core, trustDomain: "d").list(
+                in: name, of: "", after: "", in: context)
         case .putPolicy:
             let empty = Policy(name: "empty", statements: [])
             return try await node.policies.putPolicy(empty, placement: name, idempotencyKey: [], in: context)

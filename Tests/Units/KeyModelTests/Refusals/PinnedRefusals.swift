@@ -209,6 +209,7 @@ enum PinnedRefusals {
         has expired
         1214 exportWithoutApprovers(placement) invalidKeyState | an export needs approval, and placement p0 has no \
         approvers: name them with `claviger approval configure`
+        1215 malformedGrantName() invalidRequest
         1300 approversOfAnotherGroup() invalidRequest | the approvers are for another cluster or group
         1301 approverCount(count) invalidRequest | a placement has at most 10 approvers, and requires from one to all \
         of them

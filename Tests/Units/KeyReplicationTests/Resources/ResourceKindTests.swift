@@ -148,7 +148,11 @@ struct ResourceKindTests {
 
     @Test func `the declarations of shipped kinds never change`() {
         let pinned: [String] = [
-            "1 alias level 5 traits 78"
+            "1 alias level 5 traits 78",
+            "2 description level 5 traits 270",
+            "3 keyPolicy level 5 traits 270",
+            "4 credential level 5 traits 171",
+            "5 accessKey level 5 traits 42",
         ]
         let declared = ResourceKind.shipped.map {
             "\($0.number) \($0.name) level \($0.featureLevel) traits \($0.traits.rawValue)"
