@@ -3,7 +3,6 @@
 # it still has requests that another node has answered. No call may fail, and each CreateKey must make exactly one key.
 title: The region that a proxy uses dies, and later falls silent
 promises: [R3, R16]
-short: yes
 topology: ../topology/three.yaml
 distances: {within: 500us, between: 20ms}
 load:

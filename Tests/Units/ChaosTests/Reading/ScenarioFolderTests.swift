@@ -22,13 +22,13 @@ struct ScenarioFolderTests {
         }
     }
 
-    @Test func theShortSetFitsIntoTwentyOneMinutes() throws {
+    @Test func theShortSetFitsIntoTwentyMinutes() throws {
         let short = try ScenarioFolder.load(ScenarioText.folder).filter(\.isShort)
         #expect((12...30).contains(short.count))
         #expect(short.allSatisfy { $0.length <= .seconds(30) })
         // Each scenario also needs time to start, to be checked and to end.
         let time = short.reduce(Duration.zero) { $0 + $1.length + .seconds(20) }
-        #expect(time < .seconds(1260))
+        #expect(time < .seconds(1200))
     }
 
     @Test func eachExpectsSomethingButThoseOfOthers() throws {
