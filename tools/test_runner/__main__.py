@@ -105,7 +105,7 @@ def main() -> int:
     if is_filter_idle:
         lines.append(f"error: no test matches '{settings.filter}'; name a target, a suite, a function or a Python file")
     if is_long_stage_left_out:
-        names = " and ".join(stage.name for stage in LONG_STAGES)
+        names = ", ".join(stage.name for stage in LONG_STAGES)
         lines.append(f"'make verify' adds the stages {names}, and the tests of the proof tools.")
     lines.append(closing_line(results))
     with settings.log.open("a") as log:

@@ -6,8 +6,8 @@ extension ResourceKind {
     package static let sampleSecret = ResourceKind(
         1001, "secret", level: 5, [.backedUp, .restoredWithTenant, .blocksRemoval, .erasedWithNextEpoch])
     /// A put waits for approvers.
-    package static let sampleCredential = ResourceKind(
-        1002, "credential", level: 5, [.needsApproval, .backedUp, .inMemory, .blocksRemoval])
+    package static let sampleLogin = ResourceKind(
+        1002, "login", level: 5, [.needsApproval, .backedUp, .inMemory, .blocksRemoval])
     /// No backup has it, and it goes at its expiry.
     package static let sampleToken = ResourceKind(1003, "token", level: 5, [.inMemory, .deletedAtExpiry])
     /// Its names are those of keys.
@@ -17,5 +17,5 @@ extension ResourceKind {
 extension ResourceCatalog {
     /// The shipped kinds and the sample kinds.
     package static let withSamples = ResourceCatalog(
-        ResourceKind.shipped + [.sampleSecret, .sampleCredential, .sampleToken, .sampleLabel])
+        ResourceKind.shipped + [.sampleSecret, .sampleLogin, .sampleToken, .sampleLabel])
 }

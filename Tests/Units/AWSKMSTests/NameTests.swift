@@ -14,6 +14,8 @@ struct NameTests {
         #expect(arn == "arn:aws:kms:eu:216823418911:key/01234567-89ab-cdef-0000-000000000001")
         #expect(try KeyIdentifier(parsing: arn, region: region).name == .id(id))
         #expect(throws: AWSError.self) { try KeyIdentifier(parsing: arn, region: PlacementName("us")) }
+        let signed = arn.replacing("216823418911", with: "+16823418911")
+        #expect(throws: AWSError.self) { try KeyIdentifier(parsing: signed, region: region) }
     }
 
     @Test func `only errors that another holder may not have get a status that is retried`() {

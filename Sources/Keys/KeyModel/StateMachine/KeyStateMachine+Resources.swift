@@ -49,6 +49,13 @@ extension KeyStateMachine {
         try ResourceBatch(changes, now: now, in: &table).write(to: &table)
     }
 
+    /// Such a resource must not be written, because nothing would delete it any more.
+    static func isAttachedToDestroyedKey<Table: KeyTable>(_ id: ResourceID, in table: inout Table) -> Bool {
+        guard table.resourceCatalog.kind(id.kind)?.has(.attachedToKey) == true, let key = KeyID(hexadecimal: id.name)
+        else { return false }
+        return table.key(key)?.isDestroyed == true
+    }
+
     static func removeAttachments<Table: KeyTable>(of key: Key, in table: inout Table) {
         for kind in table.resourceCatalog.kinds where kind.has(.attachedToKey) {
             let id = ResourceID(kind: kind.number, attachedTo: key.id, of: key.tenant)

@@ -44,7 +44,10 @@ extension KeyStateMachine {
                 throw Refusal(.restoredResourceInvalid, .name(kind.name), .name(change.id.path))
             }
         }
-        return .resources(generation: try ResourceBatch(changes, now: now, in: &table).write(to: &table))
+        // The restore of a tenant goes on when one of its keys stays destroyed.
+        let kept = changes.filter { !isAttachedToDestroyedKey($0.id, in: &table) }
+        if kept.isEmpty, !changes.isEmpty { return .resources(generation: 0) }
+        return .resources(generation: try ResourceBatch(kept, now: now, in: &table).write(to: &table))
     }
 }
 

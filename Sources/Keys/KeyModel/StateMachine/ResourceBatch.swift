@@ -51,6 +51,9 @@ struct ResourceBatch {
         var replacement = Replacement(kind: kind, id: id, old: old, new: nil)
         if case .put(let resource, _) = change {
             try KeyStateMachine.checkNameIsFree(id, of: kind, in: placement, &table)
+            if KeyStateMachine.isAttachedToDestroyedKey(id, in: &table) {
+                throw Refusal(.versionInState, .detail(KeyState.destroyed.detail))
+            }
             replacement.new = try prepared(resource, of: kind, replacing: old, in: &table)
         }
         if case .require = change { return }

@@ -37,7 +37,7 @@ package struct KeyIdentifier: Hashable, Sendable {
             String(decoding: $0, as: UTF8.self)
         }
         guard parts.count == 6, parts[1] == "aws", parts[2] == "kms", parts[4].utf8.count == 12,
-            UInt64(parts[4]) != nil,
+            parts[4].allSatisfy({ $0.isASCII && $0.isNumber }),
             parts[5].hasPrefix("key/") || parts[5].hasPrefix(Self.aliasPrefix)
         else {
             throw AWSError(.invalidArn, "An ARN is arn:aws:kms:REGION:ACCOUNT: followed by key/ID or alias/NAME.")

@@ -58,21 +58,23 @@ struct CredentialRow: ResourceModel {
 }
 
 /// Leads from an access key id to its credential, because a request does not name its tenant.
-struct AccessKeyRow: ResourceModel {
-    static let kindName = "accessKey"
+package struct AccessKeyRow: ResourceModel, Equatable {
+    package static let kindName = "accessKey"
     private static let format: UInt8 = 1
 
     let user: TenantPrincipal
 
     init(user: TenantPrincipal) { self.user = user }
 
-    init?(body: [UInt8]) {
-        let parts = String(decoding: body.dropFirst(), as: UTF8.self).split(separator: "/").map(String.init)
+    package init?(body: [UInt8]) {
+        let parts = String(decoding: body.dropFirst(), as: UTF8.self).split(
+            separator: "/", omittingEmptySubsequences: false
+        ).map(String.init)
         guard body.first == Self.format, parts.count == 2,
             let user = try? TenantPrincipal(.user, named: parts[1], of: TenantName(parts[0]))
         else { return nil }
         self.user = user
     }
 
-    var body: [UInt8] { [Self.format] + "\(user.tenant)/\(user.name)".utf8 }
+    package var body: [UInt8] { [Self.format] + "\(user.tenant)/\(user.name)".utf8 }
 }

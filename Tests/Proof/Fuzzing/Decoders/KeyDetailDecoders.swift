@@ -9,7 +9,7 @@ import ServiceCore
 enum KeyDetailDecoders {
     static let all = [
         command, annotation("description-body", KeyDescription("orders of Zoë")),
-        annotation("key-policy-body", KeyPolicyText(#"{"Statement":[]}"#)), credential,
+        annotation("key-policy-body", KeyPolicyText(#"{"Statement":[]}"#)), credential, accessKeyRow,
     ]
 
     private static let header = CommandHeader(proposedAt: 2_000, principal: "spiffe://claviger.local/operator/ann")
@@ -128,6 +128,10 @@ enum KeyDetailDecoders {
             name, from: "a table", isCanonical: true, seeds: { [sample.body] }, decode: { Annotation(body: $0)?.text },
             encode: { Annotation($0).body })
     }
+
+    private static let accessKeyRow = FuzzedDecoder(
+        "access-key-body", from: "a table", isCanonical: true, seeds: { [Array("\u{1}acme/ann".utf8)] },
+        decode: { AccessKeyRow(body: $0) }, encode: { $0.body })
 
     /// The name of the resource, a line feed, and its body.
     private static let credential = FuzzedDecoder(

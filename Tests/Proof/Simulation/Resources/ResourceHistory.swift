@@ -47,8 +47,6 @@ struct ResourceHistory {
     /// Whether an entry has changed resources since stored bodies were last read.
     var areBodiesUnchecked = false
     var createdKeys: Set<KeyID> = []
-    /// Attachments that may have been put after the destruction of their key, which apply does not refuse.
-    var lateAttachments: Set<ResourceID> = []
     /// The access keys of revoked credentials.
     var revoked: Set<Substring> = []
     /// By key, and then by their own ids.
@@ -73,7 +71,6 @@ struct ResourceHistory {
         let image = view.image()
         let resources = image.resources
         createdKeys = Set(image.keys.map(\.id))
-        lateAttachments = Set(resources.map(\.id).filter(view.mayHaveDetached))
         revoked = []
         grants = image.grants.mapValues { grants in
             grants.reduce(into: [:]) { $0[$1.id] = KnownGrant(grant: $1, createdAt: $1.createdAt...$1.createdAt) }

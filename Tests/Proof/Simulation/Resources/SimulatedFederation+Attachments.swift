@@ -61,9 +61,7 @@ extension SimulatedFederation {
                 wraps.resources.highestGeneration = max(wraps.resources.highestGeneration, row.generation)
             }
             let hasKey = wraps.view.owner(of: id)?.versions.contains { $0.state != .destroyed } == true
-            checker.require(
-                hasKey || wraps.resources.lateAttachments.contains(id), "I46",
-                "the attachment \(id.path) has outlived its key")
+            checker.require(hasKey, "I46", "the attachment \(id.path) has outlived its key")
         }
     }
 }

@@ -75,10 +75,7 @@ extension SimulatedFederation {
         guard let expected = change.expectedGeneration else { return events.note(.resourcePartStored) }
         let id = change.id
         if expected == 0, wraps.resources.known[id]?.mayHaveExpired == true { noteExpiry(of: id, in: wraps) }
-        if expected == 0, wraps.view.mayHaveDetached(id) {
-            wraps.resources.known[id] = nil
-            wraps.resources.lateAttachments.insert(id)
-        }
+        if expected == 0, wraps.view.mayHaveDetached(id) { wraps.resources.known[id] = nil }
         let present = wraps.resources.known[id]?.resource
         checker.require(present?.generation ?? 0 == expected, "I43", "a write to \(id.path) has overwritten another")
         switch change {

@@ -28,6 +28,8 @@ struct PartialKeyChangeTests {
         #expect(group.view.resourceCount(of: ResourceKindNumber(2)) == 1)
         try group.accept([.lifecycle(.changeState(name, version: nil, .destroy(evenIfUsed: true)))])
         #expect(group.view.resourceCount(of: ResourceKindNumber(2)) == 0)
+        let late = Resource(ResourceID(kind: ResourceKindNumber(2), attachedTo: id, of: name.tenant), body: [2])
+        #expect(try group.refusal(of: .resources([.put(late, expectedGeneration: 0)])) == .versionInState)
     }
 
     @Test func `cancelling does not disable a key that has a version in use`() throws {

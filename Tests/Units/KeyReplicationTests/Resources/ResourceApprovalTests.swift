@@ -15,7 +15,7 @@ struct ResourceApprovalTests {
                 cluster: [UInt8](repeating: 7, count: 16), group: 2)))
 
     private let group: RestoreFixture
-    private let id = ResourceKind.sampleCredential.id("ci \"runner\"")
+    private let id = ResourceKind.sampleLogin.id("ci \"runner\"")
 
     init() throws {
         group = try RestoreFixture.withTenant()
@@ -30,7 +30,7 @@ struct ResourceApprovalTests {
         #expect(try group.refusal(of: put(body: [1], secret: 1)) == .approvalPending)
         let request = try #require(group.view.approvalRequests.last)
         let lines = """
-            change: create credential "ci \\x22runner\\x22" of tenant acme
+            change: create login "ci \\x22runner\\x22" of tenant acme
               body with SHA-256 \(Hexadecimal.encode(StoredBody(describing: [1]).digest))
               with a data key
               expires 1970-01-02T00:00:00Z
@@ -51,7 +51,7 @@ struct ResourceApprovalTests {
         #expect(try group.refusal(of: .put(Resource(id), expectedGeneration: 5)) == .resourceChanged)
         #expect(group.view.approvalRequests == [])
         #expect(try group.refusal(of: token, put(body: [], secret: 1)) == .approvalPending)
-        #expect(group.view.approvalRequests.last?.summary.hasPrefix("create credential") == true)
+        #expect(group.view.approvalRequests.last?.summary.hasPrefix("create login") == true)
         #expect(group.view.image().resources == [])
     }
 
