@@ -37,6 +37,7 @@ LONG_SUITES = tuple(
         "Hostile",
         "NodeLimit",
         "Operator",
+        "Program",
         "RateLimit",
         "Recovery",
         "Renewal",
@@ -45,9 +46,11 @@ LONG_SUITES = tuple(
         "RollingRestart",
         "Seal",
         "TopologyChange",
+        "UnwrappedMaterial",
         "Upgrade",
     )
 )
+LONG_SUITES += (r"IntegrationTests\.StoredFederationTests/secondRelease\(\)",)
 
 
 @dataclass(frozen=True)
