@@ -70,7 +70,7 @@ let package = Package(
         .target(name: "TimeFormats"),
         .target(name: "StrictJSON", dependencies: ["Bytes"]),
         .target(name: "RequestSigning", dependencies: ["Bytes", crypto]),
-        .target(name: "HTTPClient", dependencies: ["Addressing", nio, nioHTTP1, nioPosix, nioSSL]),
+        .target(name: "HTTPClient", dependencies: ["Addressing", "Transport", nio, nioHTTP1, nioPosix, nioSSL]),
         .target(name: "SQLite", dependencies: ["CSQLite"]),
         .target(
             name: "Transport", dependencies: ["Addressing", "Files", "TimeFormats", nio, nioPosix, nioSSL, nioTLS]),

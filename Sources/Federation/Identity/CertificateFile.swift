@@ -12,7 +12,8 @@ package enum CertificateFile {
     package static func documents(in text: String) throws -> [PEMDocument] {
         var lines: [Substring] = []
         var body: Substring?
-        for line in text.split(whereSeparator: \.isNewline) {
+        let separated = String(decoding: PEMBundle.separatingParts(of: Array(text.utf8)), as: UTF8.self)
+        for line in separated.split(whereSeparator: \.isNewline) {
             let isBoundary = line.hasPrefix("-----")
             guard isBoundary else {
                 body?.append(contentsOf: line.filter { !$0.isWhitespace })

@@ -4,6 +4,7 @@ package import NIOHTTP1
 import NIOPosix
 package import NIOSSL
 import Synchronization
+import Transport
 
 /// Where an HTTP server listens.
 package protocol HTTPEndpoint {
@@ -38,7 +39,7 @@ package final class HTTPConnections: Sendable {
             var configuration = TLSConfiguration.makeClientConfiguration()
             configuration.minimumTLSVersion = .tlsv12
             if let authorities {
-                configuration.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(authorities))
+                configuration.trustRoots = .certificates(try TLSCredentials.authorities(inFile: authorities))
             }
             tls = try NIOSSLContext(configuration: configuration)
         }

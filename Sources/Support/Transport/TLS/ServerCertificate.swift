@@ -11,7 +11,7 @@ package struct ServerCertificate: Equatable, Sendable {
     package init(directory: String) throws(TransportError) {
         self.directory = directory
         chain = try TLSCredentials.read("\(directory)/cert.pem", expecting: "a certificate") {
-            try NIOSSLCertificate.fromPEMBytes($0)
+            try NIOSSLCertificate.all(inPEM: $0)
         }
         privateKey = try TLSCredentials.read("\(directory)/key.pem", expecting: "a private key without a passphrase") {
             try NIOSSLPrivateKey(bytes: $0, format: .pem)

@@ -31,10 +31,10 @@ package struct TLSCredentials: Sendable {
         files = IdentityFiles(directory: directory)
         self.directory = directory
         trustRoots = try Self.read("\(directory)/ca.pem", expecting: "a certificate") {
-            try NIOSSLCertificate.fromPEMBytes($0)
+            try NIOSSLCertificate.all(inPEM: $0)
         }
         chain = try Self.read("\(directory)/cert.pem", expecting: "a certificate") {
-            try NIOSSLCertificate.fromPEMBytes($0)
+            try NIOSSLCertificate.all(inPEM: $0)
         }
         privateKey = try Self.read("\(directory)/key.pem", expecting: "a private key without a passphrase") {
             try NIOSSLPrivateKey(bytes: $0, format: .pem)
@@ -63,14 +63,14 @@ package struct TLSCredentials: Sendable {
 
     /// Reads the authorities of a PEM file. An error names the file and its problem.
     package static func authorities(inFile path: String) throws(TransportError) -> [NIOSSLCertificate] {
-        try read(path, expecting: "a certificate") { try NIOSSLCertificate.fromPEMBytes($0).map(TrustAnchor.make) }
+        try read(path, expecting: "a certificate") { try NIOSSLCertificate.all(inPEM: $0).map(TrustAnchor.make) }
     }
 
     /// Parses credentials from PEM texts.
     package init(caPEM: [UInt8], certificatePEM: [UInt8], keyPEM: [UInt8]) throws(TransportError) {
         do {
-            trustRoots = try NIOSSLCertificate.fromPEMBytes(caPEM)
-            chain = try NIOSSLCertificate.fromPEMBytes(certificatePEM)
+            trustRoots = try NIOSSLCertificate.all(inPEM: caPEM)
+            chain = try NIOSSLCertificate.all(inPEM: certificatePEM)
             privateKey = try NIOSSLPrivateKey(bytes: keyPEM, format: .pem)
         } catch {
             throw TransportError("cannot parse the identity: \(error)")
@@ -81,7 +81,7 @@ package struct TLSCredentials: Sendable {
     package init(anonymousTrusting caPEM: [UInt8]) throws(TransportError) {
         chain = []
         do {
-            trustRoots = try NIOSSLCertificate.fromPEMBytes(caPEM)
+            trustRoots = try NIOSSLCertificate.all(inPEM: caPEM)
         } catch {
             throw TransportError("cannot parse the authority: \(error)")
         }

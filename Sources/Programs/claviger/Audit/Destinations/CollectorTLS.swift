@@ -29,7 +29,7 @@ struct CollectorTLS {
 
     private static func read<Content>(_ path: String, _ parse: ([UInt8]) throws -> Content) throws -> Content {
         let text = try TextFile.read(path, limit: 4 << 20, droppingMark: true)
-        guard let content = try? parse(Array(text.utf8)) else {
+        guard let content = try? parse(PEMBundle.separatingParts(of: Array(text.utf8))) else {
             throw LocatedError(path, "is not a valid PEM file of the expected type")
         }
         return content
