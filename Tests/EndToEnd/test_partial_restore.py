@@ -46,6 +46,7 @@ def test_a_destroyed_version_returns_with_approval_and_later_versions_stay(site:
     site.name_approvers()
     restore = f"{site.release()} --key eu/acme/orders"
 
+    assert site.json(f"{restore} --dry-run --redo {site.export('destroyKey')}")["later"] == []
     plan = site.json(f"{restore} --dry-run")
     assert (plan["keys"][0]["returned"], plan["missingApprovals"]) == ([1], 1)
     assert site.json("approval list eu") == []

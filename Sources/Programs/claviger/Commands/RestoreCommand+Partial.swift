@@ -29,6 +29,9 @@ extension RestoreCommand {
         var table: String { RestoredKeyRow.text(keys) + RestoredResourceRow.text(resources) }
     }
 
+    private static let noteOnReturnedVersions =
+        "a version that is brought back works as it did before its destruction was scheduled"
+
     /// Nil for the whole placement.
     func part() throws -> Part? {
         guard key == nil || tenant == nil else { throw ValidationError("specify at most one of --key and --tenant") }
@@ -69,11 +72,13 @@ extension RestoreCommand {
                     backup: manifest.id, time: Timestamp.text(manifest.time),
                     keys: RestoredKeyRow.sorted(plan.restored.keys),
                     resources: RestoredResourceRow.sorted(plan.restored.resources),
-                    missingApprovals: plan.missingApprovals, later: later)
+                    missingApprovals: plan.missingApprovals,
+                    later: later.filter { affects($0, plan.restored, of: part) })
                 guard result.isChanged else { return result }
                 let lines = [
                     "backup \(manifest.id) of \(result.time ?? "-") would restore:", result.table,
-                    try await text(of: later, in: records, after: manifest, by: client),
+                    try await text(of: result.later, in: records, after: manifest, by: client),
+                    result.keys.contains { !$0.returned.isEmpty } ? Self.noteOnReturnedVersions : nil,
                     Self.text(ofMissingApprovals: plan.missingApprovals),
                 ]
                 guard try consent.isGiven(to: "Restore", after: lines.compactMap(\.self).joined(separator: "\n")) else {
@@ -131,6 +136,17 @@ extension RestoreCommand {
     private func covers(_ change: LostChange, _ part: Part) -> Bool {
         let prefix = "\(placement.name)/\(part.tenant)/"
         return change.key.isEmpty || (part.key.isEmpty ? change.key.hasPrefix(prefix) : change.key == prefix + part.key)
+    }
+
+    /// Whether repeating a write can change what is added. A key that only gets destroyed versions back keeps its row.
+    private func affects(_ change: LostChange, _ plan: Claviger_V1_RestoredKeys, of part: Part) -> Bool {
+        change.redo.contains { step in
+            guard let id = step.resourceID else {
+                return plan.keys.contains { !$0.added.isEmpty && (change.key.isEmpty || change.key == $0.name) }
+            }
+            return part.key.isEmpty && id.tenant?.rawValue == part.tenant
+                && ResourceCatalog.shipped.kind(id.kind)?.has(.restoredWithTenant) == true
+        }
     }
 
     /// Says in which state the versions are added.
