@@ -146,13 +146,15 @@ class AWSSite:
         return f"proxy eu --listen 127.0.0.1:{port} --ca {self.authority} --node {nodes} {options}"
 
     @contextmanager
-    def proxy(self, options: str = "") -> Iterator[str]:
+    def proxy(self, options: str = "", *, signal: int | None = None) -> Iterator[str]:
         """Runs `claviger proxy` for `eu`, and yields its URL."""
         port = self.federation.ports.reserve()
         log = self.folder / f"proxy-{port}.log"
         server = Server(["claviger", *self.proxy_line(port, options).split()], log=log, environment=self.environment())
         try:
             server.start(is_ready=lambda: "listens on" in log.read_text())
+            if signal is not None:
+                server.send_signal(signal)
             yield re.findall(r"listens on (\S+);", log.read_text())[0]
         finally:
             server.kill()

@@ -2,8 +2,10 @@
 
 import json
 import secrets
+import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 from aws_site import ALL_RIGHTS, HOLDERS, AWSSite, refused, three_nodes, works
@@ -297,3 +299,31 @@ def test_a_gateway_needs_tls_and_an_allowed_jurisdiction(site, user):
     assert "topology.yaml: this is not" in site.claviger(f"{line} --ca topology.yaml", check=False).stderr
     with site.proxy(f"{tls} --jurisdiction EU") as url:
         assert url.startswith("https:") and works(site.client(user, url).list_keys)
+
+
+@pytest.mark.parametrize("joint", ["\n\ufeff", "\ufeff", ""])
+def test_the_proxy_reads_every_part_of_concatenated_files(site, user, joint):
+    other = (site.federation.directory / "nodes/eu-west/identity/cert.pem").read_text()
+    (site.folder / "bundle.pem").write_text(other.rstrip() + joint + Path(site.authority).read_text(), "utf-8")
+    with site.proxy(f"--ca {site.folder}/bundle.pem") as url:
+        assert works(site.client(user, url).list_keys)
+
+
+def test_the_proxy_outlives_the_signal_that_reloads_a_node(site, user):
+    with site.proxy(signal=signal.SIGHUP) as url:
+        # The proxy looks for signals ten times a second.
+        time.sleep(1)
+        assert works(site.client(user, url).list_keys)
+
+
+def test_a_credential_whose_secret_cannot_be_printed_is_named(site, scope):
+    result = site.federation.run("sh", "-c", f"claviger credential create {scope} lost >/dev/full", check=False)
+    (row,) = site.json(f"credential list {scope}")
+    assert result.code != 0 and f"revoke {scope} lost --access-key {row['accessKeyID']}" in result.stderr
+
+
+def test_a_refused_tag_is_named_by_its_place(site, user):
+    tags = [{"TagKey": "team", "TagValue": "shop"}, {"TagKey": "city", "TagValue": "Zürich"}]
+    client = site.client(user)
+    with pytest.raises(client.exceptions.TagException, match="Tag number 2"):
+        client.create_key(Tags=tags)

@@ -42,6 +42,11 @@ class Server:
 
         wait_for(f"{name} is ready", probe)
 
+    def send_signal(self, number: int) -> None:
+        """Nothing happens if the program does not run."""
+        if self._process is not None:
+            self._process.send_signal(number)
+
     def kill(self) -> None:
         """Ends the program as a crash would. Nothing happens if it does not run."""
         if self._process is not None:

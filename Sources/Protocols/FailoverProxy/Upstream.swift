@@ -92,7 +92,8 @@ final class Upstream: Sendable {
         do {
             let answer = try await checks.exchange(head, body: [], limit: 4096)
             guard let health = HolderHealth(head: answer.head, body: answer.body) else {
-                return .unavailable(reason: "\(healthPath) returns \(answer.head.status.code): see `claviger doctor`")
+                let advice = "check the placement's name, that the node holds it, and `claviger doctor`"
+                return .unavailable(reason: "\(healthPath) returns \(answer.head.status.code): \(advice)")
             }
             return .serving(health)
         } catch is NIOSSLExtraError {
@@ -102,7 +103,8 @@ final class Upstream: Sendable {
             return .unavailable(
                 reason: "TLS failed: check that this is the node's httpPort, and that its authority is trusted")
         } catch {
-            return .unavailable(reason: "no connection: check that the node runs, and that this is its httpPort")
+            return .unavailable(
+                reason: "no connection: check that the node runs, that this is its httpPort, and its authority")
         }
     }
 

@@ -157,9 +157,9 @@ def test_an_alias_gives_no_right_and_a_refusal_reveals_nothing(site: Site) -> No
     assert {(record["keyName"], record["decision"]) for record in denials} == {("old", "deny"), ("old", "allow")}
 
 
-def test_pointing_an_alias_elsewhere_requires_its_own_right_on_both_keys(site: Site) -> None:
+def test_pointing_an_alias_elsewhere_requires_the_right_on_both_keys(site: Site) -> None:
     names = ["current", "old", "new"]
-    others = ["use", "createKey", "tagKey", "rotateKey", "disableKey"]
+    others = ["use", "createKey", "rotateKey", "disableKey"]
     assert "permissionDenied" in site.refusal(f"alias set @/current @/new {site.caller('user', others, names)}")
     for lacking in names:
         caller = site.caller(f"no-{lacking}", ["tagKey"], [name for name in names if name != lacking])

@@ -2,6 +2,7 @@
 
 import datetime
 import os
+import re
 import shutil
 import signal
 import ssl
@@ -73,7 +74,10 @@ def test_a_restore_brings_everything_back_and_repeats_revocations(site):
     grants = kms.list_grants(KeyId=key["KeyId"])["Grants"]
     blob = kms.encrypt(KeyId="alias/Orders", Plaintext=b"x")["CiphertextBlob"]
     spared = kms.create_key()["KeyMetadata"]["KeyId"]
+    doomed = kms.create_key()["KeyMetadata"]["KeyId"]
+    earlier = kms.encrypt(KeyId=doomed, Plaintext=b"x")["CiphertextBlob"]
     backups.back_up()
+    kms.schedule_key_deletion(KeyId=doomed)
     kms.schedule_key_deletion(KeyId=spared)
     kms.cancel_key_deletion(KeyId=spared)
     site.claviger("credential revoke eu/acme former")
@@ -90,6 +94,11 @@ def test_a_restore_brings_everything_back_and_repeats_revocations(site):
         refused("UnrecognizedClient", site.client(revoked, site.url(node)).list_keys)
     assert kms.list_grants(KeyId=key["KeyId"])["Grants"] == grants
     assert kms.describe_key(KeyId=spared)["KeyMetadata"]["KeyState"] == "Disabled"
+
+    for command in re.findall(r"`claviger (key \w+)`", refused("KMSInvalidState", kms.enable_key, KeyId=doomed)):
+        site.claviger(f"{command} eu/acme/{doomed}")
+    wait_for("the advice has helped", lambda: works(kms.encrypt, KeyId=doomed, Plaintext=b"x"))
+    assert works(kms.decrypt, CiphertextBlob=earlier)
 
 
 def test_credentials_and_grants_wait_for_approval_and_revocations_do_not(site):

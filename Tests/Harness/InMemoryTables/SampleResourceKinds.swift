@@ -12,10 +12,12 @@ extension ResourceKind {
     package static let sampleToken = ResourceKind(1003, "token", level: 5, [.inMemory, .deletedAtExpiry])
     /// Its names are those of keys.
     package static let sampleLabel = ResourceKind(1004, "label", level: 5, [.backedUp, .inMemory, .sharesKeyNames])
+    /// It goes with its key.
+    package static let sampleNote = ResourceKind(1005, "note", level: 5, [.backedUp, .inMemory, .attachedToKey])
 }
 
 extension ResourceCatalog {
     /// The shipped kinds and the sample kinds.
     package static let withSamples = ResourceCatalog(
-        ResourceKind.shipped + [.sampleSecret, .sampleLogin, .sampleToken, .sampleLabel])
+        ResourceKind.shipped + [.sampleSecret, .sampleLogin, .sampleToken, .sampleLabel, .sampleNote])
 }

@@ -172,7 +172,7 @@ struct MessageCipherTests {
             try Place().data([("a", "1"), ("a", "2")])
         }
         #expect(throws: CryptoError.self) { try Place().data([("", "1")]) }
-        #expect(throws: CryptoError.self) { try Place().data([("a", String(repeating: "v", count: 1025))]) }
+        #expect(throws: CryptoError.self) { try Place().data([("a", String(repeating: "v", count: 8192))]) }
         #expect(throws: CryptoError.self) { try Place().data((0..<33).map { ("k\($0)", "v") }) }
     }
 

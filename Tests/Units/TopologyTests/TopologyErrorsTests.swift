@@ -34,7 +34,7 @@ struct TopologyErrorsTests {
     static let euNorth = "eu-north: {cloud: azure, jurisdictions: [EU]}"
     static let euNorthNode =
         "  - {name: eu-north, number: 3, region: eu-north, host: 127.0.0.1, peerPort: 7103, apiPort: 7203, "
-        + "metricsPort: 7303}\n"
+        + "metricsPort: 7303, httpPort: 7703}\n"
     static let nameRule =
         "is not a valid name: use 1 to 63 characters of a-z, 0-9 and -, and begin and end with a letter or digit"
 

@@ -14,10 +14,10 @@ package struct ResourceKind: Hashable, Sendable {
         // A kind that is added after a release requires a new feature level.
         ResourceKind(1, "alias", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .sharesKeyNames]),
         ResourceKind(2, "description", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .attachedToKey]),
-        ResourceKind(3, "keyPolicy", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .attachedToKey]),
+        ResourceKind(3, "key-policy", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .attachedToKey]),
         ResourceKind(
             4, "credential", level: 5, [.needsApproval, .backedUp, .inMemory, .deletedAtExpiry, .erasedWithNextEpoch]),
-        ResourceKind(5, "accessKey", level: 5, [.backedUp, .inMemory, .deletedAtExpiry]),
+        ResourceKind(5, "access-key", level: 5, [.backedUp, .inMemory, .deletedAtExpiry]),
     ]
 
     /// How replication treats the resources of a kind.

@@ -58,7 +58,14 @@ struct CredentialCommand: ParsableCommand {
             ]
             let lines =
                 comments.map { "# \(TerminalText.line($0))" } + variables.map { "export \($0)=\(Self.quoted($1))" }
-            try user.federation.output.item(row, text: lines.joined(separator: "\n"))
+            do {
+                try user.federation.output.item(row, text: lines.joined(separator: "\n"))
+            } catch {
+                Console.complain(
+                    "the credential was created, but its secret is lost: run `claviger credential revoke \(user.scope) "
+                        + "\(user.name) --access-key \(row.accessKeyID)`")
+                throw error
+            }
             if made.endpoints.isEmpty {
                 Console.complain(
                     "warning: no holder has an httpPort in the topology. Add one, and set AWS_ENDPOINT_URL_KMS, or "

@@ -1,6 +1,7 @@
 import Addressing
 import ArgumentParser
 import FailoverProxy
+import Glibc
 import HTTPServer
 import Logging
 import NIOCore
@@ -66,6 +67,8 @@ struct ProxyCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
+        // Tools that renew certificates send this signal. The files are read again without it.
+        signal(SIGHUP, SIG_IGN)
         LogBootstrap.start(level: .notice)
         let logger = Logger(label: "proxy")
         let shown = try certificate.map(ServerCertificate.init(directory:))
@@ -78,7 +81,7 @@ struct ProxyCommand: AsyncParsableCommand {
         let watch = Task { await service.watchNodes() }
         defer { watch.cancel() }
         do {
-            try await Interruption.guarding {
+            try await Interruption.guarding(against: [SIGINT, SIGTERM]) {
                 _ = try await server.listen(at: listen)
                 let url = "\(shown == nil ? "http" : "https")://\(listen)"
                 try Console.say(

@@ -9,9 +9,9 @@ enum Interruption {
     /// Runs the body. A signal cancels it, and is thrown when the body has ended: the caller can then undo what must
     /// not outlive the program.
     static func guarding<Result: Sendable>(
-        _ body: @escaping @Sendable () async throws -> Result
+        against signals: [Int32] = [SIGINT, SIGTERM, SIGHUP], _ body: @escaping @Sendable () async throws -> Result
     ) async throws -> Result {
-        for number in [SIGINT, SIGTERM, SIGHUP] {
+        for number in signals {
             signal(number) { _ in Interruption.isRequested.store(true, ordering: .relaxed) }
         }
         return try await withThrowingTaskGroup(of: Result.self) { group in

@@ -107,12 +107,11 @@ final class AWSCall {
 
     /// The key that a ciphertext or a grant token names; nil if there is none.
     func key(withID id: KeyID) async throws(KMSError) -> NamedKey? {
-
         guard let key = try await keys.finder.confirmedKey(.id(id), at: runtime, in: context) else { return nil }
         return try note(key)
     }
 
-    /// Whether the name leads to this key. A quorum is asked before the answer is no, since an alias may just have moved.
+    /// Whether the name leads to this key. A no needs a quorum, since an alias may just have moved.
     func isName(_ identifier: KeyIdentifier, of named: NamedKey) async throws -> Bool {
         let tenant = try await tenant(of: identifier)
         if try await find(identifier, of: tenant)?.id == named.key.id { return true }
@@ -128,8 +127,9 @@ final class AWSCall {
             return key.tenant
         }
         // The search goes through all tenants, so it stays off the event loop.
-        let search = Task.detached { [services, runtime] in try? services.tenant(ofAccount: number, at: runtime) }
-        return await search.value
+        return await withTaskExecutorPreference(globalConcurrentExecutor) { [services, runtime] in
+            try? services.tenant(ofAccount: number, at: runtime)
+        }
     }
 
     private func find(_ identifier: KeyIdentifier, of tenant: TenantName?) async throws(KMSError) -> Key? {

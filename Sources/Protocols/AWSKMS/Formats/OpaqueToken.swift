@@ -2,7 +2,7 @@ import Bytes
 package import KeyModel
 import ServiceCore
 
-/// A marker or a grant token: bytes with a checksum over their purpose. It gives no right, so the checksum needs no key.
+/// A marker or a grant token: bytes with a checksum over their purpose. It gives no right, so it needs no MAC.
 /// It tells tokens of another list, tenant or federation from those that were meant for this use.
 package struct OpaqueToken: Sendable {
     private static let checksumBytes = 12

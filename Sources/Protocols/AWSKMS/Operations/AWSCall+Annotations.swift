@@ -47,6 +47,9 @@ extension AWSCall {
         guard !tags.contains(where: { $0.key.lowercased().hasPrefix("aws:") }) else {
             throw AWSError(.tag, "Tag keys that begin with aws: are reserved.")
         }
+        if let place = tags.firstIndex(where: { (try? KeyTag.checked([$0])) == nil }) {
+            throw AWSError(.tag, "Tag number \(place + 1) is refused: use printable ASCII in its key and its value.")
+        }
         return try KeyTag.checked(tags)
     }
 

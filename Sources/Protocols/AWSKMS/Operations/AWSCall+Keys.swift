@@ -54,10 +54,11 @@ extension AWSCall {
         enabled.isEnabled = true
         if action == .enableKey, state(of: enabled) != .enabled {
             let status = enabled.status(at: core.wallClock()).text
-            try await refuse(
-                key,
-                with: AWSError(
-                    .kmsInvalidState, "\(key.arn) is \(status), and needs a new version: see `claviger key show`."))
+            var advice = "To encrypt or sign again, run `claviger key enable` and then `claviger key rotate`."
+            if enabled.versions.contains(where: { $0.state == .suspended }) {
+                advice = "A restore has done that. To read earlier data, run `claviger key deactivate`. \(advice)"
+            }
+            try await refuse(key, with: AWSError(.kmsInvalidState, "\(key.arn) is \(status). \(advice)"))
         }
         _ = try await keys.keys.setEnabled(
             action == .enableKey, key: key.name, idempotencyKey: request.idempotencyKey(), in: context)

@@ -59,7 +59,7 @@ struct CredentialRow: ResourceModel {
 
 /// Leads from an access key id to its credential, because a request does not name its tenant.
 package struct AccessKeyRow: ResourceModel, Equatable {
-    package static let kindName = "accessKey"
+    package static let kindName = "access-key"
     private static let format: UInt8 = 1
 
     let user: TenantPrincipal

@@ -92,10 +92,10 @@ package struct CredentialService: Sendable {
                 guard !doomed.isEmpty else {
                     // Only a transaction that has read something asks the log whether it is a retry.
                     _ = try transaction.read(CredentialRow.self, tenant: user.tenant, name: name)
+                    let lacking = id.isEmpty ? "no credential" : "no such credential"
                     throw KMSError(
                         reason: .notFound(.resource(kind: CredentialRow.kindName)),
-                        "the user \(name) of \(runtime.name)/\(user.tenant) has no \(id.isEmpty ? "" : "such ")credential"
-                    )
+                        "the user \(name) of \(runtime.name)/\(user.tenant) has \(lacking)")
                 }
                 for credential in doomed {
                     try transaction.delete(CredentialRow.self, tenant: user.tenant, name: credential.resource.id.name)

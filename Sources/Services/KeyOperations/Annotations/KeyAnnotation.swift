@@ -50,7 +50,7 @@ package struct KeyDescription: KeyAnnotation {
 /// A policy document of another product that leaves every decision to the placement's policies. Its clients expect to
 /// read it back.
 package struct KeyPolicyText: KeyAnnotation {
-    package static let kindName = "keyPolicy"
+    package static let kindName = "key-policy"
     package static let maximumLength = 32_768
 
     package let text: String

@@ -28,7 +28,7 @@ struct ResourceHistory {
     static let token = ResourceKind(903, "token", level: 5, [.inMemory, .deletedAtExpiry])
     static let kinds = [secret, password, token]
     static let catalog = ResourceCatalog(ResourceKind.shipped + kinds)
-    /// The shipped kinds `description` and `keyPolicy`.
+    /// The shipped kinds `description` and `key-policy`.
     static let attachedKinds = [ResourceKindNumber(2), ResourceKindNumber(3)]
     static let credential = ResourceKindNumber(4)
     static let accessKey = ResourceKindNumber(5)

@@ -130,8 +130,8 @@ struct ResourceKindTests {
     @Test func `the sample kinds have and lack every trait`() {
         let samples = Self.kinds.filter { !ResourceKind.shipped.contains($0) }
         let all = Self.kinds.reduce(into: ResourceKind.Traits()) { $0.formUnion($1.traits) }
-        #expect(all.rawValue == 0xff)
-        for trait in (0..<8).map({ ResourceKind.Traits(rawValue: 1 << $0) }) {
+        #expect(all.rawValue == 0x1ff)
+        for trait in (0..<9).map({ ResourceKind.Traits(rawValue: 1 << $0) }) {
             #expect(samples.contains { $0.has(trait) } && samples.contains { !$0.has(trait) }, "\(trait)")
         }
     }
@@ -150,9 +150,9 @@ struct ResourceKindTests {
         let pinned: [String] = [
             "1 alias level 5 traits 78",
             "2 description level 5 traits 270",
-            "3 keyPolicy level 5 traits 270",
+            "3 key-policy level 5 traits 270",
             "4 credential level 5 traits 171",
-            "5 accessKey level 5 traits 42",
+            "5 access-key level 5 traits 42",
         ]
         let declared = ResourceKind.shipped.map {
             "\($0.number) \($0.name) level \($0.featureLevel) traits \($0.traits.rawValue)"
