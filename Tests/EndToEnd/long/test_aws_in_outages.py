@@ -175,7 +175,7 @@ def test_the_port_shows_another_authoritys_certificate_and_reloads_it(site):
     try:
         node.start(is_ready=lambda: "node started" in log.read_text())
         shutil.copy(site.authority, site.folder / "cert.pem")
-        wait_for("the wrong file is refused", lambda: "does not belong to the certificate" in log.read_text())
+        wait_for("the wrong file is refused", lambda: "cert.pem: TLS cannot use this" in log.read_text())
         assert shown() == first
         second = issue()
         wait_for("the new certificate is shown", lambda: shown() == second)

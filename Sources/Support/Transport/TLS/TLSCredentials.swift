@@ -129,6 +129,11 @@ package struct TLSCredentials: Sendable {
         do {
             configuration.trustRoots = .certificates(try trustRoots.map(TrustAnchor.make))
             return try NIOSSLContext(configuration: configuration)
+        } catch NIOSSLError.failedToLoadCertificate {
+            let prefix = directory.map { "\($0)/cert.pem: " } ?? ""
+            throw TransportError(
+                "\(prefix)TLS cannot use this certificate: install the one that was issued for the key, and not its "
+                    + "authority's")
         } catch {
             // The key was already parsed, so a failure to load it means that it does not match the certificate.
             var isKeyMismatch = TLSErrorCodes(error).isKeyMismatch
