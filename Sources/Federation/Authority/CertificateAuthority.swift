@@ -153,8 +153,9 @@ package struct CertificateAuthority: Sendable, CustomStringConvertible {
         let chain = try CertificateFile.all(try TextFile.read(path, limit: CertificateFile.limit), path: path)
         let certificate = chain[0]
         let keyText = try TextFile.read(keyPath, limit: CertificateFile.limit)
-        let key = CertificateFile.privateKey(keyText) { try P256.Signing.PrivateKey(pemRepresentation: $0.pemString) }
-        guard let key else { throw LocatedError(keyPath, "this is not a P-256 private key in PEM") }
+        let key = try CertificateFile.privateKey(keyText, path: keyPath, expecting: "a P-256 private key") {
+            try P256.Signing.PrivateKey(pemRepresentation: $0.pemString)
+        }
         guard certificate.publicKey == Certificate.PublicKey(key.publicKey) else {
             throw LocatedError(keyPath, "the key does not belong to \(path)")
         }

@@ -12,8 +12,8 @@ package enum CertificateFile {
     package static func documents(in text: String) throws -> [PEMDocument] {
         var lines: [Substring] = []
         var body: Substring?
-        let separated = String(decoding: PEMBundle.separatingParts(of: Array(text.utf8)), as: UTF8.self)
-        for line in separated.split(whereSeparator: \.isNewline) {
+        let normalized = String(decoding: PEMBundle(text.utf8).normalized, as: UTF8.self)
+        for line in normalized.split(whereSeparator: \.isNewline) {
             let isBoundary = line.hasPrefix("-----")
             guard isBoundary else {
                 body?.append(contentsOf: line.filter { !$0.isWhitespace })
@@ -31,9 +31,15 @@ package enum CertificateFile {
 
     /// Every certificate in a text, at least one.
     package static func all(_ text: String, path: String) throws(LocatedError) -> [Certificate] {
-        let found = try? documents(in: text).map { try Certificate(pemDocument: $0) }
-        guard let found, !found.isEmpty else { throw LocatedError(path, "this is not a certificate in PEM") }
-        return found
+        if let found = certificates(in: text), !found.isEmpty { return found }
+        let problem = PEMBundle(text.utf8).explaining("this is not a certificate in PEM") { part in
+            certificates(in: String(decoding: part, as: UTF8.self)) != nil
+        }
+        throw LocatedError(path, problem)
+    }
+
+    private static func certificates(in text: String) -> [Certificate]? {
+        try? documents(in: text).map { try Certificate(pemDocument: $0) }
     }
 
     /// Every certificate in a file, at least one.
@@ -51,10 +57,12 @@ package enum CertificateFile {
 
     /// The first part of a text that `read` takes for a private key. Other parts may stand before it, as the parameters
     /// of its curve that `openssl ecparam` writes.
-    package static func privateKey<Key>(_ text: String, read: (PEMDocument) throws -> Key) -> Key? {
+    package static func privateKey<Key>(
+        _ text: String, path: String, expecting kind: String = "a private key", read: (PEMDocument) throws -> Key
+    ) throws(LocatedError) -> Key {
         for document in (try? documents(in: text)) ?? [] {
             if let key = try? read(document) { return key }
         }
-        return nil
+        throw LocatedError(path, PEMBundle(text.utf8).explaining("this is not \(kind) in PEM"))
     }
 }

@@ -95,8 +95,7 @@ extension IdentityDirectory {
 
     private static func key(at path: String) throws(LocatedError) -> (text: String, key: Certificate.PrivateKey) {
         let text = try TextFile.read(path, limit: CertificateFile.limit, droppingMark: true)
-        let key = CertificateFile.privateKey(text) { try Certificate.PrivateKey(pemDocument: $0) }
-        guard let key else { throw LocatedError(path, "this is not a private key in PEM") }
+        let key = try CertificateFile.privateKey(text, path: path) { try Certificate.PrivateKey(pemDocument: $0) }
         return (text, key)
     }
 }

@@ -71,8 +71,9 @@ package struct IdentityMaterial: Sendable, CustomStringConvertible, CustomReflec
         if let problem = path.problem(at: now, authorityPath: directory.authorityPath) {
             throw LocatedError(directory.certificatePath, problem)
         }
-        let key = CertificateFile.privateKey(privateKey) { try Certificate.PrivateKey(pemDocument: $0) }
-        guard let key else { throw LocatedError(directory.keyPath, "this is not a private key in PEM") }
+        let key = try CertificateFile.privateKey(privateKey, path: directory.keyPath) {
+            try Certificate.PrivateKey(pemDocument: $0)
+        }
         guard key.publicKey == leaf.publicKey else {
             throw LocatedError(directory.keyPath, "the key does not belong to \(directory.certificatePath)")
         }

@@ -50,14 +50,15 @@ package struct TLSCredentials: Sendable {
         guard access(path, R_OK) == 0 else {
             throw TransportError("\(path): cannot be read: \(SystemError.phrase(for: errno))")
         }
+        let problem = "\(path): this is not \(kind) in PEM"
+        guard let bytes = try? Array(Data(contentsOf: URL(filePath: path))) else { throw TransportError(problem) }
+        // Decoding may fail, because comments between certificates can have any encoding.
+        let text = try? TextFile.decode(bytes, source: path)
+        let bundle = PEMBundle(text.map { Array($0.utf8) } ?? bytes)
         do {
-            let bytes = Array(try Data(contentsOf: URL(filePath: path)))
-            // The parser skips a line that does not begin with "-----BEGIN", so a byte-order mark would hide the first
-            // certificate. Decoding may fail, because comments between certificates can have any encoding.
-            let text = try? TextFile.decode(bytes, source: path, droppingMark: true)
-            return try parse(text.map { Array($0.utf8) } ?? bytes)
+            return try parse(bundle.normalized)
         } catch {
-            throw TransportError("\(path): this is not \(kind) in PEM")
+            throw TransportError(bundle.explaining(problem, isCertificate: NIOSSLCertificate.isReadable))
         }
     }
 

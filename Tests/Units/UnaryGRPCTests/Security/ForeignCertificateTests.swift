@@ -90,6 +90,7 @@ import UnaryGRPC
         }
         let forms: [(String) -> [UInt8]] = [
             { Array($0.utf8) }, { Array("\u{FEFF}\($0)".utf8) }, { Array($0.replacing("\n", with: "\r\n").utf8) },
+            { Array($0.replacing("\n", with: "\r").utf8) }, { Array($0.replacing("\n", with: "\n  \n").utf8) },
             { "\u{FEFF}\($0)".utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] } },
             { "\u{FEFF}\($0)".utf16.flatMap { [UInt8($0 >> 8), UInt8($0 & 0xFF)] } },
         ]
@@ -99,6 +100,19 @@ import UnaryGRPC
             #expect(credentials.trustRoots.count == 2 && credentials.chain.count == 2)
             #expect(refusal(identity) == nil)
         }
+        try authority.remove()
+    }
+
+    @Test func `a certificate that has lost a line is named by its place in the file`() throws {
+        let authority = try OpenSSLAuthority()
+        let identity = try authority.identity("URI:\(TestServer.caller)", trusted: ["issuing", "root"])
+        let path = "\(identity)/ca.pem"
+        var lines = try String(contentsOfFile: path, encoding: .utf8).components(separatedBy: "\n")
+        let second = try #require(lines.lastIndex(of: "-----BEGIN CERTIFICATE-----"))
+        lines.remove(at: second + 2)
+        try lines.joined(separator: "\n").write(toFile: path, atomically: true, encoding: .utf8)
+        let damage = "the certificate that begins in line \(second + 1) is damaged; copy the file again from its source"
+        #expect(refusal(identity) == "\(path): this is not a certificate in PEM: \(damage)")
         try authority.remove()
     }
 

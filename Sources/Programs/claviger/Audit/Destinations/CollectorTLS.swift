@@ -2,6 +2,7 @@ import Files
 import NIOCore
 import NIOPosix
 import NIOSSL
+import Transport
 
 /// The files for TLS with a collector. They are read for each connection, so a renewed certificate needs no restart.
 struct CollectorTLS {
@@ -28,9 +29,10 @@ struct CollectorTLS {
     }
 
     private static func read<Content>(_ path: String, _ parse: ([UInt8]) throws -> Content) throws -> Content {
-        let text = try TextFile.read(path, limit: 4 << 20, droppingMark: true)
-        guard let content = try? parse(PEMBundle.separatingParts(of: Array(text.utf8))) else {
-            throw LocatedError(path, "is not a valid PEM file of the expected type")
+        let bundle = PEMBundle(try TextFile.read(path, limit: 4 << 20).utf8)
+        guard let content = try? parse(bundle.normalized) else {
+            let problem = "is not a valid PEM file of the expected type"
+            throw LocatedError(path, bundle.explaining(problem, isCertificate: NIOSSLCertificate.isReadable))
         }
         return content
     }
