@@ -113,17 +113,18 @@ extension SimulatedFederation {
             header.idempotency = Idempotency(key: [UInt8](bigEndian: random.next()), requestDigest: [1])
         }
         let payload = KeyCommandCodec.encode(KeyCommand(body, header: header))
+        // The wraps in the command belong to the history of this node, which a recovery may have abandoned.
+        let history = checker.groups[group, on: node.replica]?.number
         if header.idempotency != nil {
             checker.groups[group]?.wraps.resources.wasAccepted[payload] = false
-            if random.draw(below: 6) == 0 { retryLater(payload, in: group) }
+            if random.draw(below: 6) == 0 { retryLater(payload, in: group, history: history) }
         }
         checker.groups[group]?.wraps.resources.askedAt[payload] = now
-        let history = checker.groups[group]?.number
         let purpose = Purpose.maintenance { [unowned self] isAccepted in
             guard isAccepted, bodies.count > 1, random.draw(below: 6) > 0 else { return }
             schedule(at: now + milliseconds(1..<20)) {
                 // Another history may have given the tenant key's number to other material.
-                guard self.checker.groups[group]?.number == history else { return }
+                guard self.checker.groups[group, on: node.replica]?.number == history else { return }
                 self.propose(bodies.dropFirst(), to: group, at: node)
             }
         }
@@ -131,8 +132,7 @@ extension SimulatedFederation {
     }
 
     /// Proposes a write again, as a service does that has not learned the outcome. Other writes come in between.
-    private func retryLater(_ payload: [UInt8], in group: GroupID) {
-        let history = checker.groups[group]?.number
+    private func retryLater(_ payload: [UInt8], in group: GroupID, history: Int?) {
         schedule(at: now + milliseconds(100..<2000)) {
             guard self.phase == .trouble, let known = self.checker.groups[group], known.number == history,
                 !known.mayLoseItsRows, let node = self.anyNode(in: group)
