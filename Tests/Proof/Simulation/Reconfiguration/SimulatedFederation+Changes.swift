@@ -42,7 +42,7 @@ extension SimulatedFederation {
         }
     }
 
-    private var staying: [Int] { manager.desired(SimulationPlan.directory) }
+    var staying: [Int] { manager.desired(SimulationPlan.directory) }
 
     private func choose(_ count: Int, of numbers: [Int]) -> [Int] {
         var rest = numbers
@@ -146,7 +146,7 @@ extension SimulatedFederation {
 
     /// Whether each of these nodes has applied the present addresses of all of them. The leader's directory does not
     /// show that: a node that missed the last move would reach nobody after the next one.
-    private func knowEachOther(_ numbers: [Int]) -> Bool {
+    func knowEachOther(_ numbers: [Int]) -> Bool {
         numbers.allSatisfy { number in
             let state = node(number).directory.state
             return numbers.allSatisfy { state.node(UInt16($0))?.endpoints == target.endpoints[$0 - 1] }

@@ -240,11 +240,14 @@ extension SimulatedFederation {
     // MARK: Lost disks
 
     /// Whether a node may lose its disk now: each of its groups has two other voters and no change of members under
-    /// way, and no other disk is missing.
+    /// way, the other nodes know each other's addresses, and no other disk is missing.
     func mayLoseDisk(_ node: SimulatedNode) -> Bool {
         guard manager.wiped == nil, !node.isTurnedAway, phase != .setup else { return false }
         guard nodes.allSatisfy({ !$0.mustBeWiped || $0 === node }) else { return false }
-        guard !plan.isReconfigured || node.mustBeWiped || pendingChange == nil else { return false }
+        if plan.isReconfigured, !node.mustBeWiped {
+            // A node that has missed a move may have only this one to learn the new address from.
+            guard pendingChange == nil, knowEachOther(staying.filter { $0 != node.number }) else { return false }
+        }
         guard nodes.contains(where: { $0 === node }) else { return false }
         return manager.work.filter { !$0.desired.isEmpty }.allSatisfy { work in
             guard let known = checker.groups[work.group] else { return false }

@@ -64,6 +64,16 @@ struct SimulatedFederationTests {
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
 
+    @Test("No disk is lost while it alone can tell a node where another one went") func lossAfterMove() {
+        let result = SeedRun.result(of: 900_000_000_010)
+        #expect(result.violation == nil, "\(String(describing: result.violation))")
+    }
+
+    @Test("A write that was wrapped in an abandoned history is not repeated in the new one") func abandonedWrap() {
+        let result = SeedRun.result(of: 900_000_000_226)
+        #expect(result.violation == nil, "\(String(describing: result.violation))")
+    }
+
     /// What each kind of reconfiguration must bring about.
     static let changes: [(fault: Faults, events: [RareEvent])] = [
         (
