@@ -171,7 +171,8 @@ struct BackupTests {
             changed[whole.count / 2] ^= 1
             try shell.write(changed, to: file)
             try await shell.run("\(verify) --backup \(backup.backup)", code: 1, says: "damaged")
-            try await shell.run("\(restore) --node eu-central \(shares)", code: 1, says: "damaged")
+            // Until the last emptied holder has rejoined, the restore is refused before it reads the backup.
+            try await shell.insist("\(restore) --node eu-central \(shares)", code: 1, says: "damaged")
             try shell.write(whole, to: file)
         }
         return "--node eu-central \(shares)"
