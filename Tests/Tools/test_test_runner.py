@@ -114,7 +114,7 @@ def test_long_python_tests_run_only_in_their_own_stage(project: Project) -> None
     assert project.run("--only", "pytest-long")[1].endswith("\n0 passed, 1 failed, 0 skipped\n")
 
 
-def test_only_the_integration_tests_take_the_number_of_federations(project: Project) -> None:
+def test_only_the_integration_stage_of_swift_takes_the_number_of_federations(project: Project) -> None:
     project.plan(ONE_IN_EACH_STAGE)
     project.run("--only", "timed,integration", "--federations", "2")
     assert (project.root / "played").read_text().splitlines() == ["PeeringTests serial", "IntegrationTests 2"]
@@ -308,3 +308,30 @@ def test_waits(federation):
     process.send_signal(signal.SIGINT)
     assert "still running: Tests/EndToEnd/test_it.py::test_waits" in process.communicate(timeout=60)[0]
     assert (project.root / "stopped").exists()
+
+
+def test_long_python_files_run_side_by_side_and_each_result_counts_once(project: Project) -> None:
+    project.python_tests("")
+    for own, other in ("ab", "ba"):
+        project.write(
+            f"Tests/EndToEnd/long/test_{own}.py",
+            f"import pathlib, time, pytest\n"
+            f"def test_meets():\n"
+            f"    pathlib.Path('{own}').touch()\n"
+            f"    while not pathlib.Path('{other}').exists(): time.sleep(0.01)\n"
+            f"def test_fails(): assert False\n"
+            f"def test_skips(): pytest.skip('SKIPPED: no tool; install it')\n"
+            f"def test_is_left_out(): assert False\n",
+        )
+    status, output = project.run("--only", "pytest-long", "--federations", "2", "--filter", "meets|fails|skips")
+    assert status == 1
+    assert output.splitlines()[-1] == "2 passed, 2 failed, 2 skipped"
+    assert "install it" in output
+
+
+def test_a_worker_that_dies_fails_its_stage(project: Project) -> None:
+    project.python_tests("")
+    project.write("Tests/EndToEnd/long/test_a.py", "import os\ndef test_dies(): os._exit(0)\ndef test_next(): pass\n")
+    status, output = project.run("--only", "pytest-long", "--federations", "2")
+    assert status == 1
+    assert "before its tests were done" in output

@@ -46,7 +46,7 @@ def _parser() -> argparse.ArgumentParser:
         type=int,
         choices=range(1, 5),
         default=1,
-        help="how many integration tests run at a time (default: %(default)s)",
+        help="how many integration tests, or files of long Python tests, run at a time (default: %(default)s)",
     )
     return parser
 

@@ -20,8 +20,12 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_configure(config: pytest.Config) -> None:
     # Fixtures are torn down after an interrupt, but not after the default action of SIGTERM.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    writer = EventWriter(Path(config.getoption("--runner-events")), re.compile(config.getoption("--runner-filter")))
-    config.pluginmanager.register(writer)
+    path = Path(config.getoption("--runner-events"))
+    wanted = re.compile(config.getoption("--runner-filter"))
+    config.pluginmanager.register(Selector(path, wanted))
+    # Workers of pytest-xdist collect the tests, and pass their reports to the process that started them.
+    if not hasattr(config, "workerinput"):
+        config.pluginmanager.register(ReportWriter(path, wanted))
 
 
 class EventWriter:
@@ -30,9 +34,20 @@ class EventWriter:
         self._wanted = wanted
 
     def _write(self, **event: object) -> None:
-        with self._path.open("a") as file:
-            file.write(json.dumps(event) + "\n")
+        # Several processes append to the file, so each line is one write.
+        with self._path.open("ab", buffering=0) as file:
+            file.write(f"{json.dumps(event)}\n".encode())
 
+
+class Selector(EventWriter):
+    def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> None:
+        items[:] = [item for item in items if self._wanted.search(item.nodeid)]
+
+    def pytest_collection_finish(self, session: pytest.Session) -> None:
+        self._write(kind="planned", tests=[item.nodeid for item in session.items])
+
+
+class ReportWriter(EventWriter):
     def _write_report(self, report: pytest.TestReport | pytest.CollectReport, seconds: float) -> None:
         if report.skipped and isinstance(report.longrepr, tuple):
             detail = report.longrepr[2].removeprefix("Skipped").removeprefix(": ")
@@ -48,12 +63,6 @@ class EventWriter:
         # A file that cannot be loaded may hold wanted tests, so it fails under any filter.
         if report.failed or (report.skipped and self._wanted.search(report.nodeid)):
             self._write_report(report, seconds=0)
-
-    def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> None:
-        items[:] = [item for item in items if self._wanted.search(item.nodeid)]
-
-    def pytest_collection_finish(self, session: pytest.Session) -> None:
-        self._write(kind="planned", tests=[item.nodeid for item in session.items])
 
     def pytest_runtest_logstart(self, nodeid: str) -> None:
         self._write(kind="started", test=nodeid)

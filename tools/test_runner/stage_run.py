@@ -108,6 +108,8 @@ def _pytest_command(stage: PytestStage, settings: Settings, events: Path) -> lis
     command = [PYTHON, "-m", "pytest", *stage.folders, "--verbose", "--rootdir=.", "--continue-on-collection-errors"]
     command += [f"--ignore={folder}" for folder in stage.ignored]
     command += ["-p", "test_runner.pytest_plugin", f"--runner-events={events}", f"--runner-filter={settings.filter}"]
+    if stage.is_parallel and settings.federations > 1:
+        command += [f"--numprocesses={settings.federations}", "--dist=loadfile", "--max-worker-restart=0"]
     return command
 
 

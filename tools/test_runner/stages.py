@@ -71,6 +71,8 @@ class PytestStage:
     name: str
     folders: tuple[str, ...]
     ignored: tuple[str, ...] = ()
+    # Whether several of its files may run at a time, each with its own federations.
+    is_parallel: bool = False
     limit_seconds: float = 1800
 
 
@@ -93,10 +95,10 @@ LONG_STAGE = SwiftStage(
     "integration-long", excluded=_outside(LONG_SUITES), is_parallel=False, starts_federations=True, limit_seconds=3600
 )
 _LONG_FOLDER = "Tests/EndToEnd/long"
-LONG_PYTEST_STAGE = PytestStage("pytest-long", folders=(_LONG_FOLDER,), limit_seconds=3600)
+LONG_PYTEST_STAGE = PytestStage("pytest-long", folders=(_LONG_FOLDER,), is_parallel=True, limit_seconds=3600)
 # These tests need 2 GB of foreign clients.
 _AWS_FOLDER = "Tests/EndToEnd/aws_clients"
-AWS_STAGE = PytestStage("aws-clients", folders=(_AWS_FOLDER,))
+AWS_STAGE = PytestStage("aws-clients", folders=(_AWS_FOLDER,), is_parallel=True)
 LONG_STAGES = (LONG_STAGE, LONG_PYTEST_STAGE, AWS_STAGE)
 
 # A stage is defined by what it leaves out. A second --filter would add to the user's filter instead of narrowing it.
