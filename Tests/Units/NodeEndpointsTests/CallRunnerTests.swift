@@ -34,7 +34,7 @@ extension UnaryClient {
         do {
             return String(buffer: try await call(method, ByteBuffer(), deadline: .now() + .seconds(20)))
         } catch {
-            return "\(error)"
+            return error.wasProcessed ? "may have run: \(error)" : "\(error)"
         }
     }
 }
@@ -105,7 +105,7 @@ struct CallRunnerTests {
         async let first = client.outcome(of: "/test.Willing/Hold")
         async let second = client.outcome(of: "/test.Willing/Hold")
         try await eventually("both calls run") { handler.held.load(ordering: .relaxed) == 2 }
-        #expect(await client.outcome().hasSuffix("too many calls at a time"))
+        #expect(await client.outcome() == "resourceExhausted (8): too many calls at a time")
         #expect(await node.runner.finishDrain(within: .milliseconds(20)) == false)
         handler.isReleased.store(true, ordering: .relaxed)
         #expect(await [first, second] == ["done", "done"])

@@ -43,6 +43,8 @@ package struct ReplyReader {
         for (name, value, _) in trailers {
             if name == "grpc-message" {
                 status.message = StatusMessage.decode(value)
+            } else if name == GRPCStatus.unprocessedTrailer.name {
+                status.wasProcessed = value != GRPCStatus.unprocessedTrailer.value
             } else if name != "content-type", MetadataLimits.isName(name), MetadataLimits.isValue(value),
                 status.metadata.count < GRPCStatus.maximumMetadataEntries,
                 value.utf8.count <= GRPCStatus.maximumMetadataBytes

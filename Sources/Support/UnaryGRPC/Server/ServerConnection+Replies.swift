@@ -58,6 +58,7 @@ extension ServerConnection {
         var fields = [("grpc-status", String(status.code.rawValue))]
         if !status.message.isEmpty { fields.append(("grpc-message", StatusMessage.encode(status.message))) }
         if status.code == .unimplemented { fields.append(("grpc-accept-encoding", "identity")) }
+        if !status.wasProcessed { fields.append(GRPCStatus.unprocessedTrailer) }
         fields += MetadataLimits.sendable(status.metadata)
         return fields.flatMap(HTTP2FrameWriter.field)
     }

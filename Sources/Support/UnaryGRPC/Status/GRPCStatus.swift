@@ -20,6 +20,10 @@ package struct GRPCStatus: Error, Sendable, CustomStringConvertible {
     /// The stream was reset: nobody said how the call ended, and the code is a guess.
     package var isReset = false
 
+    /// The trailer by which a server says that `wasProcessed` is false. gRPC has no status for that, and a reset with
+    /// REFUSED_STREAM could not name the reason.
+    static let unprocessedTrailer = (name: "claviger-processed", value: "no")
+
     package static let maximumMetadataEntries = 8
     package static let maximumMetadataBytes = 4096
     package static let maximumMessageBytes = 1024

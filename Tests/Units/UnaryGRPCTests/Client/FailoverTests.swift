@@ -76,8 +76,16 @@ import UnaryGRPC
         }
     }
 
+    @Test func `a write goes on to a holder that is not at its limit of calls`() async throws {
+        let client = try await federation.patientClient()
+        federation.set(0, .busy)
+        federation.set(1, .busy)
+        #expect(try await client.createKey("eu/acme/orders", timeout: .minutes(1)).key.name == "eu/acme/orders")
+        #expect(federation.keyCalls[2] == 1)
+    }
+
     /// - Parameter mood: nil for a holder that is stopped.
-    @Test(arguments: [FakeNode.Mood.unavailable, .silent, .noLeader, nil])
+    @Test(arguments: [FakeNode.Mood.unavailable, .silent, .noLeader, .busy, nil])
     func `no call fails while the nearest holder is sick or stopped`(mood: FakeNode.Mood?) async throws {
         let client = try await federation.client()
         for number in 0..<60 {

@@ -7,7 +7,7 @@ import UnaryGRPC
 
 /// A node that answers as told.
 final class FakeNode: UnaryService {
-    enum Mood { case good, unavailable, silent, noLeader, refusing }
+    enum Mood { case good, unavailable, silent, noLeader, refusing, busy }
 
     let name: String
     let region: String
@@ -47,7 +47,9 @@ final class FakeNode: UnaryService {
                 GRPCStatus(
                     .permissionDenied, "not here",
                     metadata: [ErrorMetadata.code: "sovereigntyViolation", ErrorMetadata.endpoints: "a:1,b:2"]))
-        case .good, .noLeader, .refusing: break
+        case .busy where isKeyCall:
+            return call.fail(GRPCStatus(.resourceExhausted, "too many calls at a time", wasProcessed: false))
+        case .good, .noLeader, .refusing, .busy: break
         }
         switch call.method {
         case FederationMethod.describe:
