@@ -143,9 +143,16 @@ class Proxies(unittest.TestCase):
         self.assertIn("is there twice", helm({"proxies": [PROXY] * 2}).stderr)
 
     def test_the_sidecar_listens_where_its_client_calls(self) -> None:
-        spec = of_kind("Pod", (KUBERNETES / "proxy-sidecar.pod.yaml").read_text())["shop"]["spec"]
-        url = named(spec["containers"][0]["env"], "AWS_ENDPOINT_URL_KMS")["value"]
-        self.assertIn(url.replace("http://", "--listen="), spec["initContainers"][0]["args"])
+        variables = {"proxy-sidecar.pod.yaml": "AWS_ENDPOINT_URL_KMS", "vault-agent.pod.yaml": "VAULT_ADDR"}
+        for file, variable in variables.items():
+            spec = of_kind("Pod", (KUBERNETES / file).read_text())["shop"]["spec"]
+            url = named(spec["containers"][0]["env"], variable)["value"]
+            self.assertIn(url.replace("http://", "--listen="), spec["initContainers"][0]["args"])
+
+    def test_the_clients_of_the_vault_api_call_the_service_of_a_gateway(self) -> None:
+        [service] = [name for name in render("Service", {"proxies": [PROXY]}) if "proxy" in name]
+        for file in ("external-secrets.yaml", "secrets-store-csi.yaml"):
+            self.assertIn(f" https://{service}.claviger.svc\n", (KUBERNETES / file).read_text())
 
 
 class Jobs(unittest.TestCase):

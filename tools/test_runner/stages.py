@@ -96,10 +96,12 @@ LONG_STAGE = SwiftStage(
 )
 _LONG_FOLDER = "Tests/EndToEnd/long"
 LONG_PYTEST_STAGE = PytestStage("pytest-long", folders=(_LONG_FOLDER,), is_parallel=True, limit_seconds=3600)
-# These tests need 2 GB of foreign clients.
+# The tests in these two folders need gigabytes of foreign clients.
 _AWS_FOLDER = "Tests/EndToEnd/aws_clients"
 AWS_STAGE = PytestStage("aws-clients", folders=(_AWS_FOLDER,), is_parallel=True)
-LONG_STAGES = (LONG_STAGE, LONG_PYTEST_STAGE, AWS_STAGE)
+_VAULT_FOLDER = "Tests/EndToEnd/vault_clients"
+VAULT_STAGE = PytestStage("vault-clients", folders=(_VAULT_FOLDER,), is_parallel=True)
+LONG_STAGES = (LONG_STAGE, LONG_PYTEST_STAGE, AWS_STAGE, VAULT_STAGE)
 
 # A stage is defined by what it leaves out. A second --filter would add to the user's filter instead of narrowing it.
 STAGES: tuple[Stage, ...] = (
@@ -114,7 +116,10 @@ STAGES: tuple[Stage, ...] = (
         starts_federations=True,
     ),
     LONG_STAGE,
-    PytestStage("pytest", folders=("Tests/EndToEnd", "Tests/Tools"), ignored=(_LONG_FOLDER, _AWS_FOLDER)),
+    PytestStage(
+        "pytest", folders=("Tests/EndToEnd", "Tests/Tools"), ignored=(_LONG_FOLDER, _AWS_FOLDER, _VAULT_FOLDER)
+    ),
     LONG_PYTEST_STAGE,
     AWS_STAGE,
+    VAULT_STAGE,
 )

@@ -1,0 +1,203 @@
+"""Runs the snippets of the guides with the real clients of Vault."""
+
+import json
+import os
+import pwd
+from contextlib import contextmanager
+
+import pytest
+from aws_site import three_nodes
+from vault_guide import PROXY_IN_GUIDE, needs_clients, reader_variables, snippets, substituted, supervised
+from vault_site import VaultSite
+
+from local_federation import ROOT, Federation, Server, wait_for
+from local_federation.commands import run_command
+
+MARIADB = ROOT / ".build/mariadb/usr"
+STOPPED = "mariadbd: Shutdown complete"
+
+pytestmark = needs_clients
+
+
+@pytest.fixture(scope="module")
+def site(programs):
+    with Federation(programs) as federation:
+        federation.up(three_nodes(federation.folder))
+        yield VaultSite(federation)
+
+
+@pytest.fixture(scope="module")
+def shop(site):
+    """The user that the guide begins with, behind a proxy, after the snippet of `bao`."""
+    # The address must come from the snippet, so the one that it replaces is a closed port.
+    nobody = site.caller("eu/acme", "shop").with_token(None).at(f"http://127.0.0.1:{site.federation.ports.reserve()}")
+    variables = reader_variables(nobody)
+    del variables["VAULT_CACERT"]
+    [first_steps] = snippets("Create a token", page="vault.md")
+    *_, password, token = site.shell(first_steps + 'echo; echo "$VAULT_TOKEN"', variables).text.split()
+    assert password == "first"
+    with site.proxy() as url:
+        shop = nobody.with_token(token).at(url)
+        assert run(shop, *snippets("bao and vault")).text.split()[-3:] == ["correct-horse", "order", "7"]
+        yield shop
+
+
+def run(caller, script, **variables):
+    return caller.site.shell(script, {**reader_variables(caller), **variables})
+
+
+@contextmanager
+def without_a_region(site):
+    """Kills the node that the proxy prefers."""
+    site.federation.kill("eu-west")
+    try:
+        yield
+    finally:
+        site.federation.start("eu-west")
+
+
+def test_bao_has_rolled_a_secret_back(shop):
+    secret = shop.get("secret/data/shop/web").data
+    assert secret["data"] == {"user": "web", "password": "correct-horse"}
+    assert secret["metadata"]["version"] == 3
+
+
+def test_a_mount_of_the_guide_holds_secrets(shop):
+    run(shop, *snippets("Mounts", page="vault.md"))
+    assert shop.get("teams/billing/data/db").data["data"] == {"password": "second"}
+
+
+def test_hvac_reads_lists_encrypts_and_decrypts(site, shop):
+    (site.folder / "snippet.py").write_text(*snippets("hvac"))
+    assert run(shop, "python snippet.py").text.splitlines() == ["correct-horse", "['db', 'web']", "b'order 7'"]
+
+
+def test_sops_decrypts_what_it_has_encrypted_also_after_a_rotation(site, shop):
+    assert run(shop, *snippets("SOPS")).text == "order: seven pears\n"
+    stored = (site.folder / "order.sops.yaml").read_text()
+    assert "vault:v1:" in stored and "seven pears" not in stored
+    shop.post("transit/keys/orders/rotate").ok()
+    assert run(shop, "sops decrypt order.sops.yaml").text == "order: seven pears\n"
+    stranger = shop.user("stranger")
+    assert "permission denied" in run(stranger, "! sops decrypt order.sops.yaml").stderr
+
+
+def test_cosign_makes_a_key_signs_and_verifies(site, shop):
+    # Should cosign look for its public roots of trust, it finds a closed port.
+    closed = f"http://127.0.0.1:{site.federation.ports.reserve()}"
+    assert "Verified OK" in run(shop, *snippets("cosign"), HTTPS_PROXY=closed).stderr
+    check = "base64 -d release.sig > release.der; openssl dgst -sha256 -verify cosign.pub -signature release.der"
+    assert run(shop, f"{check} release.txt").text == "Verified OK\n"
+
+
+def test_ansible_reads_and_writes_secrets(site, shop):
+    (site.folder / "play.yaml").write_text(*snippets("Ansible"))
+    # Ansible takes its temporary folder from the user database, whatever HOME says.
+    play = "ansible-playbook --inventory localhost, play.yaml"
+    variables = {"ANSIBLE_REMOTE_TEMP": str(site.folder / "ansible"), "LC_ALL": "C.UTF-8"}
+    assert "changed=2" in run(shop, play, **variables).text
+    assert (site.folder / "web-password").read_text() == "correct-horse"
+    assert shop.get("secret/data/ansible/mail").data["data"] == {"password": "battery-staple"}
+    assert "changed=0" in run(shop, play, **variables).text
+
+
+def test_opentofu_applies_finds_no_changes_destroys_and_applies_again(site, shop):
+    plugins = ROOT / ".build/vault-programs/plugins"
+    source = next(plugins.glob("*/hashicorp/vault")).relative_to(plugins)
+    (site.folder / "main.tf").write_text(substituted(*snippets("OpenTofu and Terraform"), {"hashicorp/vault": source}))
+    assert "initialized" in run(shop, f"tofu init -plugin-dir={plugins} -no-color").text
+    for command, outcome, status in [
+        ("apply -auto-approve", "3 added", 200),
+        ("plan -detailed-exitcode", "No changes", 200),
+        ("destroy -auto-approve", "3 destroyed", 404),
+        ("apply -auto-approve", "3 added", 200),
+    ]:
+        assert outcome in run(shop, f"tofu {command} -no-color").text
+        assert shop.get("billing/data/mail").status == status
+        assert shop.get("transit/keys/invoices").status == status
+
+
+def test_openbao_unseals_itself_after_the_loss_of_a_region(site, shop):
+    prepare, seal = snippets("OpenBao's transit seal")
+    run(shop, prepare)
+    address, cluster = (f"127.0.0.1:{site.federation.ports.reserve()}" for _ in range(2))
+    (site.folder / "bao.hcl").write_text(
+        substituted(seal, {PROXY_IN_GUIDE: shop.url})
+        + 'storage "raft" { path = "bao" }\n'
+        + f'api_addr = "http://{address}"\ncluster_addr = "https://{cluster}"\n'
+        + f'listener "tcp" {{\n address = "{address}"\n cluster_address = "{cluster}"\n tls_disable = true\n}}\n'
+    )
+    (site.folder / "bao").mkdir()
+    openbao = shop.with_token(None).at(f"http://{address}")
+
+    def status():
+        return json.loads(run(openbao, "bao status -format=json || true").stdout or "{}")
+
+    server = Server(
+        ["bao", "server", "-config=bao.hcl"], log=site.folder / "bao.log", environment=reader_variables(shop)
+    )
+    with supervised(server):
+        server.start(is_ready=lambda: bool(status()))
+        run(openbao, "bao operator init")
+        server.kill()
+        assert not status()
+        with without_a_region(site):
+            server.start(is_ready=lambda: status().get("sealed") is False)
+            assert status()["type"] == "transit"
+
+
+class MariaDB:
+    """A server that listens only on a socket in the site's folder, and has no accounts."""
+
+    def __init__(self, site, settings):
+        self.site = site
+        self.data = site.folder / "mariadb"
+        self.data.mkdir()
+        self.socket = site.folder / "mariadb.sock"
+        file = site.folder / "mariadb.cnf"
+        file.write_text(settings)
+        command = [str(MARIADB / "sbin/mariadbd"), f"--defaults-file={file}", f"--basedir={MARIADB}"]
+        command += [f"--plugin-dir={MARIADB / 'lib/mysql/plugin'}", f"--datadir={self.data}", f"--socket={self.socket}"]
+        command += [f"--user={pwd.getpwuid(os.getuid()).pw_name}", f"--tmpdir={site.folder}"]
+        command += ["--skip-networking", "--skip-grant-tables", "--innodb-log-file-size=8M"]
+        self.server = Server(command, log=site.folder / "mariadb.log", environment=site.environment())
+
+    def query(self, statements, *, check=True):
+        command = [str(MARIADB / "bin/mariadb"), "--no-defaults", f"--socket={self.socket}", "--skip-column-names"]
+        environment = self.site.environment()
+        return run_command(
+            command, folder=self.site.folder, environment=environment, stdin=statements.encode(), check=check
+        )
+
+    def start(self):
+        self.server.start(is_ready=lambda: self.query("SELECT 1", check=False).code == 0)
+
+    def stop(self):
+        earlier_stops = self.server.log.read_text().count(STOPPED)
+        self.query("SHUTDOWN")
+        wait_for("MariaDB has stopped", lambda: self.server.log.read_text().count(STOPPED) > earlier_stops)
+        self.server.kill()
+
+    def stores(self, text):
+        return any(text.encode() in file.read_bytes() for file in self.data.rglob("*") if file.is_file())
+
+
+def test_mariadb_starts_and_reads_its_encrypted_tables_after_the_loss_of_a_region(site, shop):
+    prepare, settings, create_table = snippets("MariaDB")
+    run(shop, prepare)
+    token = shop.user("mariadb", ["readSecret"]).token
+    database = MariaDB(site, substituted(settings, {PROXY_IN_GUIDE: shop.url, "TOKEN": token}))
+    with supervised(database.server):
+        database.start()
+        database.query(f"CREATE DATABASE shop; USE shop; {create_table} INSERT INTO orders VALUES (7, 'seven pears');")
+        database.query("CREATE TABLE shop.notes (note TEXT) ENCRYPTED=NO; INSERT INTO shop.notes VALUES ('in clear');")
+        database.stop()
+        assert database.stores("in clear")
+        assert not database.stores("seven pears")
+
+        # The table's pages name version 1 of the key, which is then no longer the latest.
+        shop.post("mariadb/data/1", {"data": {"data": os.urandom(32).hex()}}).ok()
+        with without_a_region(site):
+            database.start()
+            assert database.query("SELECT * FROM shop.orders").text == "7\tseven pears\n"
+            database.stop()
