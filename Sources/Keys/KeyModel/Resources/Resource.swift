@@ -132,6 +132,11 @@ package struct ResourceUpload: Hashable, Sendable {
         self.writtenAt = writtenAt
     }
 
+    /// Stands for the parts of a deleted resource, which the leader removes as it does those of an abandoned upload.
+    init(discarding body: StoredBody, of id: ResourceID) {
+        self.init(of: id, body: body, partCount: body.partCount, writtenAt: 0)
+    }
+
     /// Whether the writer seems to have given up. One clock suffices, because a writer who is still there starts over.
     package func isAbandoned(at now: Int64) -> Bool { (now &- writtenAt).magnitude >= ResourceLimits.uploadLifetime }
 }

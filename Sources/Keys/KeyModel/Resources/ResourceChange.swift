@@ -44,7 +44,9 @@ extension KeyCommand.Body {
     package var resourceIDs: [ResourceID] {
         switch self {
         case .resources(let changes), .backup(.restoration(.addResources(let changes, _))): changes.map(\.id)
+        case .secret(let command): [command.resourceID] + command.conditions.map(\.id)
         case .createKey(let creation): creation.resourceChanges.map(\.id)
+        case .transit(let command): command.resourceIDs
         case .maintenance(.expireResources(let ids)): ids
         case .maintenance(.rewrap(let items)):
             items.compactMap { if case .dataKey(let id, _, _) = $0 { id } else { nil } }

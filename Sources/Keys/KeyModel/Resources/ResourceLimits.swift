@@ -1,8 +1,8 @@
 /// The limits of resources. Apply enforces them, so a change of one requires a new feature level.
 package enum ResourceLimits {
     package static let nameBytes = 512
-    /// The body of a kind that stays in memory.
-    package static let bodyBytes = 40 << 10
+    /// The body of a kind that stays in memory: 40 KiB of contents, and their framing.
+    package static let bodyBytes = 41 << 10
     /// The body of any other kind, whose contents are in its stored body.
     package static let shortBodyBytes = 1 << 10
     package static let storedBodyBytes = 2 << 20

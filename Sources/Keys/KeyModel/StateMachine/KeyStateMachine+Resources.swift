@@ -8,7 +8,14 @@ extension KeyStateMachine {
         return .resources(generation: batch.write(to: &table))
     }
 
-    /// The one place where a resource is overwritten or deleted. It removes what only the old resource had.
+    /// Generations follow the date, so that they also do not repeat after a restore or a recovery has lost writes.
+    static func nextResourceGeneration<Table: KeyTable>(now: Int64, in table: inout Table) -> UInt64 {
+        let generation = max(table.resourceGeneration() &+ 1, UInt64(clamping: now) * 1000)
+        table.setResourceGeneration(generation)
+        return generation
+    }
+
+    /// The one place where a resource loses a data key or a stored body. It removes what only the old resource had.
     static func replace<Table: KeyTable>(
         _ old: Resource?, with new: Resource?, of kind: ResourceKind, in table: inout Table
     ) {
@@ -73,7 +80,7 @@ extension KeyStateMachine {
             guard let kind = table.resourceCatalog.kind(id.kind), kind.has(.deletedAtExpiry),
                 let resource = table.resource(id), resource.deadline?.isReached(now: now, elapsed: elapsed) == true
             else { continue }
-            replace(resource, with: nil, of: kind, in: &table)
+            replace(resource, with: keptReceipt(resource, now: now, in: &table), of: kind, in: &table)
         }
         for upload in table.uploads().filter({ $0.isAbandoned(at: now) }).prefix(uploadsRemovedAtOnce) {
             table.remove(upload)

@@ -27,7 +27,7 @@ extension KeyStateMachine {
             throw Refusal(.restoredResourceInvalid, .name(kind.name), .name(id.path))
         }
         if let upload { table.remove(upload) }
-        table.put(resource)
+        table.put(restoredReceipt(resource, under: table.epochStatus().current))
         if resource.generation > table.resourceGeneration() { table.setResourceGeneration(resource.generation) }
     }
 
@@ -44,8 +44,12 @@ extension KeyStateMachine {
                 throw Refusal(.restoredResourceInvalid, .name(kind.name), .name(change.id.path))
             }
         }
-        // The restore of a tenant goes on when one of its keys stays destroyed.
-        let kept = changes.filter { !isAttachedToDestroyedKey($0.id, in: &table) }
+        // The restore of a tenant goes on when one of its keys or secrets stays destroyed.
+        var obsolete: [ResourceID] = []
+        for case .put(let resource, _) in changes {
+            if resource.isObsoletePartOfSecret(in: { table.resource($0) }) { obsolete.append(resource.id) }
+        }
+        let kept = changes.filter { !obsolete.contains($0.id) && !isAttachedToDestroyedKey($0.id, in: &table) }
         if kept.isEmpty, !changes.isEmpty { return .resources(generation: 0) }
         return .resources(generation: try ResourceBatch(kept, now: now, in: &table).write(to: &table))
     }

@@ -10,6 +10,7 @@ struct ResourceBatch {
 
     /// Milliseconds since 1970.
     private let now: Int64
+    private let ids: [ResourceID]
     private var replacements: [Replacement] = []
     private var parts: [ResourcePart] = []
     /// Nil until a change needs the uploads, which most entries do not.
@@ -22,6 +23,7 @@ struct ResourceBatch {
     /// Changes no row, and throws the refusal of the whole list.
     init<Table: KeyTable>(_ changes: [ResourceChange], now: Int64, in table: inout Table) throws(Refusal) {
         self.now = now
+        ids = changes.map(\.id)
         let record = try KeyStateMachine.placement(of: &table)
         try FeatureLevel.validate(FeatureLevel.resources, inForce: table.featureLevel())
         try ResourceChange.validate(changes, kinds: table.resourceCatalog, atLevel: table.featureLevel())
@@ -122,8 +124,9 @@ struct ResourceBatch {
     /// A body that one entry both uploads and publishes does not count, so large writes never hold up small ones.
     private func checkUploadCounts() throws(Refusal) {
         for part in parts where part.number == 0 && uploads.contains(where: { $0.isOf(part.id, body: part.body) }) {
-            let countOfTenant = uploads.count { $0.id.tenant == part.id.tenant }
-            guard countOfTenant <= ResourceLimits.uploadsOfTenant, uploads.count <= ResourceLimits.uploadsOfPlacement
+            let open = uploads.filter { !$0.isAbandoned(at: now) }
+            let countOfTenant = open.count { $0.id.tenant == part.id.tenant }
+            guard countOfTenant <= ResourceLimits.uploadsOfTenant, open.count <= ResourceLimits.uploadsOfPlacement
             else {
                 throw Refusal(
                     .tooManyUploads, .count(ResourceLimits.uploadsOfTenant), .count(ResourceLimits.uploadsOfPlacement))
@@ -137,13 +140,14 @@ struct ResourceBatch {
     @discardableResult
     func write<Table: KeyTable>(to table: inout Table) -> UInt64 {
         for part in parts { table.put(part) }
-        let before = uploadsBefore ?? []
-        for upload in before where !uploads.contains(where: { $0.isOf(upload.id, body: upload.body) }) {
+        let before = (uploadsBefore ?? []).filter(isNamed)
+        let after = uploads.filter(isNamed)
+        for upload in before where !after.contains(where: { $0.isOf(upload.id, body: upload.body) }) {
             table.remove(upload)
         }
-        for upload in uploads where !before.contains(upload) { table.put(upload) }
+        for upload in after where !before.contains(upload) { table.put(upload) }
         let hasPuts = replacements.contains { $0.new != nil }
-        let generation = hasPuts ? nextGeneration(in: &table) : 0
+        let generation = hasPuts ? KeyStateMachine.nextResourceGeneration(now: now, in: &table) : 0
         for var replacement in replacements {
             replacement.new?.generation = generation
             KeyStateMachine.replace(replacement.old, with: replacement.new, of: replacement.kind, in: &table)
@@ -151,12 +155,8 @@ struct ResourceBatch {
         return generation
     }
 
-    /// Generations follow the date, so that they also do not repeat after a restore or a recovery has lost writes.
-    private func nextGeneration<Table: KeyTable>(in table: inout Table) -> UInt64 {
-        let generation = max(table.resourceGeneration() &+ 1, UInt64(clamping: now) * 1000)
-        table.setResourceGeneration(generation)
-        return generation
-    }
+    /// Only these uploads can have changed.
+    private func isNamed(_ upload: ResourceUpload) -> Bool { ids.contains(upload.id) }
 }
 
 extension ResourceUpload {

@@ -32,6 +32,26 @@ package protocol StoredBodySource {
     func part(at rowKey: [UInt8]) throws(CodecError) -> [UInt8]?
 }
 
+/// Reads parts on any thread. It may miss those that came with a snapshot.
+package struct ConcurrentBodySource: StoredBodySource, Sendable {
+    private let rows: any ConcurrentRowReader
+    private let fillsCache: Bool
+
+    /// Only a body of one part stays in the store's cache, so that large ones take no memory.
+    package init(_ rows: any ConcurrentRowReader, for body: StoredBody) {
+        self.rows = rows
+        fillsCache = body.partCount == 1
+    }
+
+    package func part(at rowKey: [UInt8]) throws(CodecError) -> [UInt8]? {
+        do {
+            return try rows.value(for: rowKey, fillsCache: fillsCache)
+        } catch {
+            throw CodecError("the table cannot be read")
+        }
+    }
+}
+
 /// Reads parts from a group's table as it is now, on the thread that owns the table.
 package struct TableBodySource: StoredBodySource {
     private let table: any TableReader

@@ -58,11 +58,14 @@ struct PartialResourceRestore: Sendable {
         return whole
     }
 
-    /// Nil if the resource is there, has expired, or was deleted after the backup.
+    /// Nil if the resource is there, has expired, was deleted after the backup, or is part of a destroyed secret.
     func restore(
         _ saved: Saved, from source: RestoreSource, under tenant: Tenant?, in context: RequestContext
     ) async throws -> RestoredResource? {
-        let resource = saved.resource
+        guard let resource = saved.resource.afterDestructions(among: deletions[saved.resource.id] ?? []),
+            !resource.isObsoletePartOfSecret(in: { runtime.view.resource($0) })
+        else { return nil }
+        let saved = Saved(resource: resource, parts: saved.parts)
         let wasDeleted = deletions[resource.id]?.contains { $0.deletes(resource) } ?? false
         guard runtime.view.resource(resource.id) == nil, !wasDeleted, !resource.isExpired(at: core.wallClock()) else {
             return nil
@@ -78,7 +81,7 @@ struct PartialResourceRestore: Sendable {
     /// No statement can name a resource, so the caller must have the right on all of the tenant.
     private func authorize(in context: RequestContext) throws(KMSError) -> [String] {
         let target = AccessTarget(placement: runtime.name, tenant: scope.tenant)
-        let request = AccessRequest(principal: context.principal, action: .restoreBackup, target: target)
+        let request = context.request(.restoreBackup, on: target)
         let decision = core.access.decide(request, by: runtime.view.policies)
         guard decision.isAllowed, !decision.isPartial else {
             throw KMSError.denied(
@@ -96,13 +99,20 @@ struct PartialResourceRestore: Sendable {
     }
 
     private func add(_ saved: Saved, dataKey: SharedSecret?, rules: [String], in context: RequestContext) async throws {
-        guard let dataKey else { return try await write(saved.resource, saved.parts, rules: rules, in: context) }
+        var remaining = saved.parts
+        if remaining.count > 1 {
+            // A recovery during the upload may give a tenant key's number to other material, so the wrap comes last.
+            let uploads = exchange(&remaining, with: []).map { command([.putPart($0)]) }
+            try await core.proposer.proposeRepeatable(all: uploads, at: runtime, in: context)
+        }
+        let parts = remaining
+        guard let dataKey else { return try await write(saved.resource, parts, rules: rules, in: context) }
         try await core.tenantKeys.withCurrentKey(of: scope.tenant, at: runtime, in: context) {
             tenantKey throws(KMSError) in
             var resource = saved.resource
             let wrapper = KeyWrapper(core.materials, at: runtime)
             resource.dataKey = try wrapper.wrap(dataKey: dataKey, of: resource.id, under: tenantKey)
-            try await write(resource, saved.parts, rules: rules, in: context)
+            try await write(resource, parts, rules: rules, in: context)
         }
     }
 

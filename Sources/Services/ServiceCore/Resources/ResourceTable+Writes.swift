@@ -1,6 +1,6 @@
 import Audit
 import KeyCrypto
-import KeyModel
+package import KeyModel
 import KeyReplication
 
 /// Read, decide, propose, and start again if another write came first.
@@ -29,7 +29,8 @@ extension ResourceTable {
             } catch {
                 // The call may be a retry whose first attempt has changed what `decide` has just read.
                 guard call.isAllowed, !idempotencyKey.isEmpty, let id = transaction.seen.keys.min(),
-                    let earlier = await earlierOutcome(of: idempotency, about: id, in: call.context)
+                    let outcome = await earlierOutcome(of: idempotency, about: id, in: call.context),
+                    let earlier = try? Self.generation(of: outcome, at: runtime.appliedToken)
                 else { throw error }
                 call.record.effect = "retry of a change that was made before"
                 return earlier
@@ -51,13 +52,21 @@ extension ResourceTable {
         guard !transaction.writes.isEmpty else { return Written(0, token: runtime.appliedToken) }
         try await requireFeatureLevel(for: Array(transaction.seen.keys), in: call.context)
         let (changes, parts) = try await self.changes(of: transaction, in: call.context)
-        let entries = try ResourceChange.entries(of: changes, after: parts, for: runtime.view)
-        for upload in entries.uploads {
-            try await core.proposer.proposeRepeatable(.resources([upload]), at: runtime, in: call.context)
+        var entries = try ResourceChange.entries(of: changes, after: parts, for: runtime.view)
+        if !entries.uploads.isEmpty {
+            try await upload(parts, in: call.context)
+            // A restore or a recovery during the upload may have given the tenant key's number to other material.
+            entries.last = try await self.changes(of: transaction, in: call.context).changes
         }
         let written = try await core.proposer.propose(
             .resources(entries.last), idempotency: idempotency, expectedGeneration: wrapGuard, call: &call)
         return try Self.generation(of: written.value, at: written.token)
+    }
+
+    /// Stores parts that a later entry is to publish. Storing a part twice does no harm.
+    package func upload(_ parts: [ResourcePart], in context: RequestContext) async throws(KMSError) {
+        let bodies = parts.map { KeyCommand.Body.resources([.putPart($0)]) }
+        try await core.proposer.proposeRepeatable(all: bodies, at: runtime, in: context)
     }
 
     /// An older program halts at a command or a kind that it does not know, so the level is checked before the log.
@@ -96,16 +105,16 @@ extension ResourceTable {
     }
 
     /// Asks the log for the idempotency record, by a command that no resource satisfies and that leaves no record.
-    private func earlierOutcome(
+    /// Without a record the outcome is a refusal.
+    package func earlierOutcome(
         of idempotency: Idempotency, about id: ResourceID, in context: RequestContext
-    ) async -> Written<UInt64>? {
+    ) async -> CommandOutcome? {
         let changes = [ResourceChange.require(id, expectedGeneration: .max)]
         guard (try? ResourceChange.entries(of: changes, after: [], for: runtime.view)) != nil else { return nil }
         let header = CommandHeader(proposedAt: core.wallClock(), principal: context.principal, idempotency: idempotency)
         let payload = KeyCommandCodec.encode(KeyCommand(.resources(changes), header: header))
         let applied = try? await core.cluster.submit(payload, to: runtime.group, deadline: context.deadline)
-        guard let outcome = try? applied?.commandOutcome() else { return nil }
-        return try? Self.generation(of: outcome, at: runtime.appliedToken)
+        return try? applied?.commandOutcome()
     }
 
     private static func generation(

@@ -3,6 +3,7 @@ package import KeyCrypto
 package import KeyModel
 import KeyReplication
 import Storage
+import Synchronization
 
 /// The resources of one placement, as services read and write them. It checks no rights: a service admits its call
 /// first. Reads see this node's replica, and treat an expired resource as absent.
@@ -49,8 +50,11 @@ package struct ResourceTable: Sendable {
     /// since the resource was read.
     package func storedBody(of resource: Resource) async throws(KMSError) -> [UInt8]? {
         guard let body = resource.storedBody else { return nil }
+        if let bytes = try await readBesideShard(body, of: resource.id) { return bytes }
         let runtime = runtime
         let result = await core.cluster.inspect(runtime.group) { store -> Result<[UInt8], KMSError> in
+            let reader = try? store.concurrentReader(of: runtime.group)
+            runtime.rowReader.withLock { $0 = reader }
             guard runtime.view.resource(resource.id)?.storedBody == body else {
                 return .failure(KMSError(.stale, "the resource has changed meanwhile"))
             }
@@ -61,6 +65,16 @@ package struct ResourceTable: Sendable {
             }
         }
         return try result.get()
+    }
+
+    /// Waits for no sync of the log. Nil leaves the body to the shard's thread, where the rows and the view agree.
+    private func readBesideShard(_ body: StoredBody, of id: ResourceID) async throws(KMSError) -> [UInt8]? {
+        guard let rows = runtime.rowReader.withLock({ $0 }) else { return nil }
+        let source = ConcurrentBodySource(rows, for: body)
+        guard body.partCount > 1 else { return try? body.read(for: id, from: source) }
+        return try await WorkerPool.operations.run(for: id.tenant, in: runtime.name) { _ in
+            try? body.read(for: id, from: source)
+        }
     }
 
     /// Opens the data key. Throws `stale` if both a write and a turnover have come since the resource was read.

@@ -27,7 +27,15 @@ package struct ResourceTransaction {
     private(set) var writes: [ResourceID: Write] = [:]
     private let table: ResourceTable
 
-    init(_ table: ResourceTable) { self.table = table }
+    package init(_ table: ResourceTable) { self.table = table }
+
+    /// What was read here, for a command of a secret that rests on it.
+    package var conditions: [SecretCommand.Condition] {
+        seen.sorted { $0.key < $1.key }.map { SecretCommand.Condition($0.key, generation: $0.value?.generation ?? 0) }
+    }
+
+    /// The placement that the transaction changes.
+    package var runtime: PlacementRuntime { table.runtime }
 
     /// The resource as it was before this transaction; nil if there was none.
     package mutating func read<Model: ResourceModel>(

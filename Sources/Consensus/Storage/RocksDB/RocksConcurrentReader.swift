@@ -1,0 +1,24 @@
+package import Raft
+
+/// Reads the rows that a group had in force when the reader was made. It does not keep the database open.
+// SAFETY: the properties never change after init, loading a weak reference is atomic, and RocksDB reads on any thread.
+final class RocksConcurrentReader: ConcurrentRowReader, @unchecked Sendable {
+    private weak var database: RocksDatabase?
+    private let rowPrefix: [UInt8]
+
+    init(_ database: RocksDatabase, rowPrefix: [UInt8]) {
+        self.database = database
+        self.rowPrefix = rowPrefix
+    }
+
+    func value(for key: [UInt8], fillsCache: Bool) throws(StorageError) -> [UInt8]? {
+        guard let database else { throw .failed("the store is closed") }
+        return try database.value(.state, rowPrefix + key, fillsCache: fillsCache)
+    }
+}
+
+extension RocksDBStore {
+    package func concurrentReader(of group: GroupID) throws(StorageError) -> (any ConcurrentRowReader)? {
+        RocksConcurrentReader(try database(), rowPrefix: try find(group).rowPrefix)
+    }
+}

@@ -1,0 +1,146 @@
+import ArgumentParser
+import ClientAPI
+import ProgramSupport
+
+/// One version of a secret, without its value.
+struct SecretVersionRow: Encodable {
+    let name: String
+    let version: UInt64
+    let state: String
+    @Nullable var created: String?
+    @Nullable var deletion: String?
+    let imported: Bool
+
+    init(_ version: Claviger_V1_SecretVersion, of name: String) {
+        self.name = name
+        self.version = version.number
+        state = version.destroyed ? "destroyed" : version.deleted ? "deleted" : "readable"
+        imported = version.imported
+        created = Timestamp.text(version.createdNanos / 1_000_000)
+        deletion = Timestamp.text(version.deletionNanos / 1_000_000)
+    }
+}
+
+extension SecretsCommand {
+    struct History: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "history", abstract: "Shows the settings and the versions of a secret, without values.")
+
+        @OptionGroup var secret: Subject
+
+        private struct Row: Encodable {
+            let name: String
+            let currentVersion: UInt64
+            @Nullable var created: String?
+            @Nullable var updated: String?
+            let settings: SettingsRow
+            let metadata: [String: String]
+            let versions: [SecretVersionRow]
+        }
+
+        func run() async throws {
+            let found = try await secret.use { try await $0.describeSecret(secret.name) }
+            let entries = found.customMetadata.entries
+            let row = Row(
+                name: found.name, currentVersion: found.currentVersion,
+                created: Timestamp.text(found.createdNanos / 1_000_000),
+                updated: Timestamp.text(found.updatedNanos / 1_000_000), settings: SettingsRow(found.settings),
+                metadata: Dictionary(entries.map { ($0.name, $0.value) }) { first, _ in first },
+                versions: found.versions.map { SecretVersionRow($0, of: found.name) })
+            var parts = ["secret                \(row.name)\n\(row.settings.text)"]
+            if !entries.isEmpty {
+                parts.append(Output.table(["metadata", "value"], entries.map { [$0.name, $0.value] }))
+            }
+            let cells = row.versions.map { ["\($0.version)", $0.state, $0.created ?? "-", $0.deletion ?? "-"] }
+            parts.append(Output.table(["version", "state", "created", "deletion"], cells))
+            try secret.federation.output.item(row, text: parts.joined(separator: "\n\n"))
+        }
+    }
+
+    struct Configure: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "configure", abstract: "Changes the settings of a secret, or the defaults of a mount.",
+            discussion: """
+                Of a secret's and its mount's setting, the larger number and the shorter time count.
+
+                Examples:
+                  claviger secret configure eu/acme/secret/shop/db --max-versions 50 --metadata owner=shop
+                  claviger secret configure eu/acme/secret --mount --cas-required true
+                """)
+
+        @OptionGroup var secret: Subject
+
+        @Flag(help: "The name is that of a mount. Without a setting, the command shows the mount's defaults.")
+        var mount = false
+
+        @Option(help: ArgumentHelp("How many versions are kept, up to 1000. 0 means not set.", valueName: "n"))
+        var maxVersions: UInt32?
+
+        @Option(help: ArgumentHelp("Whether every write requires --cas.", valueName: "true|false"))
+        var casRequired: Bool?
+
+        @Option(
+            help: ArgumentHelp("Deletes new versions after this time. `never` means not set.", valueName: "duration"),
+            transform: { $0 == "never" ? PeriodArgument(0) : try PeriodArgument.parse($0) })
+        var deleteVersionAfter: PeriodArgument?
+
+        @Option(help: ArgumentHelp("Replaces all custom metadata. Can be repeated.", valueName: "name=value"))
+        var metadata: [NamedValue] = []
+
+        @Flag(help: "Removes all custom metadata.")
+        var clearMetadata = false
+
+        private var changesSettings: Bool { maxVersions != nil || casRequired != nil || deleteVersionAfter != nil }
+        private var changesMetadata: Bool { !metadata.isEmpty || clearMetadata }
+
+        func validate() throws {
+            _ = try NamedValue.dictionary(metadata)
+            guard metadata.isEmpty || !clearMetadata else {
+                throw ValidationError("specify either --metadata or --clear-metadata")
+            }
+            guard !mount || !changesMetadata else { throw ValidationError("a mount has no custom metadata") }
+            guard mount || changesSettings || changesMetadata else {
+                throw ValidationError("specify a setting to change; `claviger secret history` shows the present ones")
+            }
+        }
+
+        func run() async throws {
+            var settings = Claviger_V1_SecretSettings()
+            if let maxVersions { settings.maxVersions = maxVersions }
+            if let casRequired { settings.casRequired = casRequired }
+            if let deleteVersionAfter { settings.deleteVersionAfter = deleteVersionAfter.milliseconds }
+            let output = secret.federation.output
+            guard !mount || changesSettings else {
+                let row = SettingsRow(try await secret.use { try await $0.secretDefaults(ofMount: secret.name) })
+                return try output.item(row, text: row.text)
+            }
+            let entries = changesMetadata ? Claviger_V1_SecretMetadata(try NamedValue.dictionary(metadata)) : nil
+            try await secret.use { client in
+                if mount { return try await client.setSecretDefaults(settings, ofMount: secret.name) }
+                try await client.configureSecret(secret.name, settings: settings, metadata: entries)
+            }
+            try output.item(["name": secret.name], text: "\(secret.name) has the new settings")
+        }
+    }
+}
+
+private struct SettingsRow: Encodable {
+    let maxVersions: UInt32
+    let casRequired: Bool
+    @Nullable var deleteVersionAfter: String?
+
+    init(_ settings: Claviger_V1_SecretSettings) {
+        maxVersions = settings.maxVersions
+        casRequired = settings.casRequired
+        let delay = settings.deleteVersionAfter
+        deleteVersionAfter = delay == 0 ? nil : PeriodArgument(delay).description
+    }
+
+    var text: String {
+        """
+        max versions          \(maxVersions == 0 ? "not set" : "\(maxVersions)")
+        cas required          \(casRequired ? "yes" : "no")
+        delete version after  \(deleteVersionAfter ?? "not set")
+        """
+    }
+}

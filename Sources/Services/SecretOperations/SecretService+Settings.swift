@@ -1,0 +1,96 @@
+import Audit
+package import KeyModel
+import KeyReplication
+import MountOperations
+package import ServiceCore
+
+/// The settings of secrets, and the defaults of mounts.
+extension SecretService {
+    /// Changes the settings and the custom metadata of a secret. Unless `requiresSecret`, it creates a missing one.
+    package func configure(
+        _ name: SecretName, settings: SecretSettings.Change, metadata: SecretMetadata.Change?,
+        requiresSecret: Bool = false, idempotencyKey: [UInt8], in context: RequestContext
+    ) async throws(KMSError) -> ConsistencyToken {
+        try await core.serve(.configureSecret, in: context) { call in
+            let runtime = try await admit(to: name, exposing: .metadata, call: &call)
+            let changes = settings.words + (metadata == nil ? [] : ["custom_metadata changed"])
+            call.record.effect = changes.joined(separator: ", ")
+            let entries = (metadata?.setting ?? []).flatMap { [$0.name, $0.value] } + (metadata?.removing ?? [])
+            var writer = try SecretWriter(
+                for: name, request: (["configure \(requiresSecret)"] + changes + entries).joined(separator: "\0"),
+                idempotencyKey: idempotencyKey, at: runtime, of: self, in: context)
+            var update = try writer.newUpdate()
+            update.settings = settings
+            update.metadata = metadata
+            update.requiresSecret = requiresSecret
+            update.rights = rightToKeepFewerVersions(of: name.target, at: runtime, in: context)
+            try Self.validate(update)
+            return try await writer.propose(call: &call) { _, _ in .update(update) }.token
+        }
+    }
+
+    /// The defaults of the mount that has this name.
+    package func defaults(of mount: SecretName, in context: RequestContext) async throws(KMSError) -> SecretSettings {
+        try await core.serve(.describeSecret, in: context) { call in
+            let table = try await admit(toWhole: mount, call: &call)
+            return try table.read(SecretSettings.self, tenant: mount.tenant, name: mount.path)?.value
+                ?? SecretSettings()
+        }
+    }
+
+    /// Changes the defaults of the mount that has this name.
+    package func setDefaults(
+        _ change: SecretSettings.Change, of mount: SecretName, idempotencyKey: [UInt8], in context: RequestContext
+    ) async throws(KMSError) -> ConsistencyToken {
+        try await core.serve(.configureSecret, in: context) { call in
+            let table = try await admit(toWhole: mount, call: &call)
+            let runtime = try core.runtime(of: mount.placement)
+            do throws(Refusal) { try change.validate() } catch { throw KMSError(error) }
+            let summary = (["defaults of the mount"] + change.words).joined(separator: ", ")
+            let rights = rightToKeepFewerVersions(of: mount.folderTarget, at: runtime, in: context)
+            let written = try await table.write(
+                request: "\(mount)\0\(summary)", idempotencyKey: idempotencyKey, call: &call
+            ) { transaction, _ in
+                let found = try mounts.requireMount(holding: mount.path, of: mount.tenant, in: &transaction)
+                guard found?.engine == .secrets else { throw KMSError.noMount(holding: mount) }
+                let stored = try transaction.read(SecretSettings.self, tenant: mount.tenant, name: mount.path)
+                let present = stored?.value ?? SecretSettings()
+                let next = present.after(change)
+                guard !next.mayKeepFewerVersions(than: present) || rights.contains(.keepFewerVersions) else {
+                    throw KMSError(Refusal(.secretVersionsProtected))
+                }
+                try transaction.put(next, tenant: mount.tenant, name: mount.path)
+                transaction.summary = summary
+            }
+            return written.token
+        }
+    }
+
+    /// Fewer versions would let the next write drop what the caller may not destroy.
+    func rightToKeepFewerVersions(
+        of target: AccessTarget, at runtime: PlacementRuntime, in context: RequestContext
+    ) -> SecretCommand.Rights {
+        core.forbids(.destroySecret, on: target, at: runtime, in: context) ? [] : .keepFewerVersions
+    }
+
+    private func admit(toWhole mount: SecretName, call: inout Call) async throws(KMSError) -> ResourceTable {
+        let runtime = try await enter(mount.folderTarget, of: mount, exposing: .metadata, call: &call)
+        try core.authorize(mount.folderTarget, call: &call)
+        let found = try await admitToMount(of: mount, at: runtime, call: &call)
+        guard found.path.utf8.count == mount.path.utf8.count else {
+            throw KMSError(.invalidRequest, "only a mount has defaults, and the mount of \(mount) is \(found.path)")
+        }
+        return ResourceTable(of: runtime, at: core)
+    }
+}
+
+extension SecretSettings.Change {
+    /// What an audit record says of the change.
+    fileprivate var words: [String] {
+        var words: [String] = []
+        if let maximumVersions { words.append("max_versions \(maximumVersions)") }
+        if let requiresCAS { words.append("cas_required \(requiresCAS)") }
+        if let deletionDelay { words.append("delete_version_after \(deletionDelay) ms") }
+        return words
+    }
+}
