@@ -5,7 +5,8 @@ import ProgramSupport
 /// `claviger credential`
 struct CredentialCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "credential", abstract: "Manages the access keys with which clients call the AWS KMS API.",
+        commandName: "credential",
+        abstract: "Manages the access keys of the AWS KMS API, and the users' tokens of the Vault API.",
         discussion: """
             A credential stands for spiffe://DOMAIN/tenant/TENANT/user/NAME, and counts in its placement only. It \
             has no rights until a policy or a grant names that principal.
@@ -24,12 +25,13 @@ struct CredentialCommand: ParsableCommand {
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "create", abstract: "Creates an access key, and prints it as commands for a shell.",
+            commandName: "create", abstract: "Creates an access key or a token, and prints it as commands for a shell.",
             discussion: """
                 The secret is shown only this once.
 
                 Example:
                   (umask 077; claviger credential create eu/acme shop > shop.env)
+                  (umask 077; claviger credential create eu/acme shop --vault > shop.env)
                 """)
 
         @OptionGroup var user: User
@@ -40,26 +42,21 @@ struct CredentialCommand: ParsableCommand {
             transform: DateArgument.parse)
         var until: DateArgument?
 
+        @Flag(help: "Creates a token for the Vault API in place of an access key.")
+        var vault = false
+
         func run() async throws {
             let made = try await user.federation.use(needing: "credentials") {
-                try await $0.createCredential(for: user.name, in: user.scope, expires: until?.milliseconds)
+                try await $0.createCredential(
+                    for: user.name, in: user.scope, expires: until?.milliseconds, isToken: vault)
             }
             var row = Row(made.credential, scope: user.scope)
-            row.secretAccessKey = made.secretAccessKey
+            row.secretAccessKey = made.secretAccessKey.unlessEmpty
+            row.token = made.token.unlessEmpty
             row.endpoints = made.endpoints
-            var variables = [
-                ("AWS_ACCESS_KEY_ID", row.accessKeyID), ("AWS_SECRET_ACCESS_KEY", made.secretAccessKey),
-                ("AWS_REGION", row.region), ("AWS_DEFAULT_REGION", row.region),
-            ]
-            if let url = made.endpoints.first { variables.append(("AWS_ENDPOINT_URL_KMS", url)) }
-            let comments = [
-                "Policies name this user \(row.principal).", "Grants name it \(row.arn).",
-                "Set AWS_CA_BUNDLE to the federation's ca.pem, or use `claviger proxy` as the endpoint.",
-            ]
-            let lines =
-                comments.map { "# \(TerminalText.line($0))" } + variables.map { "export \($0)=\(Self.quoted($1))" }
+            let script = vault ? Self.script(forToken: row) : Self.script(forAccessKey: row)
             do {
-                try user.federation.output.item(row, text: lines.joined(separator: "\n"))
+                try user.federation.output.item(row, text: script)
             } catch {
                 Console.complain(
                     "the credential was created, but its secret is lost: run `claviger credential revoke \(user.scope) "
@@ -67,10 +64,36 @@ struct CredentialCommand: ParsableCommand {
                 throw error
             }
             if made.endpoints.isEmpty {
-                Console.complain(
-                    "warning: no holder has an httpPort in the topology. Add one, and set AWS_ENDPOINT_URL_KMS, or "
-                        + "clients will call Amazon")
+                let remedy = vault ? "VAULT_ADDR" : "AWS_ENDPOINT_URL_KMS, or clients will call Amazon"
+                Console.complain("warning: no holder has an httpPort in the topology. Add one, and set \(remedy)")
             }
+        }
+
+        private static func script(forAccessKey row: Row) -> String {
+            script(
+                comments: [
+                    "Policies name this user \(row.principal).", "Grants name it \(row.arn).",
+                    "Set AWS_CA_BUNDLE to the federation's ca.pem, or use `claviger proxy` as the endpoint.",
+                ],
+                variables: [
+                    "AWS_ACCESS_KEY_ID": row.accessKeyID, "AWS_SECRET_ACCESS_KEY": row.secretAccessKey,
+                    "AWS_REGION": row.region, "AWS_DEFAULT_REGION": row.region,
+                    "AWS_ENDPOINT_URL_KMS": row.endpoints?.first,
+                ])
+        }
+
+        private static func script(forToken row: Row) -> String {
+            script(
+                comments: [
+                    "Policies name this user \(row.principal).", "The id of this token is \(row.accessKeyID).",
+                    "Set VAULT_CACERT to the federation's ca.pem, or use `claviger proxy` as the address.",
+                ],
+                variables: ["VAULT_TOKEN": row.token, "VAULT_ADDR": row.endpoints?.first])
+        }
+
+        private static func script(comments: [String], variables: KeyValuePairs<String, String?>) -> String {
+            let exports = variables.compactMap { name, value in value.map { "export \(name)=\(quoted($0))" } }
+            return (comments.map { "# \(TerminalText.line($0))" } + exports).joined(separator: "\n")
         }
 
         /// Quotes only where a shell requires it, because other readers of such files keep the quotes.
@@ -82,14 +105,14 @@ struct CredentialCommand: ParsableCommand {
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "list", abstract: "Lists the access keys that have not expired, without secrets.")
+            commandName: "list", abstract: "Lists the access keys and tokens that have not expired, without secrets.")
 
         @OptionGroup var federation: FederationOptions
 
         @Argument(help: ArgumentHelp("A placement, or placement/tenant.", valueName: "tenant"))
         var scope: String
 
-        @Argument(help: ArgumentHelp("Lists only the access keys of this user.", valueName: "name"))
+        @Argument(help: ArgumentHelp("Lists only the credentials of this user.", valueName: "name"))
         var name: String?
 
         func run() async throws {
@@ -102,11 +125,11 @@ struct CredentialCommand: ParsableCommand {
 
     struct Revoke: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "revoke", abstract: "Revokes the access keys of a user immediately.")
+            commandName: "revoke", abstract: "Revokes the access keys and tokens of a user immediately.")
 
         @OptionGroup var user: User
 
-        @Option(help: ArgumentHelp("Revokes only this access key.", valueName: "id"))
+        @Option(help: ArgumentHelp("Revokes only the access key or token with this id.", valueName: "id"))
         var accessKey: String?
 
         func validate() throws {
@@ -121,7 +144,7 @@ struct CredentialCommand: ParsableCommand {
             }
             try user.federation.output.item(
                 ["user": user.name, "revoked": accessKey ?? "all"],
-                text: "\(user.scope): \(accessKey ?? "every access key") of \(user.name) is revoked")
+                text: "\(user.scope): \(accessKey ?? "every credential") of \(user.name) is revoked")
         }
     }
 
@@ -129,7 +152,10 @@ struct CredentialCommand: ParsableCommand {
         let accessKeyID: String
         /// Only `create` has the secret and the endpoints.
         var secretAccessKey: String?
+        var token: String?
         var endpoints: [String]?
+        /// `aws` or `vault`.
+        let api: String
         let region: String
         let tenant: String
         let user: String
@@ -142,6 +168,7 @@ struct CredentialCommand: ParsableCommand {
 
         init(_ credential: Claviger_V1_Credential, scope: String) {
             accessKeyID = credential.accessKeyID
+            api = credential.isToken ? "vault" : "aws"
             region = String(scope.prefix { $0 != "/" })
             tenant = credential.tenant
             user = credential.user
@@ -155,7 +182,7 @@ struct CredentialCommand: ParsableCommand {
 
         static let columns: [Column<Row>] = [
             Column("tenant") { $0.tenant }, Column("user") { $0.user }, Column("access key") { $0.accessKeyID },
-            Column("account") { $0.account },
+            Column("api") { $0.api }, Column("account") { $0.account },
             Column("created") { $0.created ?? "-" }, Column("until") { $0.until ?? "-" },
             Column("issuer") { $0.issuer },
         ]

@@ -11,13 +11,14 @@ package enum CredentialMethod: String, CaseIterable, Sendable {
 }
 
 extension FailoverClient {
-    /// Makes an access key for a user of `placement/tenant`. `expires` is in milliseconds since 1970.
-    package func createCredential(for user: String, in scope: String, expires: Int64? = nil) async throws(ClientError)
-        -> Claviger_V1_CreateCredentialResponse
-    {
+    /// Makes an access key or a token for a user of `placement/tenant`. `expires` is in milliseconds since 1970.
+    package func createCredential(
+        for user: String, in scope: String, expires: Int64? = nil, isToken: Bool = false
+    ) async throws(ClientError) -> Claviger_V1_CreateCredentialResponse {
         var request = Claviger_V1_CreateCredentialRequest()
         request.scope = scope
         request.user = user
+        request.isToken = isToken
         if let expires { request.expires = expires }
         request.idempotencyKey = Data(Self.newIdempotencyKey())
         return try await send(CredentialMethod.create.path, request, toKey: scope + "/", isWrite: true, timeout: nil)

@@ -2,6 +2,7 @@ package import AccessOperations
 import ClientAPI
 import FoundationEssentials
 package import KeyModel
+import LoginOperations
 package import NIOCore
 package import ServiceCore
 import Serving
@@ -11,12 +12,14 @@ package import UnaryGRPC
 package struct CredentialHandler: NativeHandler {
     package let methods = CredentialMethod.allCases.map(\.path)
     private let service: CredentialService
+    private let tokens: TokenService
     private let core: NodeCore
     private let httpEndpoints: [String: String]
 
     /// `httpEndpoints` has `host:port` by the names of nodes. The directory does not store them.
     package init(service: CredentialService, core: NodeCore, httpEndpoints: [String: String]) {
         self.service = service
+        self.tokens = TokenService(core: core, trustDomain: service.trustDomain)
         self.core = core
         self.httpEndpoints = httpEndpoints
     }
@@ -34,12 +37,18 @@ package struct CredentialHandler: NativeHandler {
         async throws(KMSError) -> Claviger_V1_CreateCredentialResponse
     {
         let made = try await service.create(
-            for: request.user, in: request.scope, expiresAt: request.hasExpires ? request.expires : nil,
-            idempotencyKey: Array(request.idempotencyKey), in: context)
+            request.isToken ? .token : .accessKey, for: request.user, in: request.scope,
+            expiresAt: request.hasExpires ? request.expires : nil, idempotencyKey: Array(request.idempotencyKey),
+            in: context)
         let placement = try Self.placement(of: request.scope)
         var reply = Claviger_V1_CreateCredentialResponse()
         reply.credential = try message(made.credential, in: placement)
-        reply.secretAccessKey = made.secret
+        if request.isToken {
+            let token = try await tokens.activate(made.credential, secret: made.secret, of: request.scope, in: context)
+            reply.token = token.text
+        } else {
+            reply.secretAccessKey = made.secret
+        }
         reply.endpoints = NodeHealth(core: core).nodesServingPlaintext(of: placement).compactMap { httpEndpoints[$0] }
             .map { "https://\($0)" }
         return reply
@@ -78,6 +87,7 @@ package struct CredentialHandler: NativeHandler {
         let account = try AWSAccount(user.tenant, in: placement, clusterID: core.clusterID)
         var row = Claviger_V1_Credential()
         row.accessKeyID = credential.id.description
+        row.isToken = credential.id.kind == .token
         row.tenant = user.tenant.rawValue
         row.user = user.name
         row.principal = user.uri(in: service.trustDomain)

@@ -1,7 +1,7 @@
 package import KeyModel
 import ServiceCore
 
-/// An access key of one user, without its secret.
+/// An access key or a token of one user, without its secret.
 package struct Credential: Sendable {
     package let id: AccessKeyID
     package let user: TenantPrincipal

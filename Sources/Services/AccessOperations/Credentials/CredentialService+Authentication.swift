@@ -6,8 +6,11 @@ package import ServiceCore
 
 /// What a protocol needs to check a signed request. Nothing here waits or leaves a record.
 extension CredentialService {
-    /// The credential as this replica has it. Nil if it is unknown, revoked or expired.
-    package func credential(_ id: AccessKeyID, at runtime: PlacementRuntime) throws(KMSError) -> Credential? {
+    /// The credential as this replica has it. Nil if it is unknown, revoked, expired or of another kind.
+    package func credential(
+        _ id: AccessKeyID, of kind: AccessKeyID.Kind = .accessKey, at runtime: PlacementRuntime
+    ) throws(KMSError) -> Credential? {
+        guard id.kind == kind else { return nil }
         let table = ResourceTable(of: runtime, at: core)
         guard let user = try table.read(AccessKeyRow.self, tenant: nil, name: id.description)?.value.user,
             let stored = try table.read(
@@ -27,10 +30,10 @@ extension CredentialService {
         !core.access.revocations.lists(principal) && !core.access.isOperator(principal)
     }
 
-    /// The secret with which the user signs: 40 hexadecimal digits.
+    /// The secret in hexadecimal digits: 40 with which the user signs, or the 64 of a token.
     package func secret(of credential: Credential, at runtime: PlacementRuntime) throws(KMSError) -> String {
-        Hexadecimal.encode(
-            try derive("secret", from: Array(credential.id.description.utf8), with: credential, at: runtime).prefix(20))
+        let bytes = try derive("secret", from: Array(credential.id.description.utf8), with: credential, at: runtime)
+        return Hexadecimal.encode(bytes.prefix(credential.id.kind == .token ? 32 : 20))
     }
 
     /// 32 bytes that follow from a request at every holder, and that no caller can predict.

@@ -20,16 +20,17 @@ package struct CredentialService: Sendable {
 
     /// Makes a credential for a user of `placement/tenant`. Only a retry of this call gets the secret again.
     package func create(
-        for name: String, in scope: String, expiresAt: Int64?, idempotencyKey: [UInt8], in context: RequestContext
+        _ kind: AccessKeyID.Kind, for name: String, in scope: String, expiresAt: Int64?, idempotencyKey: [UInt8],
+        in context: RequestContext
     ) async throws(KMSError) -> (credential: Credential, secret: String) {
         try await core.serve(.manageCredentials, in: context) { call in
             let (runtime, user) = try await admit(toUser: name, in: scope, call: &call)
             try checkNew(user, expiresAt: expiresAt)
             let table = ResourceTable(of: runtime, at: core)
-            let request = "create credential\0\(user.tenant)\0\(name)\0\(expiresAt ?? 0)"
+            let request = "create credential\0\(kind.rawValue)\0\(user.tenant)\0\(name)\0\(expiresAt ?? 0)"
             let written = try await table.write(request: request, idempotencyKey: idempotencyKey, call: &call) {
                 transaction, _ in
-                let id = try newID(for: user, requester: context.principal, at: runtime)
+                let id = try newID(of: kind, for: user, requester: context.principal, at: runtime)
                 guard try transaction.read(AccessKeyRow.self, tenant: nil, name: id.description) == nil else {
                     throw KMSError(.generationConflict, "another call has just created this credential")
                 }
@@ -97,16 +98,38 @@ package struct CredentialService: Sendable {
                         reason: .notFound(.resource(kind: CredentialRow.kindName)),
                         "the user \(name) of \(runtime.name)/\(user.tenant) has \(lacking)")
                 }
-                for credential in doomed {
-                    try transaction.delete(CredentialRow.self, tenant: user.tenant, name: credential.resource.id.name)
-                    try transaction.delete(AccessKeyRow.self, tenant: nil, name: credential.id.description)
-                }
+                for credential in doomed { try delete(credential, in: &transaction) }
                 transaction.summary = "credential revoked"
             }.token
         }
     }
 
     // MARK: Steps
+
+    /// Adds the revocation of a credential to a write that its caller has been allowed.
+    package func delete(_ credential: Credential, in transaction: inout ResourceTransaction) throws(KMSError) {
+        try transaction.delete(CredentialRow.self, tenant: credential.user.tenant, name: credential.resource.id.name)
+        try transaction.delete(AccessKeyRow.self, tenant: nil, name: credential.id.description)
+    }
+
+    /// Admits a call about the credentials or the login methods of `placement/tenant`.
+    package func admit(toTenant scope: String, call: inout Call) async throws(KMSError) -> (
+        runtime: PlacementRuntime, tenant: TenantName
+    ) {
+        let (runtime, tenant) = try await admit(to: scope, call: &call)
+        guard let tenant else {
+            throw KMSError(.invalidRequest, "a user or a login belongs to a tenant: name it as placement/tenant")
+        }
+        return (runtime, tenant)
+    }
+
+    /// Throws if the principal may have no credentials.
+    package func checkMayHaveCredentials(_ user: TenantPrincipal) throws(KMSError) {
+        let principal = user.uri(in: trustDomain)
+        guard mayHaveCredentials(principal) else {
+            throw KMSError(.invalidRequest, "\(principal) is revoked or is an operator: choose another name")
+        }
+    }
 
     private func admit(to scope: String, call: inout Call) async throws(KMSError) -> (
         runtime: PlacementRuntime, tenant: TenantName?
@@ -123,10 +146,7 @@ package struct CredentialService: Sendable {
     private func admit(toUser name: String, in scope: String, call: inout Call) async throws(KMSError) -> (
         runtime: PlacementRuntime, user: TenantPrincipal
     ) {
-        let (runtime, tenant) = try await admit(to: scope, call: &call)
-        guard let tenant else {
-            throw KMSError(.invalidRequest, "a user belongs to a tenant: name it as placement/tenant")
-        }
+        let (runtime, tenant) = try await admit(toTenant: scope, call: &call)
         return (runtime, try TenantPrincipal(.user, named: name, of: tenant))
     }
 
@@ -134,10 +154,7 @@ package struct CredentialService: Sendable {
         if let expiresAt, expiresAt <= core.wallClock() || expiresAt >= Milliseconds.latest {
             throw KMSError(.invalidRequest, "the end of a credential must be in the future, and before the year 10000")
         }
-        let principal = user.uri(in: trustDomain)
-        guard mayHaveCredentials(principal) else {
-            throw KMSError(.invalidRequest, "\(principal) is revoked or is an operator: choose another name")
-        }
+        try checkMayHaveCredentials(user)
     }
 
     private func credentials(of user: TenantPrincipal, in table: ResourceTable) throws(KMSError) -> [Credential] {
@@ -146,15 +163,15 @@ package struct CredentialService: Sendable {
     }
 
     /// Approvers sign the id, so a call that is repeated after an approval takes it from the open request.
-    private func newID(for user: TenantPrincipal, requester: String, at runtime: PlacementRuntime) throws(KMSError)
-        -> AccessKeyID
-    {
+    private func newID(
+        of kind: AccessKeyID.Kind, for user: TenantPrincipal, requester: String, at runtime: PlacementRuntime
+    ) throws(KMSError) -> AccessKeyID {
         let now = core.wallClock()
         for request in runtime.view.approvalRequests where request.requester == requester && request.isOpen(at: now) {
             let name = request.nameOfCreatedResource(kind: CredentialRow.kindName, tenant: user.tenant)
             guard let asked = name.flatMap(CredentialRow.parts(ofName:)), asked.user == user.name else { continue }
-            if try credential(asked.id, at: runtime) == nil { return asked.id }
+            if asked.id.kind == kind, try credential(asked.id, of: kind, at: runtime) == nil { return asked.id }
         }
-        return AccessKeyID(random: try core.randomBytes(AccessKeyID.randomLength))
+        return AccessKeyID(kind, random: try core.randomBytes(AccessKeyID.randomLength))
     }
 }

@@ -4,7 +4,7 @@ import Sovereignty
 /// `spiffe://DOMAIN/tenant/TENANT/user/NAME`, or the same with `role`. Credentials stand for such principals only, so
 /// none can stand for a node or a workload.
 package struct TenantPrincipal: Hashable, Sendable {
-    /// Credentials are for users. A role can be named by grants and policies.
+    /// Credentials are for users, and logins end in roles.
     package enum Kind: String, Sendable { case user, role }
 
     package let tenant: TenantName
@@ -13,16 +13,21 @@ package struct TenantPrincipal: Hashable, Sendable {
 
     /// Throws unless the name is one segment of a SPIFFE id.
     package init(_ kind: Kind, named name: String, of tenant: TenantName) throws(KMSError) {
-        let isSegment = name.utf8.allSatisfy {
-            NameRules.isLowercaseOrDigit($0) || NameRules.isCapital($0) || "._-".utf8.contains($0)
-        }
-        guard isSegment, (1...64).contains(name.utf8.count), name != ".", name != ".." else {
-            throw KMSError(
-                .invalidRequest, "the name of a \(kind) has 1 to 64 characters of A-Z, a-z, 0-9, '.', '_' and '-'")
-        }
+        guard Self.isName(name) else { throw KMSError(.invalidRequest, "the name of a \(kind) \(Self.nameRule)") }
         self.tenant = tenant
         self.kind = kind
         self.name = name
+    }
+
+    /// What `isName` requires, as the end of a sentence.
+    package static let nameRule = "has 1 to 64 characters of A-Z, a-z, 0-9, '.', '_' and '-'"
+
+    /// Whether the text is one segment of a SPIFFE id, and short enough.
+    package static func isName(_ name: String) -> Bool {
+        let isSegment = name.utf8.allSatisfy {
+            NameRules.isLowercaseOrDigit($0) || NameRules.isCapital($0) || "._-".utf8.contains($0)
+        }
+        return isSegment && (1...64).contains(name.utf8.count) && name != "." && name != ".."
     }
 
     /// Nil for every other SPIFFE id.

@@ -1,0 +1,176 @@
+import ArgumentParser
+import ClientAPI
+import Files
+import ProgramSupport
+
+/// `claviger login`
+struct LoginCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "login", abstract: "Manages the methods by which clients of the Vault API log in.",
+        discussion: """
+            A method is of the type approle, jwt, kubernetes or cert. Its role R logs in as \
+            spiffe://DOMAIN/tenant/TENANT/role/R, which has no rights until a policy or a grant names it.
+            """,
+        subcommands: [Put.self, List.self, Show.self, Remove.self, Sync.self])
+
+    static let feature = "login methods"
+
+    struct Method: ParsableArguments {
+        @OptionGroup var federation: FederationOptions
+
+        @Argument(help: ArgumentHelp("placement/tenant", valueName: "tenant"))
+        var scope: String
+
+        @Argument(help: ArgumentHelp("The name of the method, which clients use as its mount.", valueName: "method"))
+        var name: String
+    }
+
+    struct Put: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "put", abstract: "Stores a login method with its keys and roles, or replaces all of it.",
+            discussion: """
+                The tokens and secret ids of a role that the file no longer has end immediately.
+
+                Example of a file:
+                  type: approle
+                  roles:
+                    - {name: web, ttl: 1h, secretIDTTL: 24h}
+                """)
+
+        /// The largest document that is sent, in bytes.
+        private static let limit = 256 * 1024
+
+        @OptionGroup var method: Method
+
+        @Argument(help: ArgumentHelp("The method in YAML or JSON, or - for standard input.", valueName: "file"))
+        var file: String
+
+        func run() async throws {
+            let document = try TextFile.read(file == "-" ? "/dev/stdin" : file, limit: Self.limit)
+            let stored = try await method.federation.use(needing: LoginCommand.feature) {
+                try await $0.putLoginMethod(method.name, document: document, in: method.scope)
+            }
+            var row = Row(stored.method)
+            row.endedRoles = stored.endedRoles
+            var lines = ["\(method.scope): the \(row.type) method \(row.name) is stored"]
+            lines += row.roles.map { "role \($0.name) logs in as \($0.principal)" }
+            lines += stored.endedRoles.map { "the former tokens and secret ids of role \($0) have ended" }
+            try method.federation.output.item(row, text: lines.joined(separator: "\n"))
+            if row.keySource != nil, row.keys.isEmpty {
+                Console.complain(
+                    "warning: the method has no keys yet; run `claviger login sync \(method.scope) \(row.name)`")
+            }
+        }
+    }
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "list", abstract: "Lists the login methods of a tenant.")
+
+        @OptionGroup var federation: FederationOptions
+
+        @Argument(help: ArgumentHelp("placement/tenant", valueName: "tenant"))
+        var scope: String
+
+        func run() async throws {
+            let all = try await federation.use(needing: LoginCommand.feature) {
+                try await $0.listLoginMethods(in: scope)
+            }
+            try federation.output.list(all.map { Row($0) }, Row.columns)
+        }
+    }
+
+    struct Show: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "show", abstract: "Prints the file of a login method, as it was stored.")
+
+        @OptionGroup var method: Method
+
+        func run() async throws {
+            let found = try await method.federation.use(needing: LoginCommand.feature) {
+                try await $0.loginMethod(method.name, in: method.scope)
+            }
+            var row = Row(found.method)
+            row.document = found.document
+            try method.federation.output.document(row, text: found.document)
+            for role in row.roles where role.removed {
+                Console.complain("warning: the role \(role.name) is removed, and a put of this file would add it again")
+            }
+        }
+    }
+
+    struct Remove: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "remove", abstract: "Removes a login method, and ends its tokens and secret ids immediately.")
+
+        @OptionGroup var method: Method
+
+        @Option(help: ArgumentHelp("Removes only this role.", valueName: "name"))
+        var role: String?
+
+        func validate() throws {
+            guard role != "" else { throw ValidationError("--role is empty; omit it to remove the whole method") }
+        }
+
+        func run() async throws {
+            try await method.federation.use(needing: LoginCommand.feature) {
+                try await $0.removeLoginMethod(method.name, role: role ?? "", in: method.scope)
+            }
+            let subject = role.map { "the role \($0) of \(method.name)" } ?? "the login method \(method.name)"
+            try method.federation.output.item(
+                ["method": method.name, "removed": role ?? "all"],
+                text: "\(method.scope): \(subject) is removed, and its tokens have ended")
+        }
+    }
+
+    private struct Row: Encodable {
+        struct Role: Encodable {
+            let name: String
+            let principal: String
+            let removed: Bool
+        }
+
+        struct Key: Encodable {
+            let id: String
+            let algorithm: String
+            let fetched: Bool
+        }
+
+        let name: String
+        let type: String
+        let description: String
+        @Nullable var issuer: String?
+        @Nullable var keySource: String?
+        let roles: [Role]
+        let keys: [Key]
+        @Nullable var updated: String?
+        @Nullable var keysUpdated: String?
+        /// Only `show` has the document, and only `put` the ended roles.
+        var document: String?
+        var endedRoles: [String]?
+
+        init(_ method: Claviger_V1_LoginMethod) {
+            name = method.name
+            type = method.type
+            description = method.description_p
+            roles = method.roles.map { Role(name: $0.name, principal: $0.principal, removed: $0.removed) }
+            keys = method.keys.map { Key(id: $0.id, algorithm: $0.algorithm, fetched: $0.fetched) }
+            issuer = method.issuer.unlessEmpty
+            keySource = method.keySource
+            updated = Timestamp.text(method.updated)
+            keysUpdated = Timestamp.text(method.keysUpdated)
+        }
+
+        static let columns: [Column<Row>] = [
+            Column("method") { $0.name }, Column("type") { $0.type },
+            Column("roles") { $0.roles.filter { !$0.removed }.map(\.name).joined(separator: ", ").unlessEmpty ?? "-" },
+            Column("issuer") { $0.issuer ?? "-" }, Column("keys") { $0.issuer == nil ? "-" : "\($0.keys.count)" },
+            Column("updated") { $0.updated ?? "-" },
+        ]
+    }
+}
+
+extension Claviger_V1_LoginMethod {
+    /// The URL from which the keys are fetched, if there is one.
+    var keySource: String? { discoveryURL.unlessEmpty ?? jwksURL.unlessEmpty }
+}
