@@ -1,4 +1,3 @@
-import AccessOperations
 import Audit
 import Bytes
 import Cluster
@@ -68,7 +67,7 @@ package final class ReportService: Sendable {
             let target = AccessTarget(placement: runtime.name, tenant: tenant)
             call.record.describe(target)
             try core.authorize(target, call: &call)
-            let visibility = core.access.visibility(of: runtime, by: .createReport, to: context.principal)
+            let visibility = core.access.visibility(of: runtime, by: .createReport, in: context)
             // A right for some names or tags must not tell which tenants exist.
             if let tenant, visibility.shows(target), runtime.view.tenant(tenant) == nil {
                 throw KMSError(reason: .notFound(.tenant), "placement \(runtime.name) has no tenant \(tenant)")
@@ -84,7 +83,9 @@ package final class ReportService: Sendable {
                     var source = source
                     source.keys = image.keys
                     source.usage = image.usage
-                    if kind == .access { source.credentials = self.credentials(in: image, at: source.now) }
+                    let resources = image.resources
+                    source.secrets = resources.compactMap { [now = source.now] in ReportedSecret($0, at: now) }
+                    if kind == .access { try source.addAccess(among: resources, kinds: self.core.resourceCatalog) }
                     if !visibility.isComplete { source.restrict(to: visibility, in: runtime.view) }
                     return source.report(kind, against: policy, tenant: tenant)
                 }
@@ -189,17 +190,6 @@ package final class ReportService: Sendable {
         return source
     }
 
-    private func credentials(in image: KeyImage, at now: Int64) -> [ReportedCredential] {
-        image.resources.compactMap { resource in
-            guard !resource.isExpired(at: now), let found = Credential(resource, kinds: core.resourceCatalog) else {
-                return nil
-            }
-            return ReportedCredential(
-                tenant: found.user.tenant, user: found.user.name, id: found.id.description, issuer: found.issuer,
-                createdAt: found.createdAt, expiresAt: found.expiresAt)
-        }
-    }
-
     /// Each placement has a limit of its own, so that it cannot block the reports of another.
     private func admit(_ id: [UInt8], job: Job) throws(KMSError) {
         try jobs.withLock { jobs throws(KMSError) in
@@ -216,14 +206,14 @@ package final class ReportService: Sendable {
         }
     }
 
-    private func make(_ id: [UInt8], as format: ReportFormat, _ assess: () -> Report) {
+    private func make(_ id: [UInt8], as format: ReportFormat, _ assess: () throws -> Report) {
         guard jobs.withLock({ $0[id] != nil }) else { return }
         let result = Result {
-            let report = assess()
+            let report = try assess()
             var bytes = try report.document(as: format)
             let digest = try ReportSignature.sign(&bytes, with: signingKey)
             return Signed(bytes: bytes, digest: digest, findingCount: report.findingCount)
-        }.mapError { KMSError(fromCrypto: $0) }
+        }.mapError { $0 as? KMSError ?? KMSError(fromCrypto: $0) }
         jobs.withLock { $0[id]?.result = result }
     }
 
@@ -243,7 +233,7 @@ package final class ReportService: Sendable {
 }
 
 extension ReportSource {
-    /// Leaves out the keys, tenants, grants, limits and statements that the caller is not shown.
+    /// Leaves out the keys, secrets, logins, tenants, grants, limits and statements that the caller is not shown.
     fileprivate mutating func restrict(to visibility: Visibility, in view: KeyView) {
         isPartial = true
         keys = keys.filter { visibility.shows(AccessTarget($0.name, tags: $0.tags)) }
@@ -254,9 +244,13 @@ extension ReportSource {
         tenants = tenants.filter {
             owners.contains($0.name) || visibility.shows(AccessTarget(placement: visibility.placement, tenant: $0.name))
         }
-        credentials = credentials.filter {
-            visibility.shows(AccessTarget(placement: visibility.placement, tenant: $0.tenant))
+        let showsAll = { (tenant: TenantName) in
+            visibility.shows(AccessTarget(placement: visibility.placement, tenant: tenant))
         }
+        credentials = credentials.filter { showsAll($0.tenant) }
+        secrets = secrets.filter { showsAll($0.tenant) }
+        loginRoles = loginRoles.filter { showsAll($0.tenant) }
+        tokens = tokens.filter { showsAll($0.tenant) }
         limits = limits.filter { visibility.shows($0, in: view) }
         policies = visibility.filter(policies, keys: keys)
     }

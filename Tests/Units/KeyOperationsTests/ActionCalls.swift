@@ -163,6 +163,10 @@ struct ActionCalls: Sendable {
             [Row(level: .placement, call: whole(action, of: "eu"))]
         case .applyTopology, .readCluster, .manageNodes, .transferLeadership:
             [Row(level: .federation, call: whole(action, of: ""))]
+        // Statements cannot select these by keys. test_vault_rights.py has their table.
+        case .readSecret, .createSecret, .updateSecret, .deleteSecret, .destroySecret, .describeSecret, .listSecrets,
+            .configureSecret, .manageMounts, .createSecretId, .login, .useToken:
+            []
         }
     }
 

@@ -55,7 +55,7 @@ extension Operations {
                 let subjects = try await Self.prepare(federation)
                 var calls = try ActionCalls(node)
                 calls.lastRecord = node.audit.statistics.sequence
-                for action in Action.allCases {
+                for action in Action.decidedByPolicies where action.scope != .secret && action.scope != .tenant {
                     let rows = calls.rows(of: action)
                     try #require(!rows.isEmpty, "\(action)")
                     for row in rows {

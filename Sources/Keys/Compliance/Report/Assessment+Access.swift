@@ -1,10 +1,13 @@
 import KeyModel
 
-/// Who may use keys, and who did.
+/// Who may use keys and secrets, and who has used keys.
 extension Assessment {
-    var accessTables: [Report.Table] { [roles, statements, grantList, limits, principals, rights, uses, credentials] }
+    var accessTables: [Report.Table] {
+        [roles, statements, grantList, limits, principals, rights, uses, credentials]
+            + [secretRights, loginRoles, issuedTokens]
+    }
 
-    private var namedStatements: [(name: String, statement: PolicyStatement)] {
+    var namedStatements: [(name: String, statement: PolicyStatement)] {
         source.policies.flatMap { policy in policy.statements.map { ("\(policy.name)/\($0.id)", $0) } }
     }
 
@@ -20,12 +23,13 @@ extension Assessment {
 
     private var statements: Report.Table {
         Report.Table(
-            "statements", ["statement", "effect", "principals", "actions", "keys", "when"], of: namedStatements
+            "statements", ["statement", "effect", "principals", "actions", "keys", "secrets", "when"],
+            of: namedStatements
         ) { name, statement in
             [
                 .text(name), .text(statement.effect.rawValue), .list(statement.principals.map(\.text)),
-                .list(statement.actions.map(\.rawValue)), .list(statement.keys.demands),
-                .list(statement.conditions.map(\.demand)),
+                .list(statement.actions.map(\.rawValue)), .list(statement.keyDemands),
+                .list(statement.secretDemands), .list(statement.conditions.map(\.demand)),
             ]
         }
     }
@@ -48,10 +52,11 @@ extension Assessment {
 
     private var credentials: Report.Table {
         let rows = source.credentials.filter { tenants[$0.tenant] != nil }
-        return Report.Table("credentials", ["tenant", "user", "accessKeyID", "created", "until", "issuer"], of: rows) {
+        let columns = ["tenant", "user", "kind", "accessKeyID", "created", "until", "issuer"]
+        return Report.Table("credentials", columns, of: rows) {
             [
-                .text($0.tenant.rawValue), .text($0.user), .text($0.id), .date($0.createdAt), .date($0.expiresAt),
-                .text($0.issuer),
+                .text($0.tenant.rawValue), .text($0.user), .text($0.isToken ? "token" : "accessKey"), .text($0.id),
+                .date($0.createdAt), .date($0.expiresAt), .text($0.issuer),
             ]
         }
     }
@@ -122,6 +127,21 @@ extension Assessment {
                 }
             }
         }
+    }
+}
+
+extension PolicyStatement {
+    /// Empty for a statement that is only about secrets.
+    fileprivate var keyDemands: [String] {
+        let namesOnlySecrets = actions.allSatisfy { $0.actions.allSatisfy { $0.scope == .secret } }
+        return keys == .any && (secrets != nil || namesOnlySecrets) ? [] : keys.demands
+    }
+
+    /// Empty for a statement that is not about secrets.
+    fileprivate var secretDemands: [String] {
+        guard isAboutSecrets || secrets != nil else { return [] }
+        let demands = [tenant.map { "tenant \($0)" }, secrets?.path.map { "path \($0)" }].compactMap(\.self)
+        return demands.isEmpty ? ["all"] : demands
     }
 }
 

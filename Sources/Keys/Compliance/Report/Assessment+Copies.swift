@@ -15,7 +15,7 @@ extension Assessment {
         var imported = 0
         var answers: [ExportEvidence.Answer: Int] = [:]
         for key in keys where key.isImported || key.isExportable {
-            if key.isImported { imported += key.versions.count }
+            imported += key.versions.count(where: key.wasImported(_:))
             for version in key.versions { answers[evidence(of: version, in: key).answer, default: 0] += 1 }
         }
         let counts: [(count: Int, what: String)] = [
@@ -38,10 +38,11 @@ extension Assessment {
             for key in keys {
                 for version in key.versions {
                     let exports = evidence(of: version, in: key)
-                    guard key.isImported || exports.answer != .no else { continue }
+                    let isImported = key.wasImported(version)
+                    guard isImported || exports.answer != .no else { continue }
                     row([
                         .text(key.name.description), .number(UInt64(version.number.rawValue)),
-                        .text(key.status(of: version, at: now).text), .date(key.isImported ? version.createdAt : nil),
+                        .text(key.status(of: version, at: now).text), .date(isImported ? version.createdAt : nil),
                         .text(exports.answer.rawValue), .number(exports.history.count), .text(exports.summary),
                     ])
                 }

@@ -2,7 +2,7 @@ import KeyModel
 
 /// What keys are made of, how old they are, and how they ended.
 extension Assessment {
-    var keyTables: [Report.Table] { [keyList, retiredVersions] }
+    var keyTables: [Report.Table] { [keyList, retiredVersions, secretList] }
     var inventoryTables: [Report.Table] { [algorithms, hierarchy, objectedKeys] }
 
     private var keyList: Report.Table {
@@ -68,12 +68,20 @@ extension Assessment {
     }
 
     private var hierarchy: Report.Table {
-        let layers = [
-            ("epoch keys", "tenant keys", state.epochs.map(\.createdAt)),
-            ("tenant keys", "versions of keys", tenants.values.flatMap(\.keys).map(\.createdAt)),
+        let tenantKeys = tenants.values.flatMap(\.keys).map(\.createdAt)
+        var layers: [(kind: String, wraps: String, count: Int, oldest: Int64?)] = [
+            ("epoch keys", "tenant keys", state.epochs.count, state.epochs.map(\.createdAt).min()),
+            ("tenant keys", "versions of keys", tenantKeys.count, tenantKeys.min()),
         ]
+        if !secrets.isEmpty {
+            let count = secrets.reduce(0) { $0 + $1.storedVersions }
+            layers.append(("data keys", "versions of secrets", count, secrets.compactMap(\.oldestStoredAt).min()))
+        }
         return Report.Table("wrappingKeys", ["kind", "algorithm", "wraps", "keys", "oldestDays"], of: layers) {
-            [.text($0.0), .text(Algorithm.aes256.rawValue), .text($0.1), .count($0.2.count), days(since: $0.2.min())]
+            [
+                .text($0.kind), .text(Algorithm.aes256.rawValue), .text($0.wraps), .count($0.count),
+                days(since: $0.oldest),
+            ]
         }
     }
 

@@ -1,9 +1,9 @@
 import KeyModel
 
-/// Where keys are and have been.
+/// Where keys and secrets are and have been.
 extension Assessment {
     var residencyTables: [Report.Table] {
-        [rule, holders, formerHolders, epochKeys, destinations, shares, locations] + copyTables
+        [rule, holders, formerHolders, epochKeys, destinations, shares, locations] + copyTables + [secretLocations]
     }
 
     private var rule: Report.Table {
@@ -73,11 +73,30 @@ extension Assessment {
         }
     }
 
+    /// Until when each place had anything. It may have had every key and secret that was made before.
+    private var formerPlaces: (holders: [(key: String, value: Int64)], backups: [(key: String, value: Int64)]) {
+        (
+            Self.latest(state.lifecycle.formerHolders.map { ($0.wipe.node, $0.wipe.confirmedAt ?? .max) }),
+            Self.latest(state.escrows.flatMap { escrow in escrow.locations.map { ($0, escrow.lastBackupAt) } })
+        )
+    }
+
+    private var secretLocations: Report.Table {
+        let (former, backups) = formerPlaces
+        return Report.Table(
+            "secrets", ["secret", "created", "formerHolders", "backups", "imported"],
+            note: "Each holder has every secret. Whoever has read a secret may keep it elsewhere too.", of: secrets
+        ) { secret in
+            [
+                name(of: secret), .date(secret.createdAt),
+                .list(former.filter { $0.value >= secret.createdAt }.map(\.key)),
+                .list(backups.filter { $0.value >= secret.createdAt }.map(\.key)), .flag(secret.isImported),
+            ]
+        }
+    }
+
     private var locations: Report.Table {
-        // A place may have had a key if it still had anything when the key was made.
-        let former = Self.latest(state.lifecycle.formerHolders.map { ($0.wipe.node, $0.wipe.confirmedAt ?? .max) })
-        let backups = Self.latest(
-            state.escrows.flatMap { escrow in escrow.locations.map { ($0, escrow.lastBackupAt) } })
+        let (former, backups) = formerPlaces
         return Report.Table(
             "keys",
             [

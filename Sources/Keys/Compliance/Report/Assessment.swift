@@ -6,7 +6,10 @@ struct Assessment {
     let policy: CompliancePolicy
     /// Those that are reported on, by name.
     let keys: [Key]
+    let secrets: [ReportedSecret]
     let tenants: [TenantName: Tenant]
+    /// Nil in a report on all tenants.
+    private let onlyTenant: TenantName?
     private(set) var findings: Findings
 
     var state: PlacementState { source.state }
@@ -16,6 +19,8 @@ struct Assessment {
         self.source = source
         self.policy = policy
         keys = tenant == nil ? source.keys : source.keys.filter { $0.tenant == tenant }
+        secrets = source.secrets.filter { tenant == nil || $0.tenant == tenant }
+        onlyTenant = tenant
         let reported = source.tenants.filter { tenant == nil || $0.name == tenant }
         tenants = Dictionary(reported.map { ($0.name, $0) }) { first, _ in first }
         findings = source.state.findings(at: source.now)
@@ -48,6 +53,7 @@ struct Assessment {
         return found
     }
 
+    func isReported(_ tenant: TenantName) -> Bool { onlyTenant == nil || tenant == onlyTenant }
     func rotation(of key: Key) -> RotationPolicy { RotationPolicy(of: key, tenant: tenants[key.tenant]) }
     func callers(of key: Key) -> [KeyUsage.Caller] { source.usage[key.id]?.callers ?? [] }
 

@@ -5,14 +5,20 @@ package struct ReportedCredential: Sendable {
     package let tenant: TenantName
     let user: String
     let id: String
+    /// Whether it is a token of the Vault API, and not an access key.
+    let isToken: Bool
     let issuer: String
     let createdAt: Int64
     let expiresAt: Int64?
 
-    package init(tenant: TenantName, user: String, id: String, issuer: String, createdAt: Int64, expiresAt: Int64?) {
+    package init(
+        tenant: TenantName, user: String, id: String, isToken: Bool = false, issuer: String, createdAt: Int64,
+        expiresAt: Int64?
+    ) {
         self.tenant = tenant
         self.user = user
         self.id = id
+        self.isToken = isToken
         self.issuer = issuer
         self.createdAt = createdAt
         self.expiresAt = expiresAt
@@ -30,6 +36,10 @@ package struct ReportSource: Sendable {
     package var usage: [KeyID: KeyUsage] = [:]
     package var limits: [RateLimit] = []
     package var credentials: [ReportedCredential] = []
+    /// By tenant and path.
+    package var secrets: [ReportedSecret] = []
+    package var loginRoles: [ReportedLoginRole] = []
+    package var tokens: [ReportedTokens] = []
     package var approvers = ApproverSet()
     /// Patterns of the federation's operators.
     package var operators: [String] = []
@@ -78,8 +88,8 @@ package struct ReportSource: Sendable {
                 ("placement", .text(state.rule.name.rawValue)), ("tenant", .unlessEmpty(tenant?.rawValue ?? "")),
                 ("clusterName", .unlessEmpty(clusterName)), ("cluster", .text(cluster)), ("made", .date(now)),
                 ("madeBy", .text(holder)), ("madeFor", .text(requester)), ("logIndex", .number(logIndex)),
-                ("keyCount", .count(assessment.keys.count)), ("findingCount", .count(count)),
-                ("partial", .flag(isPartial)),
+                ("keyCount", .count(assessment.keys.count)), ("secretCount", .count(assessment.secrets.count)),
+                ("findingCount", .count(count)), ("partial", .flag(isPartial)),
             ],
             tables: [assessment.findingTable(of: checks), assessment.controlTable(of: topics)] + own + [settings],
             findingCount: count)

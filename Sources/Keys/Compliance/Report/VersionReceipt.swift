@@ -15,7 +15,7 @@ package struct VersionReceipt: Sendable {
     }
 
     /// This and what follows in milliseconds since 1970. Nil for a version that was made in the placement.
-    package var importedAt: Int64? { key.isImported ? version.createdAt : nil }
+    package var importedAt: Int64? { key.wasImported(version) ? version.createdAt : nil }
     /// Nil unless the version waits for a deadline.
     package var destroyAfter: Int64? { version.deadlines.map(\.date).min() }
 
@@ -51,26 +51,12 @@ package struct VersionReceipt: Sendable {
         let exported = Report.Table(
             "recordedExports", KeyExport.columns, note: KeyExport.note, of: exports.history.listed
         ) { $0.cells }
-        let holders = Report.Table(
-            "holders", ["node", "incarnation", "region", "confirmed", "attestedBy"],
-            note: "Each has to confirm that it wiped the keys that lead to the version.", of: progress.holders
-        ) {
-            [
-                .text($0.node), .number(UInt64($0.incarnation)), .text($0.region), .date($0.confirmedAt),
-                .unlessEmpty($0.attestedBy),
-            ]
-        }
-        let custodians = Report.Table(
-            "custodians", ["custodian", "confirmed", "attestedBy"],
-            note: "Each has to confirm the wipe of the shares that open a backup with the version.",
-            of: progress.custodians
-        ) { [.text($0.custodian), .date($0.confirmedAt), .unlessEmpty($0.attestedBy)] }
-        return [exported, holders, custodians]
+        return [exported] + progress.tables
     }
 
     private func verdict(at now: Int64) -> String {
         var parts = [destructionVerdict(at: now)]
-        if key.isImported { parts.append("it was imported, so a copy may exist outside") }
+        if key.wasImported(version) { parts.append("it was imported, so a copy may exist outside") }
         switch exports.answer {
         case .yes: parts.append("it was exported, so a copy may exist outside")
         case .unknown: parts.append("whether it was exported is unknown")
@@ -82,8 +68,34 @@ package struct VersionReceipt: Sendable {
     private func destructionVerdict(at now: Int64) -> String {
         guard version.destruction != nil else { return "NOT destroyed: a restore has brought it back" }
         guard version.state == .destroyed else { return "NOT destroyed yet: the destruction can still be cancelled" }
-        guard progress.goneFromStores != nil else { return "destroyed, but not every holder has confirmed its wipe" }
-        guard let date = progress.goneFromBackups else {
+        return progress.verdict(at: now)
+    }
+}
+
+/// What the receipts of keys and of secrets have in common.
+extension DestructionReceipt {
+    var tables: [Report.Table] {
+        let holderTable = Report.Table(
+            "holders", ["node", "incarnation", "region", "confirmed", "attestedBy"],
+            note: "Each has to confirm that it wiped the keys that lead to the version.", of: holders
+        ) {
+            [
+                .text($0.node), .number(UInt64($0.incarnation)), .text($0.region), .date($0.confirmedAt),
+                .unlessEmpty($0.attestedBy),
+            ]
+        }
+        let custodianTable = Report.Table(
+            "custodians", ["custodian", "confirmed", "attestedBy"],
+            note: "Each has to confirm the wipe of the shares that open a backup with the version.",
+            of: custodians
+        ) { [.text($0.custodian), .date($0.confirmedAt), .unlessEmpty($0.attestedBy)] }
+        return [holderTable, custodianTable]
+    }
+
+    /// How far something that is destroyed is gone.
+    func verdict(at now: Int64) -> String {
+        guard goneFromStores != nil else { return "destroyed, but not every holder has confirmed its wipe" }
+        guard let date = goneFromBackups else {
             return "destroyed and gone from every live store, but not every custodian has confirmed their wipe"
         }
         guard date <= now else {

@@ -6,12 +6,24 @@ package struct AccessRequest: Hashable, Sendable {
     package var target: AccessTarget
     /// The caller's encryption context.
     package var context: [ContextEntry]
+    /// The names of the only policies that may allow the request; nil for all. Every policy may forbid it.
+    package var narrowing: [String]?
 
-    package init(principal: String, action: Action, target: AccessTarget, context: [ContextEntry] = []) {
+    package init(
+        principal: String, action: Action, target: AccessTarget, context: [ContextEntry] = [],
+        narrowing: [String]? = nil
+    ) {
         self.principal = principal
         self.action = action
         self.target = target
         self.context = context
+        self.narrowing = narrowing
+    }
+
+    /// Whether a statement with this effect counts for the request if it stands in this policy.
+    func counts(_ effect: PolicyStatement.Effect, of policy: String) -> Bool {
+        guard let narrowing, effect == .allow else { return true }
+        return narrowing.contains(policy)
     }
 }
 

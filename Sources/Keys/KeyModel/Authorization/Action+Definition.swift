@@ -78,6 +78,12 @@ extension Action {
         case .readAudit, .createReport: .init(level: 4, .filtered, in: [.admin])
         case .pruneAudit: .init(level: 4, .covering, in: [.admin])
         case .manageCredentials: .init(level: 5, .placement, in: [.admin], forbiddenWith: [.putPolicy])
+        // These join no older group, because stored policies and every operator would gain them.
+        case .readSecret, .createSecret, .updateSecret, .deleteSecret, .describeSecret, .listSecrets, .configureSecret:
+            .init(level: 5, .secret, in: [.secrets])
+        case .destroySecret: .init(level: 5, .secret, in: [.secrets], forbiddenWith: [.deleteSecret])
+        case .manageMounts, .createSecretId: .init(level: 5, .tenant, in: [])
+        case .login, .useToken: .init(level: 5, .ownIdentity, in: [])
         }
     }
 }

@@ -9,6 +9,12 @@ extension Action {
         case filtered
         /// Everything within what the call names. A forbid for any part of it refuses the call.
         case covering
+        /// One secret by its path, or a folder of secrets.
+        case secret
+        /// A tenant as a whole, whatever its keys and secrets.
+        case tenant
+        /// The caller's own login or token. No policy decides such a call.
+        case ownIdentity
         /// A placement as a whole, whatever its tenants and keys.
         case placement
         /// The federation, whose own policies decide.
@@ -34,11 +40,26 @@ extension Action {
 }
 
 extension AccessRequest {
+    /// How the statements bear on the request that select only a part of its target: `filtered`, `covering`, or nil
+    /// where they do not count.
+    var scopeOfParts: Action.Scope? {
+        guard target.key == nil else { return nil }
+        switch action.scope {
+        case .filtered, .covering: return action.scope
+        case .secret where target.secret.map(PathPattern.isFolder) == true:
+            // The settings of a mount tell nothing about any one secret, while a change of them affects all.
+            return action == .listSecrets ? .filtered : action == .describeSecret ? nil : .covering
+        default: return nil
+        }
+    }
+
     /// The request without the parts that no call of its action has.
     package var asCalled: AccessRequest {
         var request = self
         if !action.hasContext { request.context = [] }
-        if !action.canNameKey {
+        if action.scope == .tenant {
+            request.target = AccessTarget(placement: target.placement, tenant: target.tenant)
+        } else if !action.canNameKey {
             request.target = action.scope == .federation ? .cluster : AccessTarget(placement: target.placement)
         }
         return request

@@ -13,6 +13,13 @@ package enum Action: String, Hashable, Sendable, CaseIterable {
     case manageBackups, createBackup, describeBackups, restoreBackup, recoverPlacement
     case readAudit, pruneAudit, createReport
     case manageCredentials
+    case readSecret, createSecret, updateSecret, deleteSecret, destroySecret
+    case describeSecret, listSecrets, configureSecret
+    case manageMounts, createSecretId
+    case login, useToken
+
+    /// The actions that policies decide. The others only name calls in audit records.
+    package static let decidedByPolicies = allCases.filter { $0.scope != .ownIdentity }
 
     /// What a grant can name: the uses of a key.
     static let grantable = ActionGroup.use.actions.filter { $0 != .generateRandom } + [.describeKey]
@@ -21,7 +28,7 @@ package enum Action: String, Hashable, Sendable, CaseIterable {
 /// Names for sets of actions. Managing does not include using: an administrator of keys is no user of them unless
 /// another statement says so.
 package enum ActionGroup: String, Hashable, Sendable, CaseIterable {
-    case use, manage, admin, read, destroy
+    case use, manage, admin, read, destroy, secrets
 
     package var actions: [Action] {
         switch self {
@@ -30,11 +37,18 @@ package enum ActionGroup: String, Hashable, Sendable, CaseIterable {
         case .admin: Self.adminActions
         case .read: Self.readActions
         case .destroy: Self.destroyActions
+        case .secrets: Self.secretActions
         }
     }
 
     /// The feature level from which a policy may name the group.
-    var featureLevel: UInt32 { self == .destroy ? FeatureLevel.keyLifecycle : FeatureLevel.first }
+    var featureLevel: UInt32 {
+        switch self {
+        case .use, .manage, .admin, .read: FeatureLevel.first
+        case .destroy: FeatureLevel.keyLifecycle
+        case .secrets: FeatureLevel.secretRights
+        }
+    }
 
     // Calls ask for the members of a group, so each list is made once.
     private static let useActions = Action.members(of: .use)
@@ -42,6 +56,7 @@ package enum ActionGroup: String, Hashable, Sendable, CaseIterable {
     private static let adminActions = Action.members(of: .admin)
     private static let readActions = Action.members(of: .read)
     private static let destroyActions = Action.members(of: .destroy)
+    private static let secretActions = Action.members(of: .secrets)
 }
 
 /// What a statement says under `actions`.
@@ -51,7 +66,8 @@ package enum ActionSelector: Hashable, Sendable {
 
     /// How many words the programs of a feature level know.
     static func wordCount(atLevel level: UInt32) -> Int {
-        Action.allCases.count { $0.featureLevel <= level } + ActionGroup.allCases.count { $0.featureLevel <= level }
+        Action.decidedByPolicies.count { $0.featureLevel <= level }
+            + ActionGroup.allCases.count { $0.featureLevel <= level }
     }
 
     /// The feature level from which a policy may contain the word.
@@ -64,12 +80,12 @@ package enum ActionSelector: Hashable, Sendable {
 
     /// Reads the word for an action or a group. Throws `invalidRequest` with the words there are.
     package init(parsing word: String) throws(KMSError) {
-        if let action = Action(rawValue: word) {
+        if let action = Action(rawValue: word), action.scope != .ownIdentity {
             self = .action(action)
         } else if let group = ActionGroup(rawValue: word) {
             self = .group(group)
         } else {
-            let words = ActionGroup.allCases.map(\.rawValue) + Action.allCases.map(\.rawValue)
+            let words = ActionGroup.allCases.map(\.rawValue) + Action.decidedByPolicies.map(\.rawValue)
             throw KMSError(.invalidRequest, "an action is one of \(words.joined(separator: ", "))")
         }
     }

@@ -5,19 +5,22 @@ import Sovereignty
 package final class CompiledPolicies: Sendable {
     private struct Rule: Sendable {
         let name: String
+        let policy: String
         let effect: PolicyStatement.Effect
         let principals: [PrincipalPattern]
-        let keys: KeySelector
+        let selection: Selection
         let conditions: [ContextCondition]
 
-        func applies(to request: AccessRequest) -> Bool { keys.matches(request.target) && appliesToCaller(of: request) }
-
-        func appliesToPart(of request: AccessRequest) -> Bool {
-            keys.overlaps(request.target) && appliesToCaller(of: request)
+        func applies(to request: AccessRequest) -> Bool {
+            selection.matches(request.target) && appliesToCaller(of: request)
         }
 
-        private func appliesToCaller(of request: AccessRequest) -> Bool {
-            principals.contains { $0.matches(request.principal) }
+        func appliesToPart(of request: AccessRequest) -> Bool {
+            appliesToCaller(of: request) && !selection.samples(within: request.target).isEmpty
+        }
+
+        func appliesToCaller(of request: AccessRequest) -> Bool {
+            principals.contains { $0.matches(request.principal) } && request.counts(effect, of: policy)
                 && conditions.allSatisfy { $0.holds(in: request.context) }
         }
     }
@@ -29,13 +32,16 @@ package final class CompiledPolicies: Sendable {
 
     package init(_ policies: [Policy]) {
         self.policies = policies.sorted { NameRules.precedes($0.name, $1.name) }
-        let named = policies.flatMap { policy in policy.statements.map { ("\(policy.name)/\($0.id)", $0) } }
+        let named = policies.flatMap { policy in policy.statements.map { ("\(policy.name)/\($0.id)", policy.name, $0) }
+        }
         var rules = [[Rule]](repeating: [], count: Action.allCases.count)
-        for (name, statement) in named.sorted(by: { NameRules.precedes($0.0, $1.0) }) {
-            let rule = Rule(
-                name: name, effect: statement.effect, principals: statement.principals, keys: statement.keys,
-                conditions: statement.conditions)
-            for position in Set(statement.coveredActions.map(\.position)).sorted() { rules[position].append(rule) }
+        for (name, policy, statement) in named.sorted(by: { NameRules.precedes($0.0, $1.0) }) {
+            for action in Set(statement.coveredActions) {
+                let rule = Rule(
+                    name: name, policy: policy, effect: statement.effect, principals: statement.principals,
+                    selection: Selection(of: statement, for: action), conditions: statement.conditions)
+                rules[action.position].append(rule)
+            }
         }
         self.rules = rules
     }
@@ -54,11 +60,9 @@ package final class CompiledPolicies: Sendable {
         return AccessDecision(verdict: allowing.isEmpty ? .notAllowed : .allowed, statements: allowing)
     }
 
-    /// Corrects the decision about a tenant or a placement by the statements that select only a part of it.
+    /// Corrects the decision about a folder, a tenant or a placement by the statements that select only a part of it.
     package func refine(_ whole: AccessDecision, for request: AccessRequest) -> AccessDecision {
-        guard request.target.key == nil, whole.verdict != .forbidden else { return whole }
-        let scope = request.action.scope
-        guard scope == .filtered || scope == .covering else { return whole }
+        guard let scope = request.scopeOfParts, whole.verdict != .forbidden else { return whole }
         guard whole.isAllowed else {
             let allowing = scope == .filtered ? allowsWithin(request) : []
             return allowing.isEmpty ? whole : AccessDecision(verdict: .allowed, statements: allowing, isPartial: true)
@@ -72,19 +76,45 @@ package final class CompiledPolicies: Sendable {
             : AccessDecision(verdict: .forbidden, statements: forbidding)
     }
 
-    /// The statements that forbid the request for some keys of its tenant or placement, present or future.
-    func forbidsWithin(_ request: AccessRequest) -> [String] {
+    /// The statements that forbid the request for some part of its folder, tenant or placement, present or future.
+    package func forbidsWithin(_ request: AccessRequest) -> [String] {
         rules[request.action.position].filter { $0.effect == .forbid && $0.appliesToPart(of: request) }.map(\.name)
     }
 
-    /// The statements that allow the request for some keys of its tenant or placement, unless a forbid takes them all.
+    /// The statements that allow the request for some part of its target, unless a forbid takes all of that part.
     private func allowsWithin(_ request: AccessRequest) -> [String] {
         rules[request.action.position].filter { rule in
-            guard rule.effect == .allow, rule.appliesToPart(of: request) else { return false }
-            var part = request
-            part.target = rule.keys.sample(within: request.target)
-            return decide(part).isAllowed
+            guard rule.effect == .allow, rule.appliesToCaller(of: request) else { return false }
+            return parts(of: request, selectedBy: rule).contains { decide($0).isAllowed }
         }.map(\.name)
+    }
+
+    /// Whether the request is allowed for some part of its target with some encryption context.
+    package func allowsAnyPart(of request: AccessRequest) -> Bool {
+        rules[request.action.position].contains { rule in
+            guard rule.effect == .allow, rule.principals.contains(where: { $0.matches(request.principal) }) else {
+                return false
+            }
+            return parts(of: request, selectedBy: rule).contains(where: allowsWithMoreContext)
+        }
+    }
+
+    /// The secrets of the request's tenant for which its action is allowed.
+    package func secretVisibility(for request: AccessRequest) -> SecretVisibility {
+        let applying = rules[request.action.position].filter {
+            $0.selection.keys.matches(request.target) && $0.appliesToCaller(of: request)
+        }
+        return SecretVisibility(
+            allowed: applying.filter { $0.effect == .allow }.map(\.selection.path),
+            forbidden: applying.filter { $0.effect == .forbid }.map(\.selection.path))
+    }
+
+    private func parts(of request: AccessRequest, selectedBy rule: Rule) -> [AccessRequest] {
+        rule.selection.samples(within: request.target).map { sample in
+            var part = request
+            part.target = sample
+            return part
+        }
     }
 
     /// Whether the request is allowed as it is, or could be with further entries in its context.
@@ -103,8 +133,7 @@ package final class CompiledPolicies: Sendable {
     /// How each statement bears on the request.
     package func explain(_ request: AccessRequest) -> [StatementExplanation] {
         var counting: [String] = []
-        let scope = request.action.scope
-        if request.target.key == nil, scope == .filtered || scope == .covering {
+        if let scope = request.scopeOfParts {
             counting = forbidsWithin(request) + (scope == .filtered ? allowsWithin(request) : [])
         }
         return PolicyEvaluator.explain(request, policies: policies).map { explanation in

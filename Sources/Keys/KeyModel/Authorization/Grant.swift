@@ -71,6 +71,7 @@ package struct Grant: Hashable, Sendable {
         guard !revocations.lists(issuer) else { return "its issuer is revoked" }
         var own = request
         own.principal = issuer
+        own.narrowing = nil
         return policies.decide(own).isAllowed ? nil : "rights of its issuer"
     }
 

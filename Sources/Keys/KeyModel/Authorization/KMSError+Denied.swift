@@ -11,8 +11,7 @@ extension KMSError {
             subject = "the key of this ciphertext"
             scope = "\(placement)/TENANT/KEY"
         } else if target.placement != nil {
-            let kind = target.key != nil ? "key" : target.tenant != nil ? "tenant" : "placement"
-            subject = "\(kind) \(target.path)"
+            subject = "\(target.noun) \(target.path)"
             scope = target.path
         } else {
             subject = "the federation"

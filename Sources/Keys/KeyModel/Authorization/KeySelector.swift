@@ -28,7 +28,7 @@ package struct KeySelector: Hashable, Sendable {
         if let placement, placement != target.placement { return false }
         if let tenant, tenant != target.tenant { return false }
         if let name {
-            guard let key = target.key, name.matches(key) else { return false }
+            guard let key = target.key, name.matches(KeyName.original(of: key)) else { return false }
         }
         return tags.allSatisfy { wanted in
             target.tags.contains { NameRules.same($0.key, wanted.key) && NameRules.same($0.value, wanted.value) }
@@ -50,13 +50,15 @@ package struct KeySelector: Hashable, Sendable {
     }
 }
 
-/// What is asked about: a key, a part of the name tree (for lists), or nothing (for the cluster).
+/// What is asked about: a key, a secret, a part of the name tree (for lists), or nothing (for the cluster).
 package struct AccessTarget: Hashable, Sendable {
     package var placement: PlacementName?
     package var tenant: TenantName?
     /// The third part of the key's name.
     package var key: String?
     package var tags: [KeyTag]
+    /// The path of a secret, which begins with its mount. A path that ends in a slash is a folder.
+    package var secret: String?
 
     package init(placement: PlacementName? = nil, tenant: TenantName? = nil, key: String? = nil, tags: [KeyTag] = []) {
         self.placement = placement
@@ -68,6 +70,27 @@ package struct AccessTarget: Hashable, Sendable {
     /// A key by its name, with the tags it has (or is to get).
     package init(_ name: KeyName, tags: [KeyTag]) {
         self.init(placement: name.placement, tenant: name.tenant, key: name.key, tags: tags)
+    }
+
+    /// A secret or a folder by its path.
+    package init(placement: PlacementName, tenant: TenantName, secret: String) {
+        self.init(placement: placement, tenant: tenant)
+        self.secret = secret
+    }
+
+    /// Reads `placement/tenant/mount/path`, or a folder with a slash at its end.
+    package init(parsingSecret text: String) throws(KMSError) {
+        let slash = UInt8(ascii: "/")
+        let parts = text.utf8.split(separator: slash, maxSplits: 2, omittingEmptySubsequences: false).map {
+            String(decoding: $0, as: UTF8.self)
+        }
+        guard parts.count == 3, parts[2].utf8.contains(slash) else {
+            throw KMSError(
+                .invalidRequest, "name a secret as placement/tenant/mount/path, and a folder with a slash at its end")
+        }
+        // What no pattern can spell out is the path of no secret.
+        _ = try PathPattern(parsing: PathPattern.isFolder(parts[2]) ? parts[2] + "*" : parts[2])
+        self.init(placement: try PlacementName(parts[0]), tenant: try TenantName(parts[1]), secret: parts[2])
     }
 
     /// Reads `placement`, `placement/tenant` or `placement/tenant/key`. The first two may end in a slash.
@@ -85,8 +108,16 @@ package struct AccessTarget: Hashable, Sendable {
 
     package static let cluster = AccessTarget()
 
-    /// As much of `placement/tenant/key` as the target has.
-    package var path: String { [placement?.rawValue, tenant?.rawValue, key].compactMap(\.self).joined(separator: "/") }
+    /// As much of `placement/tenant/key` or `placement/tenant/secret` as the target has.
+    package var path: String {
+        [placement?.rawValue, tenant?.rawValue, key ?? secret].compactMap(\.self).joined(separator: "/")
+    }
+
+    /// What messages call the target.
+    var noun: String {
+        if let secret { return PathPattern.isFolder(secret) ? "folder" : "secret" }
+        return key != nil ? "key" : tenant != nil ? "tenant" : "placement"
+    }
 
     /// Nil unless the target is a key.
     package var keyName: KeyName? {

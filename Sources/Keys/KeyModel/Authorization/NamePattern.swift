@@ -12,30 +12,31 @@ package struct NamePattern: Hashable, Sendable, CustomStringConvertible {
         self.text = text
     }
 
-    /// Cost is at most the product of both lengths: after a mismatch only the last star moves.
-    package func matches(_ name: String) -> Bool {
-        let pattern = Array(text.utf8)
-        let bytes = Array(name.utf8)
-        var at = 0
-        var next = 0
-        var star: (pattern: Int, byte: Int)?
-        while next < bytes.count {
-            if at < pattern.count, pattern[at] == UInt8(ascii: "*") {
-                star = (at, next)
-                at += 1
-            } else if at < pattern.count, pattern[at] == bytes[next] {
-                at += 1
-                next += 1
-            } else if let last = star {
-                star = (last.pattern, last.byte + 1)
-                at = last.pattern + 1
-                next = last.byte + 1
-            } else {
-                return false
-            }
-        }
-        return pattern[at...].allSatisfy { $0 == UInt8(ascii: "*") }
-    }
+    package func matches(_ name: String) -> Bool { wildcardMatch(Array(text.utf8), Array(name.utf8)) }
 
     package var description: String { text }
+}
+
+/// Whether the bytes match a pattern in which `*` stands for any run of bytes. Cost is at most the product of both
+/// lengths: after a mismatch only the last star moves.
+package func wildcardMatch(_ pattern: [UInt8], _ bytes: [UInt8]) -> Bool {
+    var at = 0
+    var next = 0
+    var star: (pattern: Int, byte: Int)?
+    while next < bytes.count {
+        if at < pattern.count, pattern[at] == UInt8(ascii: "*") {
+            star = (at, next)
+            at += 1
+        } else if at < pattern.count, pattern[at] == bytes[next] {
+            at += 1
+            next += 1
+        } else if let last = star {
+            star = (last.pattern, last.byte + 1)
+            at = last.pattern + 1
+            next = last.byte + 1
+        } else {
+            return false
+        }
+    }
+    return pattern[at...].allSatisfy { $0 == UInt8(ascii: "*") }
 }

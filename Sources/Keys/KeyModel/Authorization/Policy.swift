@@ -56,12 +56,13 @@ package struct Policy: Hashable, Sendable {
         for statement in statements {
             var needed = statement.actions.map(\.featureLevel).max() ?? FeatureLevel.first
             if statement.actions.count > firstWordCount { needed = max(needed, FeatureLevel.keyLifecycle) }
+            if statement.secrets != nil { needed = max(needed, FeatureLevel.secretRights) }
             if needed > FeatureLevel.first { try FeatureLevel.validate(needed, inForce: level) }
         }
     }
 }
 
-/// Who may, or may not, do what with which keys under which context.
+/// Who may, or may not, do what with which keys or secrets under which context.
 package struct PolicyStatement: Hashable, Sendable {
     /// Whether the statement allows or forbids.
     package enum Effect: String, Hashable, Sendable, CaseIterable { case allow, forbid }
@@ -77,18 +78,21 @@ package struct PolicyStatement: Hashable, Sendable {
     /// Any of them.
     package let actions: [ActionSelector]
     package let keys: KeySelector
+    /// Nil where the statement has no such selector. `Selection` says how it combines with `keys`.
+    package let secrets: SecretSelector?
     /// All of them.
     package let conditions: [ContextCondition]
 
     package init(
         id: String, effect: Effect, principals: [PrincipalPattern], actions: [ActionSelector], keys: KeySelector = .any,
-        conditions: [ContextCondition] = []
+        secrets: SecretSelector? = nil, conditions: [ContextCondition] = []
     ) {
         self.id = id
         self.effect = effect
         self.principals = principals
         self.actions = actions
         self.keys = keys
+        self.secrets = secrets
         self.conditions = conditions
     }
 
@@ -117,6 +121,7 @@ package struct PolicyStatement: Hashable, Sendable {
         guard keys.tags.count <= KeySelector.maximumTags, conditions.count <= Self.maximumConditions else {
             return Refusal(.tooManyTagsOrConditions, .count(KeySelector.maximumTags), .count(Self.maximumConditions))
         }
+        guard ambiguity == nil else { return Refusal(.ambiguousSelectors) }
         let tagsAreText = keys.tags.allSatisfy {
             NameRules.isPrintable($0.key, 1...128) && NameRules.isPrintable($0.value, 0...256)
         }

@@ -19,9 +19,10 @@ package enum PolicyEvaluator {
                 StatementExplanation(
                     statement: "\(policy.name)/\(statement.id)",
                     effect: statement.effect,
-                    principalMatches: statement.principals.contains { $0.matches(request.principal) },
+                    principalMatches: statement.principals.contains { $0.matches(request.principal) }
+                        && request.counts(statement.effect, of: policy.name),
                     actionMatches: statement.coveredActions.contains(request.action),
-                    keyMatches: statement.keys.matches(request.target),
+                    keyMatches: statement.selects(request.target, for: request.action),
                     conditionsHold: statement.conditions.allSatisfy { $0.holds(in: request.context) })
             }
         }

@@ -18,13 +18,17 @@ extension PolicyStatement {
     }
 
     private var defectsInFederation: [StatementDefect] {
+        guard secrets == nil else {
+            return [defect("selects secrets, but only a policy of their placement decides about them")]
+        }
         guard keys == .any, conditions.isEmpty else {
             let predicate = "selects keys or a context, but actions on the federation have neither, so it never applies"
             return [defect(predicate, isOfNamedAction: !namedActions.isEmpty)]
         }
         return actions.filter { !$0.actions.contains(where: \.isAskedOfFederation) }.map { action in
             defect(
-                "names \(action.rawValue), which is an action on keys: only a policy of their placement decides it",
+                "names \(action.rawValue), which is an action on \(Self.subject(of: action)): only a policy of their "
+                    + "placement decides it",
                 isOfNamedAction: Action(rawValue: action.rawValue) != nil)
         }
     }
@@ -53,7 +57,30 @@ extension PolicyStatement {
                     "has no effect on \(Self.list(withoutContext)): it has conditions, and such calls have no "
                         + "encryption context"))
         }
-        return found + idleGroups
+        return found + idleGroups + defectsOfPath
+    }
+
+    /// Habits from Vault's policies. A secret can have such a path, so none of these is a reason for a refusal.
+    private var defectsOfPath: [StatementDefect] {
+        guard let path = secrets?.path else { return [] }
+        let segments = path.text.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
+        if ["transit", "sys", "auth"].contains(segments[0]) {
+            return [defect("selects a path below \(segments[0])/, where no secret can be: it never applies to one")]
+        }
+        var found: [StatementDefect] = []
+        if segments.count > 2, ["data", "metadata", "delete", "undelete", "destroy"].contains(segments[1]) {
+            let predicate = "selects a folder named \(segments[1]): unlike in Vault's policies, a path omits that part"
+            found.append(defect(predicate + " of the URL", isOfNamedAction: false))
+        }
+        if segments.contains("+") {
+            found.append(defect("selects a name that is '+': the only wildcard is '*'", isOfNamedAction: false))
+        }
+        return found
+    }
+
+    private static func subject(of word: ActionSelector) -> String {
+        let scope = word.actions.first?.scope
+        return scope == .secret ? "secrets" : scope == .tenant ? "tenants" : "keys"
     }
 
     /// A group is warned of only if the statement can affect none of its actions.

@@ -5,17 +5,19 @@ package struct Visibility: Sendable {
     private let principal: String
     private let action: Action
     private let isOperator: Bool
+    private let narrowing: [String]?
 
     /// An operator is shown whatever no statement forbids.
     package init(
         of placement: PlacementName, to principal: String, for action: Action, by policies: CompiledPolicies,
-        isOperator: Bool
+        isOperator: Bool, narrowing: [String]? = nil
     ) {
         self.placement = placement
         self.policies = policies
         self.principal = principal
         self.action = action
         self.isOperator = isOperator
+        self.narrowing = narrowing
     }
 
     /// Whether nothing can be hidden. This follows from the statements alone, so it tells nothing about what exists.
@@ -31,12 +33,16 @@ package struct Visibility: Sendable {
     }
 
     /// The policies with only those statements that select one of the visible `keys`, or nothing but visible keys.
+    /// A statement that selects a tenant's secrets requires that the whole tenant is shown.
     package func filter(_ all: [Policy], keys: [Key]) -> [Policy] {
         let byTenant = Dictionary(grouping: keys, by: \.tenant)
         let whole = AccessTarget(placement: placement)
         return all.compactMap { policy in
             var shown = Policy(name: policy.name, version: policy.version, statements: [], changedAt: policy.changedAt)
             shown.statements = policy.statements.filter { statement in
+                if let tenant = statement.secrets?.tenant, statement.keys == .any {
+                    return shows(AccessTarget(placement: placement, tenant: tenant))
+                }
                 if shows(statement.keys.sample(within: whole)) { return true }
                 let candidates = statement.keys.tenant.map { byTenant[$0] ?? [] } ?? keys
                 return candidates.contains { statement.keys.matches(AccessTarget($0.name, tags: $0.tags)) }
@@ -46,6 +52,6 @@ package struct Visibility: Sendable {
     }
 
     private func request(about target: AccessTarget) -> AccessRequest {
-        AccessRequest(principal: principal, action: action, target: target)
+        AccessRequest(principal: principal, action: action, target: target, narrowing: narrowing)
     }
 }

@@ -34,7 +34,8 @@ extension PolicyStatement {
             actions: try proto.actions.map { word throws(CodecError) in
                 try legal(word, ActionSelector.init(parsing:))
             },
-            keys: try KeySelector(proto.keys), conditions: try proto.conditions.map(ContextCondition.init(_:)))
+            keys: try KeySelector(proto.keys), secrets: proto.hasSecrets ? try SecretSelector(proto.secrets) : nil,
+            conditions: try proto.conditions.map(ContextCondition.init(_:)))
     }
 
     var proto: ProtoStatementRow {
@@ -44,6 +45,7 @@ extension PolicyStatement {
         row.principals = principals.map(\.text)
         row.actions = actions.map(\.rawValue)
         row.keys = keys.proto
+        if let secrets { row.secrets = secrets.proto }
         row.conditions = conditions.map(\.proto)
         return row
     }
@@ -65,6 +67,21 @@ extension KeySelector {
         if let tenant { row.tenant = tenant.rawValue }
         if let name { row.name = name.text }
         row.tags = tags.map(\.proto)
+        return row
+    }
+}
+
+extension SecretSelector {
+    init(_ proto: ProtoSecretSelectorRow) throws(CodecError) {
+        self.init(
+            tenant: proto.hasTenant ? try legal(proto.tenant, TenantName.init(_:)) : nil,
+            path: proto.hasPath ? try legal(proto.path, PathPattern.init(parsing:)) : nil)
+    }
+
+    var proto: ProtoSecretSelectorRow {
+        var row = ProtoSecretSelectorRow()
+        if let tenant { row.tenant = tenant.rawValue }
+        if let path { row.path = path.text }
         return row
     }
 }

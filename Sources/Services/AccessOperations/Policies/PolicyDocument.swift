@@ -63,6 +63,7 @@ package enum PolicyDocument {
             "actions": .list(statement.actions.map { .text($0.rawValue) }),
         ]
         if statement.keys != .any { members["keys"] = output(statement.keys) }
+        if let secrets = statement.secrets { members["secrets"] = output(secrets) }
         if !statement.conditions.isEmpty { members["when"] = .list(statement.conditions.map(output)) }
         return .mapping(members)
     }
@@ -74,6 +75,13 @@ package enum PolicyDocument {
         members["name"] = keys.name.map { .text($0.text) }
         let tags = keys.tags.map { ($0.key, YAMLOutput.text($0.value)) }
         if !tags.isEmpty { members["tags"] = .mapping(Dictionary(tags) { first, _ in first }) }
+        return .mapping(members)
+    }
+
+    private static func output(_ secrets: SecretSelector) -> YAMLOutput {
+        var members: [String: YAMLOutput] = [:]
+        members["tenant"] = secrets.tenant.map { .text($0.rawValue) }
+        members["path"] = secrets.path.map { .text($0.text) }
         return .mapping(members)
     }
 

@@ -20,14 +20,15 @@ struct PolicyReader {
     }
 
     private mutating func statement(_ value: YAMLValue) throws(DocumentError) -> PolicyStatement {
-        let fields = try fields(of: value, "id", "effect", "principals", "actions", "keys", "when")
+        let fields = try fields(of: value, "id", "effect", "principals", "actions", "keys", "secrets", "when")
         let statement = PolicyStatement(
             id: try identifier(fields.required("id")), effect: try fields.required("effect").word(),
             principals: try fields.required("principals").items().map { (item) throws(DocumentError) in
                 try Self.parsed(item) { (text) throws(KMSError) in try PrincipalPattern(parsing: text) }
             },
             actions: try fields.required("actions").items().map(Self.action), keys: try keys(fields.optional("keys")),
-            conditions: try conditions(fields.optional("when")))
+            secrets: try secrets(fields.optional("secrets")), conditions: try conditions(fields.optional("when")))
+        if let ambiguity = statement.ambiguity { throw value.error(ambiguity) }
         if let problem = statement.problem { throw value.error(problem.message) }
         return statement
     }
@@ -48,7 +49,7 @@ struct PolicyReader {
         } catch {
             // The actions are too many for one sentence.
             let groups = ActionGroup.allCases.map(\.rawValue)
-            let near = KnownWords.nearest(to: word, among: groups + Action.allCases.map(\.rawValue))
+            let near = KnownWords.nearest(to: word, among: groups + Action.decidedByPolicies.map(\.rawValue))
             throw value.error(
                 "'\(Excerpt.of(word))' is not an action; \(near.map { "did you mean '\($0)'? " } ?? "")known "
                     + "here: \(groups.joined(separator: ", ")), and the single actions in docs/guides/policies.md")
@@ -85,6 +86,23 @@ struct PolicyReader {
             tags.append(KeyTag(key: key, value: try value.writtenText()))
         }
         return tags.sorted()
+    }
+
+    // MARK: - Secrets
+
+    private mutating func secrets(_ value: YAMLValue?) throws(DocumentError) -> SecretSelector? {
+        guard let value else { return nil }
+        let fields = try fields(of: value, "tenant", "path")
+        if try value.members().isEmpty {
+            throw value.error("selects nothing; leave it out if every secret of the placement is meant")
+        }
+        return SecretSelector(
+            tenant: try fields.optional("tenant").map { (value) throws(DocumentError) in
+                try Self.parsed(value) { (text) throws(KMSError) in try TenantName(text) }
+            },
+            path: try fields.optional("path").map { (value) throws(DocumentError) in
+                try Self.parsed(value) { (text) throws(KMSError) in try PathPattern(parsing: text) }
+            })
     }
 
     // MARK: - Conditions

@@ -7,13 +7,14 @@ extension PolicyService {
     /// What a call would be told, how every statement bears on it, and notes on grants and exceptions. For
     /// administrators: callers never learn why.
     ///
-    /// `key` is a key, a tenant, a placement, or empty for the federation. `tags` are those of a key to be made.
+    /// `key` is a key, a tenant, a placement, or empty for the federation. For an action on secrets it is a secret or
+    /// a folder. `tags` are those of a key to be made.
     package func explain(
         _ principal: String, _ action: Action, key: String, entries: [ContextEntry], tags: [KeyTag] = [],
         in context: RequestContext
     ) async throws(KMSError) -> (decision: AccessDecision, statements: [StatementExplanation], notes: [String]) {
         try await core.serve(.explainPolicy, in: context) { call in
-            let asked = key.isEmpty ? AccessTarget.cluster : try AccessTarget(parsing: key)
+            let asked = try Self.target(named: key, for: action)
             var request = AccessRequest(principal: principal, action: action, target: asked, context: entries).asCalled
             let owner = try await enter(request.target.placement, call: &call)
             // A policy that was put a moment ago at another holder must count.
@@ -46,10 +47,19 @@ extension PolicyService {
             // Statements about other keys are for those who may ask about every key.
             let seesAll =
                 owner.runtime.map {
-                    core.access.visibility(of: $0, by: .explainPolicy, to: context.principal).isComplete
+                    core.access.visibility(of: $0, by: .explainPolicy, in: context).isComplete
                 } ?? true
             return (decision, policies.explain(request).filter { seesAll || $0.keyMatches }, notes)
         }
+    }
+
+    private static func target(named text: String, for action: Action) throws(KMSError) -> AccessTarget {
+        guard action.scope != .ownIdentity else {
+            throw KMSError(
+                .invalidRequest, "no policy decides \(action.rawValue): it only names calls in the audit log")
+        }
+        if text.isEmpty { return .cluster }
+        return action.scope == .secret ? try AccessTarget(parsingSecret: text) : try AccessTarget(parsing: text)
     }
 
     /// Authorizes the question, and gives its target the key's own name and tags. Returns that key if it exists.
@@ -64,7 +74,10 @@ extension PolicyService {
         }
         let present = request.target.keyName.flatMap { runtime?.view.key(named: $0)?.key }
         request.target.tags = present?.tags ?? []
-        try core.authorize(request.target, by: policies, call: &call)
+        // No statement about explaining selects single secrets, so the question requires the right for the tenant.
+        var subject = request.target
+        subject.secret = nil
+        try core.authorize(subject, by: policies, call: &call)
         return present
     }
 
@@ -92,6 +105,9 @@ extension PolicyService {
         if action.scope == .key, target.key == nil {
             throw KMSError(.invalidRequest, "\(action.rawValue) is about one key: name it as placement/tenant/key")
         }
+        if action.scope == .tenant, target.tenant == nil {
+            throw KMSError(.invalidRequest, "\(action.rawValue) is about a tenant: name it as placement/tenant")
+        }
         if action == .describeKey || action == .setRotation, target.tenant == nil {
             throw KMSError(.invalidRequest, "\(action.rawValue) is about a key or a tenant: name one")
         }
@@ -102,7 +118,8 @@ extension PolicyService {
         var notes: [String] = []
         let action = request.action.rawValue
         if request.target.path != asked.path {
-            let whole = request.target.placement.map { "placement \($0)" } ?? "the federation"
+            let noun = request.target.tenant == nil ? "placement" : "tenant"
+            let whole = request.target.placement == nil ? "the federation" : "\(noun) \(request.target.path)"
             notes.append("\(action) is decided for \(whole) as a whole")
         }
 
@@ -129,10 +146,13 @@ extension PolicyService {
             return AccessDecision(verdict: .notAllowed, statements: [])
         }
         let decision = core.access.decide(request, by: policies)
+        let isAboutSecrets = request.action.scope == .secret
         if decision.verdict == .forbidden, policies.decide(request).verdict != .forbidden {
-            notes.append("the call covers keys for which it is forbidden")
+            notes.append("the call covers \(isAboutSecrets ? "secrets" : "keys") for which it is forbidden")
         }
-        if decision.isPartial { notes.append("only in part: each tenant and key is decided by itself") }
+        if decision.isPartial {
+            notes.append("only in part: each \(isAboutSecrets ? "secret" : "tenant and key") is decided by itself")
+        }
         guard request.action == .pruneAudit, decision.isAllowed, let other = objectorToPruning(request) else {
             return decision
         }

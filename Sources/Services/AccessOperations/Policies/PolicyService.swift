@@ -82,8 +82,20 @@ package struct PolicyService: Sendable {
     /// What the idempotency key of a put stands for. Clients repeat a call at any node, so the text stays as the first
     /// release makes it.
     package static func request(toPut policy: Policy) -> String {
-        "policy\0Policy(name: \(policy.name.debugDescription), version: \(policy.version), "
-            + "statements: \(policy.statements.debugDescription), document: \(policy.document.debugDescription))"
+        let statements = policy.statements.map(requestText).joined(separator: ", ")
+        return "policy\0Policy(name: \(policy.name.debugDescription), version: \(policy.version), "
+            + "statements: [\(statements)], document: \(policy.document.debugDescription))"
+    }
+
+    private static func requestText(of statement: PolicyStatement) -> String {
+        var fields = [
+            "id: \(String(reflecting: statement.id))", "effect: \(String(reflecting: statement.effect))",
+            "principals: \(String(reflecting: statement.principals))",
+            "actions: \(String(reflecting: statement.actions))", "keys: \(String(reflecting: statement.keys))",
+            "conditions: \(String(reflecting: statement.conditions))",
+        ]
+        if let secrets = statement.secrets { fields.append("secrets: \(String(reflecting: secrets))") }
+        return "KeyModel.PolicyStatement(\(fields.joined(separator: ", ")))"
     }
 
     /// Removes a policy; `expected` is the generation that the caller saw, zero for any.

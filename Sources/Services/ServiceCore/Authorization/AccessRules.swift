@@ -22,16 +22,32 @@ package struct AccessRules: Sendable {
         return request.target.key == nil ? policies.refine(decision, for: request) : decision
     }
 
-    /// Whether the directory's policies let the principal do this.
-    package func allowsInFederation(_ action: Action, to principal: String) -> Bool {
-        decide(AccessRequest(principal: principal, action: action, target: .cluster), by: directory.policies).isAllowed
+    /// Whether the directory's policies let the caller do this. A narrowing names none of them.
+    package func allowsInFederation(_ action: Action, in context: RequestContext) -> Bool {
+        context.narrowing == nil && decide(context.request(action, on: .cluster), by: directory.policies).isAllowed
+    }
+
+    /// Whether the caller may do any of these for some part of a tenant or a folder, by a policy or by a grant.
+    package func allowsAny(
+        of actions: [Action], within target: AccessTarget, at runtime: PlacementRuntime, in context: RequestContext
+    ) -> Bool {
+        let view = runtime.view
+        let policies = view.policies
+        if actions.contains(where: { policies.allowsAnyPart(of: context.request($0, on: target)) }) { return true }
+        guard context.narrowing == nil, target.secret == nil else { return false }
+        let now = wallClock()
+        return view.grantsByKey.contains { id, grants in
+            grants.contains { $0.principal == context.principal && now < $0.expiresAt }
+                && view.key(id)?.key.tenant == target.tenant
+        }
     }
 
     /// What the policies decide. Where none says anything, `operator` allows operators to administer, `certificate`
-    /// allows every caller to read what the federation is doing, and a grant allows what it names.
+    /// allows every caller to read what the federation is doing, and a grant allows what it names. None of the
+    /// three counts for a narrowed caller.
     private func decideAsNamed(_ request: AccessRequest, by policies: CompiledPolicies) -> AccessDecision {
         let decision = policies.decide(request)
-        guard decision.verdict == .notAllowed else { return decision }
+        guard decision.verdict == .notAllowed, request.narrowing == nil else { return decision }
         if isOperator(request.principal, may: request.action) {
             return AccessDecision(verdict: .allowed, statements: ["operator"])
         }
@@ -65,26 +81,44 @@ package struct AccessRules: Sendable {
         }
     }
 
+    /// Whether the caller acts as an operator.
+    package func isOperator(in context: RequestContext) -> Bool {
+        context.narrowing == nil && isOperator(context.principal)
+    }
+
     /// Operators administer the federation and its policies. To use or change keys they need a policy like anybody.
     private func isOperator(_ principal: String, may action: Action) -> Bool {
         let isAdministrative = ActionGroup.admin.actions.contains(action) || ActionGroup.read.actions.contains(action)
         return isAdministrative && isOperator(principal)
     }
 
-    /// Whether the principal may do this for only some of the tenants and keys within the target, or for none.
+    /// Whether the caller may do this for only some of the tenants and keys within the target, or for none.
     package func isPartial(
-        _ action: Action, on target: AccessTarget, at runtime: PlacementRuntime, for principal: String
+        _ action: Action, on target: AccessTarget, at runtime: PlacementRuntime, in context: RequestContext
     ) -> Bool {
-        let request = AccessRequest(principal: principal, action: action, target: target)
-        let decision = decide(request, by: runtime.view.policies)
+        let decision = decide(context.request(action, on: target), by: runtime.view.policies)
         return decision.isPartial || !decision.isAllowed
     }
 
-    /// What the principal is shown of the placement by an action whose answers are filtered.
-    package func visibility(of runtime: PlacementRuntime, by action: Action, to principal: String) -> Visibility {
+    /// What the caller is shown of the placement by an action whose answers are filtered.
+    package func visibility(of runtime: PlacementRuntime, by action: Action, in context: RequestContext) -> Visibility {
         Visibility(
-            of: runtime.name, to: principal, for: action, by: runtime.view.policies,
-            isOperator: isOperator(principal, may: action))
+            of: runtime.name, to: context.principal, for: action, by: runtime.view.policies,
+            isOperator: context.narrowing == nil && isOperator(context.principal, may: action),
+            narrowing: context.narrowing)
+    }
+
+    /// Which secrets of the tenant the caller may list.
+    package func secretVisibility(of tenant: TenantName, at runtime: PlacementRuntime, in context: RequestContext)
+        -> SecretVisibility
+    {
+        let target = AccessTarget(placement: runtime.name, tenant: tenant)
+        return runtime.view.policies.secretVisibility(for: context.request(.listSecrets, on: target))
+    }
+
+    /// As below for the caller of a request.
+    package func role(in context: RequestContext, for action: Action, at runtime: PlacementRuntime) -> String? {
+        context.narrowing == nil ? role(of: context.principal, for: action, at: runtime) : nil
     }
 
     /// The role by which the principal may do this without a policy, and whatever policies forbid.

@@ -33,9 +33,26 @@ extension NodeCore {
         call: inout Call
     ) throws(KMSError) {
         try requireJurisdiction(in: target.placement, call: &call)
-        let request = AccessRequest(
-            principal: call.context.principal, action: action ?? call.action, target: target, context: context)
+        let request = call.context.request(action ?? call.action, on: target, context: context)
         try apply(access.decide(request, by: policies), to: request, call: &call)
+    }
+
+    /// Whether `authorize` would allow the action. It leaves no record.
+    package func permits(
+        _ action: Action, on target: AccessTarget, at runtime: PlacementRuntime, in context: RequestContext
+    ) -> Bool {
+        var call = begin(action, in: context)
+        call.placement = runtime
+        return (try? authorize(target, call: &call)) != nil
+    }
+
+    /// Whether a statement forbids the action for the target or for any part of it. It leaves no record.
+    package func forbids(
+        _ action: Action, on target: AccessTarget, at runtime: PlacementRuntime, in context: RequestContext
+    ) -> Bool {
+        let request = context.request(action, on: target)
+        let policies = runtime.view.policies
+        return policies.decide(request).verdict == .forbidden || !policies.forbidsWithin(request).isEmpty
     }
 
     /// Puts a decision into the record, and throws unless it allows the request.
@@ -50,7 +67,7 @@ extension NodeCore {
     /// Allows a caller who has the role for `action` in the placement, and asks the policies about everybody else.
     package func authorizeRoleOrPolicy(roleFor action: Action, call: inout Call) throws(KMSError) {
         let runtime = try call.enteredPlacement()
-        guard let role = access.role(of: call.context.principal, for: action, at: runtime) else {
+        guard let role = access.role(in: call.context, for: action, at: runtime) else {
             return try authorize(AccessTarget(placement: runtime.name), call: &call)
         }
         try requireJurisdiction(in: runtime.name, call: &call)
@@ -60,7 +77,7 @@ extension NodeCore {
     /// Refuses all but operators until the placement has opened after a restore or a recovery, because its policies
     /// and grants may be ones that were withdrawn since.
     package func requireOpen(in stage: Restoration.Stage?, call: inout Call) throws(KMSError) {
-        guard let stage, !access.isOperator(call.context.principal) else { return }
+        guard let stage, !access.isOperator(in: call.context) else { return }
         guard let placement = try call.enteredPlacement().view.placement else { return }
         call.record.decision = .deny
         call.record.rules = ["restore"]

@@ -97,7 +97,7 @@ package struct Call: Sendable {
 }
 
 extension KMSError {
-    static let unauthorizedCall = KMSError(.internalError, "the call was served without an authorization")
+    package static let unauthorizedCall = KMSError(.internalError, "the call was served without an authorization")
 }
 
 extension AuditRecord {
@@ -108,10 +108,10 @@ extension AuditRecord {
         keyName = name.key
     }
 
-    /// Notes the tenant and the key that a call is about, if it names them.
+    /// Notes the tenant and the key or secret that a call is about. A secret's path has a slash, and no key's name has.
     package mutating func describe(_ target: AccessTarget) {
         tenant = target.tenant?.rawValue ?? ""
-        keyName = target.key ?? ""
+        keyName = target.key ?? target.secret ?? ""
     }
 }
 

@@ -87,7 +87,7 @@ extension NodeCore {
     @discardableResult
     package func findPlacement(of subject: CallSubject, call: inout Call) throws(KMSError) -> PlacementRuntime {
         let name = subject.placement
-        if case .accessKey(_, let own) = call.context.authentication, own != name {
+        if let own = call.context.authentication.placement, own != name {
             // The principal names a tenant, so its record belongs to the credential's placement.
             call.record.placement = own.rawValue
             throw KMSError(.permissionDenied, "a credential of placement \(own) counts in no other placement")

@@ -9,6 +9,9 @@ package struct RequestContext: Sendable {
     /// The SPIFFE id of the caller.
     package var principal: String
     package var authentication: Authentication
+    /// The names of the only policies that may allow a call; nil for all. Every policy may forbid it. A narrowed caller
+    /// has no grants and no roles.
+    package var narrowing: [String]?
     /// The jurisdiction that the authority of the caller's certificate is confined to, if any.
     package var jurisdiction: String?
     package var source: String
@@ -48,6 +51,11 @@ package struct RequestContext: Sendable {
         self.token = token
     }
 
+    /// The caller's question to the policies.
+    package func request(_ action: Action, on target: AccessTarget, context: [ContextEntry] = []) -> AccessRequest {
+        AccessRequest(principal: principal, action: action, target: target, context: context, narrowing: narrowing)
+    }
+
     /// What is left of the caller's time, at least a millisecond.
     package var remaining: Duration { max(.milliseconds(1), deadline - .now) }
 }
@@ -57,6 +65,10 @@ package enum Authentication: Hashable, Sendable {
     case clientCertificate
     /// A request that is signed with a credential, which counts in its own placement only.
     indirect case accessKey(id: String, placement: PlacementName)
+    /// A token of the Vault API, which counts in its own placement only.
+    indirect case token(accessor: String, placement: PlacementName)
+    /// A login, which counts in the placement of its method only.
+    indirect case login(method: String, placement: PlacementName)
     /// The node acts without a caller.
     case ownStep
 
@@ -65,7 +77,17 @@ package enum Authentication: Hashable, Sendable {
         switch self {
         case .clientCertificate: "mtls"
         case .accessKey(let id, _): "sigv4:\(id)"
+        case .token(let accessor, _): "token:\(accessor)"
+        case .login(let method, _): "login:\(method)"
         case .ownStep: ""
+        }
+    }
+
+    /// The only placement in which the proof counts; nil if it counts in all.
+    var placement: PlacementName? {
+        switch self {
+        case .accessKey(_, let placement), .token(_, let placement), .login(_, let placement): placement
+        case .clientCertificate, .ownStep: nil
         }
     }
 }

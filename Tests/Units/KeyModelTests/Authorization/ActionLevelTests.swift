@@ -41,7 +41,7 @@ struct ActionLevelTests {
     }
 
     @Test(arguments: 1...FeatureLevel.highest) func `a policy names an action from its level on`(level: UInt32) throws {
-        for action in Action.allCases {
+        for action in Action.decidedByPolicies {
             let expected: Refusal.Reason? = action.featureLevel > level ? .upgradeNotFinished : nil
             #expect(try refusal(of: [.action(action)], atLevel: level) == expected, "\(action)")
         }

@@ -127,7 +127,7 @@ import Testing
         let principals = [
             "spiffe://d/workload/api", "spiffe://d/workload/*", "spiffe://d/operator/*", "spiffe://d/*/ann",
         ]
-        let words = ActionGroup.allCases.map(\.rawValue) + Action.allCases.map(\.rawValue)
+        let words = ActionGroup.allCases.map(\.rawValue) + Action.decidedByPolicies.map(\.rawValue)
         var verdicts: [AccessDecision.Verdict] = []
         for _ in 0..<300 {
             let policies = try (0..<3).map { number in
@@ -167,7 +167,7 @@ import Testing
             #expect(!group.actions.contains(.encrypt) && !group.actions.contains(.decrypt))
         }
         let groups = { (action: Action) in ActionGroup.allCases.filter { $0.actions.contains(action) } }
-        #expect(Action.allCases.filter { groups($0).isEmpty } == [.exportKey])
+        #expect(Action.decidedByPolicies.filter { groups($0).isEmpty } == [.exportKey, .manageMounts, .createSecretId])
         #expect(groups(.destroyKey) == [.destroy] && groups(.scheduleDestruction) == [.destroy])
     }
 

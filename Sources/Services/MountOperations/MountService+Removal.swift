@@ -1,0 +1,84 @@
+import Audit
+package import KeyModel
+package import ServiceCore
+
+/// A removal first closes the mount. Every write requires the open mount in its own log entry, so a closed mount that
+/// is empty stays empty. A removal that is interrupted leaves the mount closed, and the next one continues it.
+extension MountService {
+    /// Removes a mount that has no key and no readable version, and destroys the rest. An unknown mount is no error.
+    package func remove(
+        _ text: String, of tenant: TenantName, in placement: PlacementName,
+        contents: (Mount.Engine) -> any MountContents, context: RequestContext
+    ) async throws(KMSError) -> ConsistencyToken {
+        try await core.serve(.manageMounts, in: context) { call in
+            let runtime = try await core.admit(to: .tenant(placement, tenant), reading: .quorum, call: &call)
+            let path = try MountPath(parsing: text).text
+            guard var found = try mount(holding: path, of: tenant, at: runtime), found.path == path else {
+                call.record.effect = "no mount \(path) to remove"
+                return runtime.appliedToken
+            }
+            try requireRemovable(found, of: tenant, at: runtime, call: &call)
+            let contents = contents(found.engine)
+            if !found.isClosed, try contents.isEmpty(found, of: tenant, at: runtime) {
+                found = try await setClosed(true, on: found, of: tenant, at: runtime, call: &call)
+            }
+            guard found.isClosed, try contents.isEmpty(found, of: tenant, at: runtime) else {
+                if found.isClosed { _ = try await setClosed(false, on: found, of: tenant, at: runtime, call: &call) }
+                throw Self.notEmpty(found)
+            }
+            try await contents.destroyRest(of: found, tenant: tenant, at: runtime, in: context)
+            let table = ResourceTable(of: runtime, at: core)
+            return try await table.write(request: "remove mount", idempotencyKey: [], call: &call) { transaction, _ in
+                try requireRemoval(of: found, tenant: tenant, in: &transaction)
+                try transaction.delete(MountRow.self, tenant: tenant, name: path)
+                transaction.summary = "mount \(path) removed"
+            }.token
+        }
+    }
+
+    /// Makes the transaction fail unless the mount is still as its removal has seen it. Otherwise a slow removal could
+    /// destroy what a later mount of that name holds.
+    package func requireRemoval(of mount: Mount, tenant: TenantName, in transaction: inout ResourceTransaction)
+        throws(KMSError)
+    {
+        let current = try transaction.read(MountRow.self, tenant: tenant, name: mount.path)
+        guard let current, current.generation == mount.stored?.generation else {
+            throw KMSError(.stale, "another call has changed or removed the mount \(mount.path)/ meanwhile: retry")
+        }
+    }
+
+    private func requireRemovable(_ mount: Mount, of tenant: TenantName, at runtime: PlacementRuntime, call: inout Call)
+        throws(KMSError)
+    {
+        guard !mount.isBuiltIn else {
+            throw KMSError(.invalidRequest, "every tenant has the mount \(mount.path)/, so it cannot be removed")
+        }
+        let folder = AccessTarget(placement: runtime.name, tenant: tenant, secret: mount.path + "/")
+        guard mount.engine == .secrets, core.forbids(.destroySecret, on: folder, at: runtime, in: call.context) else {
+            return
+        }
+        // The removal destroys deleted versions, so it must not be a way around that forbid.
+        try core.authorize(folder, as: .destroySecret, call: &call)
+    }
+
+    private func setClosed(
+        _ isClosed: Bool, on mount: Mount, of tenant: TenantName, at runtime: PlacementRuntime, call: inout Call
+    ) async throws -> Mount {
+        var changed = mount
+        changed.isClosed = isClosed
+        let row = MountRow(changed)
+        let table = ResourceTable(of: runtime, at: core)
+        let written = try await table.write(request: "close mount", idempotencyKey: [], call: &call) { transaction, _ in
+            try requireRemoval(of: mount, tenant: tenant, in: &transaction)
+            try transaction.put(row, tenant: tenant, name: mount.path)
+            transaction.summary = "mount \(mount.path) \(isClosed ? "closed for its removal" : "opened again")"
+        }
+        changed.stored?.generation = written.value
+        return changed
+    }
+
+    private static func notEmpty(_ mount: Mount) -> KMSError {
+        let held = mount.engine == .secrets ? "secrets that can be read" : "keys"
+        return KMSError(.invalidRequest, "the mount \(mount.path)/ still has \(held): delete them first")
+    }
+}
