@@ -11,6 +11,7 @@ package final class HTTP1Server: Sendable {
     /// Nil for a server without TLS.
     private let tls: TLSAcceptor?
     private let connections: ConnectionLimit<any Channel>
+    private let largeBodies: BodyBudgets
 
     /// Makes a server without TLS.
     package convenience init(
@@ -41,6 +42,7 @@ package final class HTTP1Server: Sendable {
         self.configuration = configuration
         self.tls = tls
         connections = ConnectionLimit(maximum: configuration.maximumConnections)
+        largeBodies = BodyBudgets(configuration)
 
         var options = ListenerOptions(backlog: configuration.backlog)
         options.bytesPerRead = configuration.bytesPerRead
@@ -91,15 +93,17 @@ package final class HTTP1Server: Sendable {
         let number = try connections.admitUntilClosed(channel)
         caller.connectionNumber = number
         let connection = HTTPConnection(
-            service: service, configuration: configuration, caller: caller, refusal: refusal, on: channel.eventLoop)
+            service: service, configuration: configuration, caller: caller, refusal: refusal, largeBodies: largeBodies,
+            on: channel.eventLoop)
         if configuration.protectsBusyConnections {
             connection.onBusyChange = { [connections] isBusy in
                 if isBusy { connections.protect(number) } else { connections.unprotect(number) }
             }
         }
+        let rewriter = MethodRewriter()
         try channel.pipeline.syncOperations.addHandlers(
-            InputGate(connection: connection), HTTPResponseEncoder(), makeDecoder(), NIOHTTPResponseHeadersValidator(),
-            connection)
+            InputGate(connection: connection), HTTPResponseEncoder(), rewriter, makeDecoder(),
+            MethodRewriter.Restorer(for: rewriter), NIOHTTPResponseHeadersValidator(), connection)
     }
 
     private func makeDecoder() -> ByteToMessageHandler<HTTPRequestDecoder> {

@@ -6,12 +6,14 @@ package import Transport
 package enum HTTPRejection: Hashable, Sendable {
     /// The bytes are not a valid HTTP/1 request.
     case malformed
-    /// NIO's decoder does not know the method.
+    /// The method is neither LIST nor one that NIO knows. If it is in capitals, the service gets the request too.
     case unknownMethod
     case headTooLarge
     case bodyTooLarge(maximumBytes: Int)
     /// The body did not arrive within `requestTimeout`.
     case requestTimedOut
+    /// Other large bodies took all of `largeBodyBudget` for the time of `requestTimeout`.
+    case overloaded
     /// The service did not respond within `responseTimeout`. It may still carry out the request.
     case responseTimedOut
     /// The service did not respond within `drainGrace`. It may still carry out the request.
@@ -42,6 +44,8 @@ package enum HTTPRejection: Hashable, Sendable {
             HTTPResponse(status: .payloadTooLarge, text: "the request's body exceeds \(maximumBytes) bytes\n")
         case .requestTimedOut:
             HTTPResponse(status: .requestTimeout, text: "the request did not arrive in time\n")
+        case .overloaded:
+            HTTPResponse(status: .tooManyRequests, text: "too many large requests are arriving; try again later\n")
         case .responseTimedOut:
             HTTPResponse(status: .serviceUnavailable, text: "the request was not completed in time\n")
         case .shuttingDown:

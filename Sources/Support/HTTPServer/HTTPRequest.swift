@@ -18,6 +18,8 @@ package struct HTTPRequest: Sendable {
     package internal(set) var findings: (any Sendable)?
     /// Whether another request may follow on the connection.
     let allowsNextRequest: Bool
+    /// A large body counts against the server's budget for as long as a copy of the request exists.
+    var bodyShare: BodyBudget.Share?
 
     init(head: HTTPRequestHead, caller: HTTPCaller) {
         method = head.method
@@ -46,12 +48,26 @@ package struct HTTPRequest: Sendable {
 
     private static let querySeparator = UInt8(ascii: "?")
 
-    /// The length that the client has announced. Nil for a chunked body and for a request without a body.
-    var announcedBodyBytes: UInt64? { headers.first(name: "content-length").flatMap { UInt64($0) } }
+    /// Whether the head allows a body of more than so many bytes.
+    package func mayHaveBody(above bytes: Int) -> Bool {
+        headers.contains(name: "transfer-encoding") || headers.announcedBodyBytes ?? 0 > bytes
+    }
+
+    var hasKnownMethod: Bool {
+        if case .RAW = method { method == .list } else { true }
+    }
 
     /// Whether the client waits for `100 Continue` before it sends the body (RFC 9110, section 10.1.1).
     var expectsContinue: Bool {
         version == .http1_1 && headers[canonicalForm: "expect"].contains { $0.lowercased() == "100-continue" }
+    }
+}
+
+extension HTTPHeaders {
+    /// The length that the client has announced. Nil for a chunked body and for a request without a body.
+    var announcedBodyBytes: UInt64? {
+        // The decoder has checked the number, but leaves the blanks behind it.
+        first(name: "content-length").flatMap { UInt64($0) ?? UInt64($0.filter(\.isNumber)) }
     }
 }
 

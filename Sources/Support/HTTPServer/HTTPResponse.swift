@@ -2,6 +2,7 @@ package import NIOCore
 package import NIOHTTP1
 
 /// A complete response. The server sets `Content-Length` and `Connection`, and omits the body for a HEAD request.
+/// A 204 has neither a body nor a length.
 ///
 /// A header that would break the framing, such as a value with a line break, is never sent: the connection closes.
 package struct HTTPResponse: Sendable {

@@ -21,15 +21,23 @@ package struct HTTPServerConfiguration: Sendable {
     /// The bytes of the target, or of one header name or value.
     package var maximumFieldBytes = 32 << 10
     package var maximumHeaderCount = 256
-    /// The bytes of a request's body, after chunked coding is removed. A service can lower it for a request.
+    /// The bytes of a request's body, after chunked coding is removed. A service can set another limit for a request.
     package var maximumBodyBytes = 128 << 10
+    /// The highest limit that a service can set. A body is large if it exceeds `maximumBodyBytes`.
+    package var maximumLargeBodyBytes = 2 << 20
+    /// The bytes of all large bodies together, until their services have let go of them. A further one waits for room,
+    /// and a small one never waits. So the bodies of all requests take at most the two budgets, and `maximumBodyBytes`
+    /// for each connection.
+    package var largeBodyBudget = 64 << 20
+    /// The same for callers whom the service does not know, so that they cannot keep the others waiting.
+    package var strangersBodyBudget = 8 << 20
     /// The size of one read. It bounds the pipelined requests that are held, because a connection reads again only
     /// when it has begun to process all that it has read.
     package var bytesPerRead = 16 << 10
 
     /// The time from accepting a socket to the end of its TLS handshake.
     package var handshakeTimeout = TimeAmount.seconds(10)
-    /// The time from the first byte of a request to the end of its body.
+    /// The time from the first byte of a request to the end of its body. It begins anew after a wait for room.
     package var requestTimeout = TimeAmount.seconds(30)
     /// The time that the service has to respond.
     package var responseTimeout = TimeAmount.seconds(90)

@@ -24,9 +24,11 @@ extension HTTPService {
 
 /// What a service decides when it has seen the head of a request.
 package enum HTTPScreening: Sendable {
-    /// The server reads the body. The lower of `maximumBytes` and the server's own limit applies.
+    /// The server reads the body. `maximumBytes` replaces its `maximumBodyBytes`, up to `maximumLargeBodyBytes`.
     /// `findings` come back in the request, so that the service need not parse the head twice.
-    case readBody(maximumBytes: Int = .max, findings: (any Sendable)? = nil)
-    /// The server sends the response instead of `100 Continue`, discards the body, and closes the connection.
+    /// `isStranger` says that nothing has proved yet who the caller is. A large body then uses `strangersBodyBudget`.
+    case readBody(maximumBytes: Int? = nil, isStranger: Bool = false, findings: (any Sendable)? = nil)
+    /// The server sends the response instead of `100 Continue`. If the request has a body, the server discards it
+    /// and closes the connection.
     case refuse(HTTPResponse)
 }

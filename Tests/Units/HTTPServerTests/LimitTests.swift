@@ -107,7 +107,7 @@ import Testing
     @Test func `a rejected client that does not close is closed after the linger time`() async throws {
         let test = try await TestServer { $0.lingerTimeout = .milliseconds(100) }
         let connection = try await RawConnection(to: test, staysOpen: true)
-        connection.send(get("/elsewhere"))
+        connection.send(post("/elsewhere", headers: "content-length: 1\r\n"))
         try await connection.receive(until: "elsewhere")
         #expect(await eventually { test.server.connectionCount == 0 })
         connection.close()

@@ -43,11 +43,11 @@ import Testing
         #expect(text.hasSuffix("connection: close\r\n\r\nGET /b []"))
     }
 
-    @Test func `a response to HEAD and a 204 have no body`() async throws {
+    @Test func `a response to HEAD has no body, and a 204 no length either`() async throws {
         let text = try await TestServer().exchange(
             "HEAD /a HTTP/1.1\r\n\r\n" + get("/no-content", headers: closeHeader))
         #expect(text.contains("content-length: 10\r\n\r\nHTTP/1.1 204 "))
-        #expect(text.hasSuffix("connection: close\r\n\r\n"))
+        #expect(text.hasSuffix("204 No Content\r\ncontent-type: text/plain\r\nconnection: close\r\n\r\n"))
     }
 
     @Test func `pipelined requests are answered in order, also before a malformed one`() async throws {
@@ -79,6 +79,15 @@ import Testing
         let text = try await test.exchange(post("/elsewhere", headers: "expect: 100-continue\r\ncontent-length: 2\r\n"))
         #expect(text.statusCodes == [421])
         #expect(test.service.handled == 0)
+    }
+
+    @Test func `a refusal ends the connection only if the request has a body`() async throws {
+        let test = try await TestServer()
+        let empty = post("/elsewhere", headers: "content-length: 0\r\n")
+        let chunked = post("/elsewhere", headers: "transfer-encoding: chunked\r\n") + "0\r\n\r\n"
+        let text = try await test.exchange(get("/elsewhere") + empty + get("/a") + chunked + get("/b"))
+        #expect(text.statusCodes == [421, 421, 200, 421])
+        #expect(test.service.handled == 1)
     }
 
     @Test func `the task of a request is cancelled when its client disconnects`() async throws {

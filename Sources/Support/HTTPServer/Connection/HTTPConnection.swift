@@ -16,6 +16,8 @@ final class HTTPConnection: ChannelDuplexHandler {
         case idle
         case readingHead
         case readingBody(of: HTTPRequest, maximumBytes: Int)
+        /// The service has refused a request without a body. The decoder's next part is the end of that request.
+        case refusing(HTTPRequest, with: HTTPResponse)
         case handling(HTTPExchange)
         /// No further request is served, and input is discarded.
         case closing
@@ -41,13 +43,14 @@ final class HTTPConnection: ChannelDuplexHandler {
     private let caller: HTTPCaller
     /// Set if the client's certificate was not admitted. The first request is then rejected.
     private let refusal: AdmissionRefusal?
+    private let largeBodies: BodyBudgets
     /// Limits the duration of the current phase.
     private let timer: DeadlineTimer
 
     private var context: ChannelHandlerContext?
     private var phase = Phase.idle
     private var queue: Deque<Input> = []
-    private var body = ByteBuffer()
+    private var body = IncomingBody()
     private var bytesWhilePaused = 0
     private var hasDecoderFailed = false
     private var hasInputEnded = false
@@ -61,12 +64,13 @@ final class HTTPConnection: ChannelDuplexHandler {
 
     init(
         service: any HTTPService, configuration: HTTPServerConfiguration, caller: HTTPCaller,
-        refusal: AdmissionRefusal?, on eventLoop: any EventLoop
+        refusal: AdmissionRefusal?, largeBodies: BodyBudgets, on eventLoop: any EventLoop
     ) {
         self.service = service
         self.configuration = configuration
         self.caller = caller
         self.refusal = refusal
+        self.largeBodies = largeBodies
         timer = DeadlineTimer(on: eventLoop)
     }
 
@@ -105,6 +109,7 @@ final class HTTPConnection: ChannelDuplexHandler {
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if event is ChannelShouldQuiesceEvent { drain() }
+        if event is IncomingBody.ShareGranted { resumeBody() }
         guard event as? ChannelEvent == .inputClosed else { return }
         hasInputEnded = true
         if case .closing = phase { return closeAfterLastWrite(lingers: false) }
@@ -129,7 +134,8 @@ final class HTTPConnection: ChannelDuplexHandler {
     private var canProcessInput: Bool {
         switch phase {
         case .idle, .readingHead: context?.channel.isWritable ?? false
-        case .readingBody: true
+        case .readingBody: !body.isWaiting
+        case .refusing: true
         case .handling, .closing: false
         }
     }
@@ -161,7 +167,7 @@ final class HTTPConnection: ChannelDuplexHandler {
 
     private var currentRequest: HTTPRequest? {
         switch phase {
-        case .readingBody(let request, _): request
+        case .readingBody(let request, _), .refusing(let request, _): request
         case .handling(let exchange): exchange.request
         case .idle, .readingHead, .closing: nil
         }
@@ -177,17 +183,22 @@ final class HTTPConnection: ChannelDuplexHandler {
         beginRequestIfIdle()
         var request = HTTPRequest(head: head, caller: caller)
         if let refusal { return reject(.certificateRefused(refusal), request: request) }
+        guard request.hasKnownMethod else { return reject(.unknownMethod, request: request) }
         switch service.screen(request) {
-        case .refuse(let response):
+        case .refuse(let response) where request.mayHaveBody(above: 0) || !request.allowsNextRequest:
             sendLast(response, to: request, lingers: true)
-        case .readBody(let maximumBytes, let findings):
+        case .refuse(let response):
+            phase = .refusing(request, with: response)
+        case .readBody(let maximumBytes, let isStranger, let findings):
+            body.isFromStranger = isStranger
             request.findings = findings
-            beginBody(of: request, maximumBytes: min(maximumBytes, configuration.maximumBodyBytes))
+            let limit = maximumBytes.map { min($0, configuration.maximumLargeBodyBytes) }
+            beginBody(of: request, maximumBytes: limit ?? configuration.maximumBodyBytes)
         }
     }
 
     private func beginBody(of request: HTTPRequest, maximumBytes: Int) {
-        if let announced = request.announcedBodyBytes, announced > maximumBytes {
+        if let announced = request.headers.announcedBodyBytes, announced > maximumBytes {
             return reject(.bodyTooLarge(maximumBytes: maximumBytes), request: request)
         }
         phase = .readingBody(of: request, maximumBytes: maximumBytes)
@@ -198,16 +209,39 @@ final class HTTPConnection: ChannelDuplexHandler {
 
     private func receiveBody(_ bytes: ByteBuffer) {
         guard case .readingBody(let request, let maximumBytes) = phase else { return }
-        guard body.readableBytes + bytes.readableBytes <= maximumBytes else {
-            return reject(.bodyTooLarge(maximumBytes: maximumBytes), request: request)
+        let total = body.bytes.readableBytes + bytes.readableBytes
+        guard total <= maximumBytes else { return reject(.bodyTooLarge(maximumBytes: maximumBytes), request: request) }
+        // The share is claimed only now, so that a client cannot take one by announcing bytes that it never sends.
+        if total > configuration.maximumBodyBytes, body.share == nil {
+            claimShare(bytes: request.headers.announcedBodyBytes.map { Int($0) } ?? maximumBytes)
+            if body.isWaiting { return queue.prepend(.part(.body(bytes))) }
         }
-        body.writeImmutableBuffer(bytes)
+        body.bytes.writeImmutableBuffer(bytes)
+    }
+
+    private func claimShare(bytes: Int) {
+        guard let channel = context?.channel else { return }
+        let budget = body.isFromStranger ? largeBodies.strangers : largeBodies.known
+        let share = budget.claim(bytes: bytes) {
+            channel.eventLoop.execute { channel.pipeline.fireUserInboundEventTriggered(IncomingBody.ShareGranted()) }
+        }
+        body.share = share
+        body.isWaiting = !share.isGranted
+    }
+
+    private func resumeBody() {
+        guard body.isWaiting, body.share?.isGranted == true else { return }
+        body.isWaiting = false
+        timer.restart(timeout: configuration.requestTimeout)
+        processQueue()
     }
 
     private func receiveEnd() {
+        if case .refusing(let request, let response) = phase { return finish(request, with: response) }
         guard case .readingBody(var request, _) = phase, let context else { return }
-        request.body = body
-        body = ByteBuffer()
+        request.body = body.bytes
+        request.bodyShare = body.share
+        body = IncomingBody()
         let exchange = HTTPExchange(request: request, connection: self, eventLoop: context.eventLoop)
         phase = .handling(exchange)
         timer.restart(timeout: configuration.responseTimeout)
@@ -220,7 +254,10 @@ final class HTTPConnection: ChannelDuplexHandler {
     /// Sends the service's response, unless the server has ended the request in the meantime.
     func complete(_ exchange: HTTPExchange, with response: HTTPResponse) {
         guard case .handling(let current) = phase, current === exchange else { return }
-        let request = exchange.request
+        finish(exchange.request, with: response)
+    }
+
+    private func finish(_ request: HTTPRequest, with response: HTTPResponse) {
         let isDraining = drainTimer != nil
         guard request.allowsNextRequest, !isDraining else {
             return sendLast(response, to: request, lingers: request.allowsNextRequest)
@@ -260,8 +297,8 @@ final class HTTPConnection: ChannelDuplexHandler {
 
     private func phaseTimedOut() {
         switch phase {
-        case .idle, .readingHead: closeNow()
-        case .readingBody(let request, _): reject(.requestTimedOut, request: request)
+        case .idle, .readingHead, .refusing: closeNow()
+        case .readingBody(let request, _): reject(body.isWaiting ? .overloaded : .requestTimedOut, request: request)
         case .handling(let exchange): reject(.responseTimedOut, request: exchange.request)
         case .closing: context?.channel.closeWithoutTLSShutdown()
         }
@@ -283,7 +320,7 @@ final class HTTPConnection: ChannelDuplexHandler {
     private func beginClosing() {
         let previous = exchange(&phase, with: .closing)
         queue.removeAll()
-        body = ByteBuffer()
+        body = IncomingBody()
         if case .handling(let abandoned) = previous {
             onBusyChange(false)
             abandoned.cancel()

@@ -30,6 +30,8 @@ final class TestService: HTTPService {
         switch request.path {
         case "/elsewhere": .refuse(HTTPResponse(status: .misdirectedRequest, text: "elsewhere"))
         case "/small": .readBody(maximumBytes: 4)
+        case "/upload", "/count", "/hold": .readBody(maximumBytes: .max)
+        case "/stranger": .readBody(maximumBytes: .max, isStranger: true)
         default: .readBody()
         }
     }
@@ -50,6 +52,8 @@ final class TestService: HTTPService {
             }
         case "/large":
             exchange.respond(HTTPResponse(status: .ok, body: ByteBuffer(repeating: 0x61, count: Self.largeBodyBytes)))
+        case "/count":
+            exchange.respond(HTTPResponse(status: .ok, text: "\(request.body.readableBytes) bytes"))
         case "/no-content":
             exchange.respond(HTTPResponse(status: .noContent, text: "ignored"))
         case "/broken-header":
