@@ -10,9 +10,11 @@ package struct KeyServices: Sendable {
     package let exports: ExportService
     package let aliases: AliasService
     package let finder: KeyFinder
+    /// For services that use keys in ways of their own.
+    package let uses: KeyUses
 
     package init(core: NodeCore) {
-        let uses = KeyUses(core: core)
+        uses = KeyUses(core: core)
         keys = KeyService(core: core)
         crypto = CryptoService(uses: uses)
         rotations = RotationService(core: core)

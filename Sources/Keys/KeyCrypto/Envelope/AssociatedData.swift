@@ -37,6 +37,9 @@ package struct AssociatedData: Sendable, Hashable {
         self.version = version
     }
 
+    /// Whether the bytes begin as a ciphertext of this key version does.
+    package func isNamed(by ciphertext: [UInt8]) -> Bool { ciphertext.starts(with: headerPrefix) }
+
     /// The fields before the context.
     struct Fields {
         var placement: String

@@ -60,7 +60,7 @@ package struct CiphertextHeader: Sendable, Hashable {
         let body: UnsafeRawBufferPointer
         let tag: UnsafeRawBufferPointer
 
-        init?(_ bytes: UnsafeRawBufferPointer) {
+        init?(_ bytes: UnsafeRawBufferPointer, sizes: ClosedRange<Int> = MessageCipher.plaintextSizes) {
             var reader = ByteReader(bytes)
             guard reader.expect(CiphertextHeader.magic), reader.integer(UInt8.self) == CiphertextHeader.format,
                 reader.integer(UInt8.self) == CiphertextHeader.suite, reader.integer(UInt8.self) == 0,
@@ -74,7 +74,7 @@ package struct CiphertextHeader: Sendable, Hashable {
             else { return nil }
             let headerCount = reader.offset
             let bodyCount = reader.remaining - AES256GCM.tagSize
-            guard (1...MessageCipher.plaintextLimit).contains(bodyCount), let body = reader.raw(bodyCount),
+            guard sizes.contains(bodyCount), let body = reader.raw(bodyCount),
                 let tag = reader.raw(AES256GCM.tagSize)
             else { return nil }
             header = UnsafeRawBufferPointer(rebasing: bytes[..<headerCount])

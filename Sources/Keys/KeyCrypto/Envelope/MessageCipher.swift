@@ -6,6 +6,9 @@
 package final class MessageCipher {
     /// Longest plaintext in bytes.
     package static let plaintextLimit = 65536
+    /// The lengths of plaintext that the native protocol takes, and those of the transit engine.
+    package static let plaintextSizes = 1...plaintextLimit
+    package static let transitPlaintextSizes = 0...(1 << 20)
     /// Length of a key version for this suite in bytes.
     package static let keySize = 32
 
@@ -65,13 +68,14 @@ package final class MessageCipher {
         emptyDigest = try SHA256Digest.hash(EncryptionContext.none.encoded)
     }
 
-    /// Encrypts 1 to 65536 bytes. Throws `plaintextEmpty`, `plaintextTooLarge`, `invalidInput` for a key of another
-    /// size, `randomUnavailable` or `libraryFailure`.
+    /// Encrypts a plaintext whose length is within `sizes`. Throws `plaintextEmpty`, `plaintextTooLarge`,
+    /// `invalidInput` for a key of another size, `randomUnavailable` or `libraryFailure`.
     package func encrypt(
-        _ plaintext: UnsafeRawBufferPointer, key: SharedSecret, associatedData: AssociatedData
+        _ plaintext: UnsafeRawBufferPointer, key: SharedSecret, associatedData: AssociatedData,
+        sizes: ClosedRange<Int> = plaintextSizes
     ) throws(CryptoError) -> [UInt8] {
-        guard plaintext.count > 0 else { throw .plaintextEmpty }
-        guard plaintext.count <= Self.plaintextLimit else { throw .plaintextTooLarge(limit: Self.plaintextLimit) }
+        guard plaintext.count >= sizes.lowerBound else { throw .plaintextEmpty }
+        guard plaintext.count <= sizes.upperBound else { throw .plaintextTooLarge(limit: sizes.upperBound) }
         guard key.count == Self.keySize else { throw .invalidInput("message key length") }
         try hash(associatedData)
         try sha.hash(plaintext, UnsafeRawBufferPointer(layout.contextHash), into: layout.messageHash)
@@ -100,10 +104,11 @@ package final class MessageCipher {
     /// Decrypts. Every failure, whatever its reason, is `ciphertextRejected`. The plaintext is on its way to the
     /// caller's wire; wipe the array after use.
     package func decrypt(
-        _ ciphertext: UnsafeRawBufferPointer, key: SharedSecret, associatedData: AssociatedData
+        _ ciphertext: UnsafeRawBufferPointer, key: SharedSecret, associatedData: AssociatedData,
+        sizes: ClosedRange<Int> = plaintextSizes
     ) throws(CryptoError) -> [UInt8] {
         do throws(CryptoError) {
-            return try open(ciphertext, key: key, associatedData: associatedData)
+            return try open(ciphertext, key: key, associatedData: associatedData, sizes: sizes)
         } catch {
             throw .ciphertextRejected
         }
@@ -111,19 +116,21 @@ package final class MessageCipher {
 
     /// As above, for an array.
     package func encrypt(
-        _ plaintext: [UInt8], key: SharedSecret, associatedData: AssociatedData
+        _ plaintext: [UInt8], key: SharedSecret, associatedData: AssociatedData,
+        sizes: ClosedRange<Int> = plaintextSizes
     ) throws(CryptoError) -> [UInt8] {
         try plaintext.withRawBytes { (bytes) throws(CryptoError) in
-            try encrypt(bytes, key: key, associatedData: associatedData)
+            try encrypt(bytes, key: key, associatedData: associatedData, sizes: sizes)
         }
     }
 
     /// As above, for an array.
     package func decrypt(
-        _ ciphertext: [UInt8], key: SharedSecret, associatedData: AssociatedData
+        _ ciphertext: [UInt8], key: SharedSecret, associatedData: AssociatedData,
+        sizes: ClosedRange<Int> = plaintextSizes
     ) throws(CryptoError) -> [UInt8] {
         try ciphertext.withRawBytes { (bytes) throws(CryptoError) in
-            try decrypt(bytes, key: key, associatedData: associatedData)
+            try decrypt(bytes, key: key, associatedData: associatedData, sizes: sizes)
         }
     }
 
@@ -141,9 +148,9 @@ package final class MessageCipher {
     }
 
     private func open(
-        _ ciphertext: UnsafeRawBufferPointer, key: SharedSecret, associatedData: AssociatedData
+        _ ciphertext: UnsafeRawBufferPointer, key: SharedSecret, associatedData: AssociatedData, sizes: ClosedRange<Int>
     ) throws(CryptoError) -> [UInt8] {
-        guard key.count == Self.keySize, let view = CiphertextHeader.View(ciphertext),
+        guard key.count == Self.keySize, let view = CiphertextHeader.View(ciphertext, sizes: sizes),
             view.prefix.elementsEqual(associatedData.headerPrefix)
         else { throw .ciphertextRejected }
         try hash(associatedData)

@@ -13,6 +13,8 @@ package struct CommandHeader: Hashable, Sendable {
     package var expectedGeneration: UInt64
     /// The audit record of the call, which decides nothing; empty for none. From feature level `keyLifecycle` on.
     package var auditRecord: [UInt8] = []
+    /// The key that the body's name stood for when the caller was authorized. From feature level `transitKeys` on.
+    package var expectedKey: KeyID?
 
     package init(
         proposedAt: Int64, principal: String, idempotency: Idempotency? = nil, expectedGeneration: UInt64 = 0

@@ -4,7 +4,8 @@ package struct Key: Hashable, Sendable {
     package static let maximumVersions = 1000
 
     package let id: KeyID
-    package let name: KeyName
+    /// Only a deletion through the transit engine, and its cancellation, change it.
+    package internal(set) var name: KeyName
     package var specification: KeySpecification
     /// Milliseconds since 1970.
     package let createdAt: Int64
@@ -21,6 +22,7 @@ package struct Key: Hashable, Sendable {
     package var floor = KeyVersionNumber.first
     /// Nil where the tenant's default holds.
     package var rotation: RotationPolicy?
+    package var transit = TransitSettings()
 
     package init(
         id: KeyID, name: KeyName, algorithm: Algorithm, createdAt: Int64, generation: UInt64 = 1,
@@ -108,6 +110,8 @@ package struct KeyVersion: Hashable, Sendable {
     package var exports: ExportHistory?
     /// Whether a rotation policy added the version. It is recorded from feature level `partialKeyChanges` on.
     package var isAutomatic = false
+    /// Nil unless the version was moved in from Vault. Then it is the date there, or zero if that is unknown.
+    package var createdInVaultAt: Int64?
 
     package init(
         number: KeyVersionNumber, state: KeyState, wrapped: WrappedKeyMaterial?, createdAt: Int64,

@@ -4,8 +4,8 @@ import Sovereignty
 package struct KeyName: Hashable, Comparable, Sendable, CustomStringConvertible {
     package let placement: PlacementName
     package let tenant: TenantName
-    /// 1-128 bytes of `a-z 0-9 - . _`, a letter or digit at both ends.
-    package let key: String
+    /// 1-128 bytes of `a-z 0-9 - . _`, a letter or digit at both ends. A deleted key has `~` and its id behind that.
+    package private(set) var key: String
 
     /// Throws `invalidRequest` unless `key` may be the third part of a name.
     init(placement: PlacementName, tenant: TenantName, validating key: String) throws(Refusal) {
@@ -32,6 +32,13 @@ package struct KeyName: Hashable, Comparable, Sendable, CustomStringConvertible 
             placement: PlacementName(validating: String(text[..<first])),
             tenant: TenantName(validating: String(text[bytes.index(after: first)..<last])),
             validating: String(text[bytes.index(after: last)...]))
+    }
+
+    /// The caller answers for the form of `key`.
+    func replacingKey(with key: String) -> KeyName {
+        var name = self
+        name.key = key
+        return name
     }
 
     package var description: String { "\(placement)/\(tenant)/\(key)" }

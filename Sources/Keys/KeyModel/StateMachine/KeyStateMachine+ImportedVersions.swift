@@ -15,6 +15,7 @@ extension KeyStateMachine {
         try FeatureLevel.validate(FeatureLevel.importedVersions, inForce: table.featureLevel())
         var key = try key(command.name, in: &table)
         guard key.isImported else { throw Refusal(.keyNotImported, .key(key.name)) }
+        guard !key.isFromVault else { throw Refusal(.keyFromVault, .key(key.name)) }
         guard key.generation == command.expected else {
             throw Refusal(.keyGenerationChanged, .number(key.generation))
         }
@@ -52,6 +53,7 @@ extension Key {
         do throws(Refusal) {
             try FeatureLevel.validate(FeatureLevel.importedVersions, inForce: featureLevel)
             guard isImported else { throw Refusal(.keyNotImported, .key(name)) }
+            guard !isFromVault else { throw Refusal(.keyFromVault, .key(name)) }
         } catch {
             throw KMSError(error)
         }

@@ -2,16 +2,9 @@ extension KeyStateMachine {
     static func createKey<Table: KeyTable>(
         _ command: KeyCommand.CreateKey, now: Int64, in table: inout Table
     ) throws(Refusal) -> CommandOutcome {
-        try checkPlacement(of: command.name, in: &table)
-        guard try !placement(of: &table).isClosed else {
-            throw Refusal(.placementBeingRemoved, .placement(command.name.placement))
-        }
+        try checkTakesNewKey(command.name, in: &table)
         let tags = try KeyTag.validated(command.tags)
-        guard table.key(named: command.name) == nil else {
-            throw Refusal(.keyExists, .key(command.name))
-        }
-        try checkNameIsFree(command.name, in: &table)
-        guard table.key(command.id) == nil else { throw Refusal(.keyIDReused) }
+        try checkIsUnused(command.name, command.id, in: &table)
         try command.specification.validate(featureLevel: table.featureLevel())
         let algorithm = command.specification.algorithm
         try check(command.wrapped, of: algorithm, tenant: command.name.tenant, in: &table)
@@ -30,6 +23,22 @@ extension KeyStateMachine {
         try writeAttachments(of: command, now: now, in: &table)
         table.put(key)
         return .created(key)
+    }
+
+    static func checkTakesNewKey<Table: KeyTable>(_ name: KeyName, in table: inout Table) throws(Refusal) {
+        try checkPlacement(of: name, in: &table)
+        guard try !placement(of: &table).isClosed else {
+            throw Refusal(.placementBeingRemoved, .placement(name.placement))
+        }
+        guard name.deletedKey == nil else { throw Refusal(.malformedKeyPart) }
+    }
+
+    static func checkIsUnused<Table: KeyTable>(_ name: KeyName, _ id: KeyID, in table: inout Table) throws(Refusal) {
+        guard table.key(named: name) == nil else {
+            throw Refusal(.keyExists, .key(name))
+        }
+        try checkNameIsFree(name, in: &table)
+        guard table.key(id) == nil else { throw Refusal(.keyIDReused) }
     }
 
     static func rotateKey<Table: KeyTable>(
@@ -114,7 +123,7 @@ extension KeyStateMachine {
     }
 
     static func checkRotatable(_ key: Key) throws(Refusal) {
-        guard !key.isImported else {
+        guard !key.isImported || key.isFromVault else {
             throw Refusal(.importedKeyCannotRotate, .key(key.name))
         }
         guard !key.versions.allSatisfy(\.state.isEnding) else {

@@ -128,6 +128,7 @@ extension KeyStateMachine {
         }
         switch change {
         case .scheduleDestruction(_, false), .destroy(false): try checkUnused(changed, of: key, now: now, in: &table)
+        case .cancelDestruction: try returnName(to: &key, in: &table)
         default: break
         }
         return (key, changed)
@@ -205,7 +206,7 @@ extension Key {
 
 extension KeyVersion {
     /// Nil where the state does not allow the change.
-    fileprivate func after(
+    func after(
         _ change: LifecycleCommand.StateChange, isPrimary: Bool, now: Int64, in record: LifecycleRecord
     ) -> KeyVersion? {
         var next = self

@@ -13,7 +13,9 @@ extension KeyStateMachine {
         guard !record.isClosed else { throw Refusal(.placementBeingRemoved, .placement(part.placement)) }
         try part.checkAddable(grants: grants, featureLevel: table.featureLevel())
         let present = table.key(part.id)
-        guard present?.id == table.key(named: part.name)?.id else { throw Refusal(.keyExists, .key(part.name)) }
+        guard part.fits(present, holderOfName: table.key(named: part.name)?.id) else {
+            throw Refusal(.keyExists, .key(part.name))
+        }
         try checkNameIsFree(part.name, in: &table)
         var key = present ?? part
         key.versions = present?.versions ?? []
@@ -22,6 +24,8 @@ extension KeyStateMachine {
             try add(version, to: &key, approvedAt: permission.grantedAt, now: now, in: &table)
         }
         guard let last = key.versions.last, key != present else { return .accepted }
+        // A deleted key that gets material back is of no use without its name.
+        if key.versions.contains(where: { !$0.state.isEnding }) { try? returnName(to: &key, in: &table) }
         // The primary version may come in a later part, or never.
         key.primary = min(key.primary, last.number)
         if present == nil, !grants.isEmpty { table.setGrants(Array(grants.prefix(Grant.most)), on: key.id) }
@@ -68,15 +72,23 @@ extension KeyStateMachine {
 }
 
 extension Key {
+    /// Whether this key of a backup can be added. `present` is the placement's key with the same id, which may have
+    /// been deleted since, or have got its name back.
+    package func fits(_ present: Key?, holderOfName: KeyID?) -> Bool {
+        holderOfName ?? id == id && present?.name.original ?? name.original == name.original
+    }
+
     /// Throws unless commands can have made this key and its grants. The right on one tenant is enough to bring a
     /// backup, so its rows get the checks of a request.
     package func checkAddable(grants: [Grant], featureLevel: UInt32) throws(Refusal) {
         try specification.validate(featureLevel: featureLevel)
         try rotation?.check()
+        try transit.validate(for: specification)
         for grant in grants { try grant.validate(at: 0) }
         let dates = [createdAt] + versions.flatMap(\.dates)
         let hasSoundDates = dates.allSatisfy { (0...2 * Milliseconds.latest).contains($0) }
-        guard try KeyTag.validated(tags) == tags, hasSoundDates, primary >= .first else {
+        guard try KeyTag.validated(tags) == tags, hasSoundDates, primary >= .first, name.deletedKey ?? id == id
+        else {
             throw Refusal(.restoredVersionInvalid, .id(id.bytes))
         }
     }
@@ -86,7 +98,7 @@ extension KeyVersion {
     fileprivate var dates: [Int64] {
         let optional: [Int64?] = [
             activatedAt, deactivatedAt, compromisedAt, expiry?.date, expiry?.elapsed, destruction?.unusableSince,
-            destruction?.dueElapsed, returned?.destroyedAt, returned?.restoredAt,
+            destruction?.dueElapsed, returned?.destroyedAt, returned?.restoredAt, createdInVaultAt,
         ]
         return [createdAt] + optional.compactMap(\.self)
     }

@@ -13,6 +13,7 @@ extension Key: StoredRow {
         if proto.hasSpecification { try specification.read(proto.specification) }
         floor = KeyVersionNumber(max(1, proto.floor))
         if proto.hasRotation { rotation = RotationPolicy(proto.rotation) }
+        if proto.hasTransit { transit = TransitSettings(proto.transit) }
     }
 
     package var proto: ProtoKeyRow {
@@ -31,6 +32,7 @@ extension Key: StoredRow {
         if let rest = specification.proto { row.specification = rest }
         if floor != .first { row.floor = floor.rawValue }
         if let rotation { row.rotation = rotation.proto }
+        if transit != TransitSettings() { row.transit = transit.proto }
         return row
     }
 }
@@ -47,6 +49,7 @@ extension KeyVersion {
         if proto.hasDestruction { destruction = try Destruction(proto.destruction) }
         if proto.hasExports { exports = ExportHistory(proto.exports) }
         isAutomatic = proto.automatic
+        if proto.hasCreatedInVaultAt { createdInVaultAt = proto.createdInVaultAt }
         guard proto.hasReturned else { return }
         returned = VersionReturn(destroyedAt: proto.returned.destroyedAt, restoredAt: proto.returned.restoredAt)
     }
@@ -67,6 +70,7 @@ extension KeyVersion {
         if let destruction { row.destruction = destruction.proto }
         if let exports { row.exports = exports.proto }
         row.automatic = isAutomatic
+        if let createdInVaultAt { row.createdInVaultAt = createdInVaultAt }
         if let returned {
             row.returned.destroyedAt = returned.destroyedAt
             row.returned.restoredAt = returned.restoredAt

@@ -3,7 +3,7 @@ package import KeyModel
 // The numbers are those of `KeyRow` and its parts in key_model.proto and lifecycle.proto.
 
 extension Key {
-    /// Reads any row whose tags are ASCII.
+    /// Reads any row whose texts are ASCII.
     @inline(never)
     package static func direct(from bytes: [UInt8]) -> Key? { FieldReader.read(bytes) { $0.key() } }
 
@@ -23,7 +23,19 @@ extension FieldReader {
             key.floor = KeyVersionNumber(floor)
         }
         key.rotation = message(14) { RotationPolicy(age: $0.uint64(1), uses: $0.uint64(2), bytes: $0.uint64(3)) }
+        if let settings = message(15, { $0.transitSettings() }) { key.transit = settings }
         return key
+    }
+
+    private mutating func transitSettings() -> TransitSettings? {
+        var settings = TransitSettings()
+        settings.spelling = string(1)
+        settings.isDerived = bool(2)
+        settings.macKeySize = uint32(3)
+        settings.allowsDeletion = bool(4)
+        settings.minimumEncryptionVersion = uint32(5)
+        settings.origin = bytes(6)
+        return settings == TransitSettings() ? nil : settings
     }
 
     /// Three fields, of which `first` is the placement.
@@ -68,6 +80,7 @@ extension FieldReader {
         version.returned = message(10) { VersionReturn(destroyedAt: $0.int64(1), restoredAt: $0.int64(2)) }
         version.exports = message(11) { $0.exportHistory() }
         version.isAutomatic = bool(12)
+        version.createdInVaultAt = optionalInt64(13)
         return version
     }
 
@@ -125,12 +138,23 @@ extension FieldWriter {
         put(11, key.isEnabled)
         put(12, key.specification)
         if key.floor.rawValue != 1 { put(13, key.floor.rawValue) }
-        guard let rotation = key.rotation else { return }
-        message(14) {
-            $0.put(1, rotation.age)
-            $0.put(2, rotation.uses)
-            $0.put(3, rotation.bytes)
+        if let rotation = key.rotation {
+            message(14) {
+                $0.put(1, rotation.age)
+                $0.put(2, rotation.uses)
+                $0.put(3, rotation.bytes)
+            }
         }
+        if key.transit != TransitSettings() { message(15) { $0.write(key.transit) } }
+    }
+
+    private mutating func write(_ settings: TransitSettings) {
+        put(1, settings.spelling)
+        put(2, settings.isDerived)
+        put(3, settings.macKeySize)
+        put(4, settings.allowsDeletion)
+        put(5, settings.minimumEncryptionVersion)
+        put(6, settings.origin)
     }
 
     /// Three fields, of which `first` is the placement.
@@ -191,6 +215,7 @@ extension FieldWriter {
         }
         if let exports = version.exports { message(11) { $0.write(exports) } }
         put(12, version.isAutomatic)
+        put(13, optional: version.createdInVaultAt)
     }
 
     private mutating func write(_ history: ExportHistory) {

@@ -28,6 +28,10 @@ extension FieldReader {
         if let key = optionalBytes(3) { header.idempotency = Idempotency(key: key, requestDigest: bytes(4)) }
         header.expectedGeneration = uint64(5)
         header.auditRecord = bytes(6)
+        if let id = optionalBytes(7) {
+            header.expectedKey = KeyID(id)
+            require(header.expectedKey != nil)
+        }
         return header
     }
 
@@ -79,6 +83,7 @@ extension FieldWriter {
         }
         put(5, header.expectedGeneration)
         put(6, header.auditRecord)
+        if let id = header.expectedKey { put(7, id) }
     }
 
     /// False for a command that is left to the generated code.

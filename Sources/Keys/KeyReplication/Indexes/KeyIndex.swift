@@ -17,6 +17,8 @@ struct KeyIndex: Sendable {
     private(set) var summaries = KeySummaries()
     /// Direct-mapped by slot. A placement with no more keys than that has all of them here.
     private var cache: [(slot: Int, entry: KeyEntry)] = []
+    /// Keys of the present commit whose name another key still had when their row came.
+    private var waiting: [KeyEntry] = []
     /// Of every key.
     private(set) var placement: PlacementName?
 
@@ -73,8 +75,22 @@ struct KeyIndex: Sendable {
 
     // MARK: - Writing
 
-    /// Takes a new or changed key.
+    /// Takes a new or changed key. One commit can pass a name on, and its rows come in any order.
     mutating func put(_ entry: KeyEntry) throws(CodecError) {
+        let key = entry.key
+        waiting.removeAll { $0.key.id == key.id }
+        if let holder = slot(named: key.name, hash: key.name.hashValue), byID.rows.id(at: holder) != key.id {
+            return waiting.append(entry)
+        }
+        try store(entry)
+    }
+
+    /// After the rows of a commit.
+    mutating func finishCommit() throws(CodecError) {
+        for entry in exchange(&waiting, with: []) { try store(entry) }
+    }
+
+    private mutating func store(_ entry: KeyEntry) throws(CodecError) {
         guard let slot = byID.slot(of: entry.key.id) else {
             let slot = count
             let name = SortName(entry.key.name)
@@ -89,10 +105,23 @@ struct KeyIndex: Sendable {
             return
         }
         let old = try self.entry(at: slot)
-        guard old.key.name == entry.key.name else { throw CodecError("a key has changed its name") }
+        if old.key.name != entry.key.name { try move(slot, from: old.key.name, to: entry.key.name) }
         summaries.replace(old.key, with: entry.key, at: slot)
         byID.replace(at: slot, with: entry.row)
         cache[slot % Self.cacheSize] = (slot, entry)
+    }
+
+    /// Comes before the row is replaced. The cell of the former name stays, because look-ups compare the row's name.
+    private mutating func move(_ slot: Int, from old: KeyName, to new: KeyName) throws(CodecError) {
+        let hash = new.hashValue
+        guard old.original == new.original else { throw CodecError("a key has changed its name") }
+        guard self.slot(named: new, hash: hash) == nil else { throw CodecError("two keys have one name") }
+        if byName.first(hash: hash, where: { $0 == slot }) == nil { byName.insert(slot, hash: hash) }
+        let rows = byID.rows
+        let former = SortName(old)
+        let next = SortName(new)
+        order.remove { former.order(of: rows[Int($0)]) == .before }
+        order.insert(UInt32(slot)) { next.order(of: rows[Int($0)]) == .before }
     }
 
     /// Takes a key of a whole table, checked in full. It is in no page before `finishLoading`.

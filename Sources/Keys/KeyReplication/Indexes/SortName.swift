@@ -32,7 +32,8 @@ struct SortName {
         return order == .same && place < bytes.count ? .before : order
     }
 
-    /// Placement, tenant and key follow the id, each behind a tag and a length. Only a length of 128 takes two bytes.
+    /// Placement, tenant and key follow the id, each behind a tag and a length. A length from 128 on takes two bytes,
+    /// and below 256 the first of them is the length itself.
     @inline(__always)
     private static func walkName(in row: [UInt8], while visit: (UInt8) -> Bool) {
         var place = 18

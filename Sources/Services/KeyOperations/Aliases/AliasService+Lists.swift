@@ -30,7 +30,7 @@ extension AliasService {
             try core.requireJurisdiction(in: runtime.name, call: &call)
             try core.requireWithinMaximumStaleness(runtime, now: monotonicNow())
             let wanted = keyText.isEmpty ? nil : try key(named: keyText, in: scope, call: &call)
-            let visibility = core.access.visibility(of: runtime, by: .listKeys, to: context.principal)
+            let visibility = core.access.visibility(of: runtime, by: .listKeys, in: context)
             let pageSize = min(max(limit, 1), Self.maximumPageSize)
             let page = try await page(of: scope, after: after, size: pageSize, at: runtime, in: context) { name, key in
                 let target = key.map { AccessTarget($0.name, tags: $0.tags) } ?? name.target(of: nil)
@@ -57,10 +57,10 @@ extension AliasService {
         }
     }
 
-    /// Nil unless the principal may list the key.
-    func visibleName(of id: KeyID, at runtime: PlacementRuntime, to principal: String) -> KeyName? {
+    /// Nil unless the caller may list the key.
+    func visibleName(of id: KeyID, at runtime: PlacementRuntime, in context: RequestContext) -> KeyName? {
         guard let entry = runtime.view.key(id) else { return nil }
-        return core.access.visibility(of: runtime, by: .listKeys, to: principal).shows(entry.target)
+        return core.access.visibility(of: runtime, by: .listKeys, in: context).shows(entry.target)
             ? entry.key.name : nil
     }
 

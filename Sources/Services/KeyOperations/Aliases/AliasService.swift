@@ -71,7 +71,7 @@ package struct AliasService: Sendable {
             let generation = written.value == 0 ? earlier?.generation ?? 0 : written.value
             var description = AliasDescription(name, alias, key: key.name, generation: generation)
             if let earlier, generation >= earlier.generation {
-                description.earlierKey = visibleName(of: earlier.value.key, at: runtime, to: context.principal)
+                description.earlierKey = visibleName(of: earlier.value.key, at: runtime, in: context)
             }
             return Written(description, token: written.token)
         }

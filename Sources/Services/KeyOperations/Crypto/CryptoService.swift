@@ -71,8 +71,8 @@ package struct CryptoService: Sendable {
         call: inout Call
     ) throws(KMSError) -> EncryptReply {
         let ciphertext = try mapCryptoErrors {
-            try lane.cipher.encrypt(
-                plaintext, key: version.secret, associatedData: associatedData(for: admitted, version: version))
+            let bound = try uses.associatedData(for: admitted, version: version)
+            return try lane.cipher.encrypt(plaintext, key: version.secret, associatedData: bound)
         }
         call.record.bytesOut = UInt64(ciphertext.count)
         uses.noteUse(of: version, in: admitted.key, bytes: plaintext.count, call: &call)
@@ -94,9 +94,8 @@ package struct CryptoService: Sendable {
             throw KMSError(reason: .otherKeyExpected, KMSError.ciphertextRejected.message)
         }
         let plaintext = try mapCryptoErrors {
-            try lane.cipher.decrypt(
-                request.ciphertext, key: version.secret, associatedData: associatedData(for: admitted, version: version)
-            )
+            let bound = try uses.associatedData(for: admitted, version: version)
+            return try lane.cipher.decrypt(request.ciphertext, key: version.secret, associatedData: bound)
         }
         call.record.bytesOut = UInt64(plaintext.count)
         uses.noteUse(of: version, in: admitted.key, bytes: plaintext.count, call: &call)
@@ -109,11 +108,5 @@ package struct CryptoService: Sendable {
             let placement = try? PlacementName(header.placement), let id = KeyID(header.keyID)
         else { throw KMSError.ciphertextRejected }
         return (.ciphertext(placement, id, version: header.version), header.version)
-    }
-
-    private func associatedData(for admitted: AdmittedKey, version: OpenVersion) throws(CryptoError) -> AssociatedData {
-        try AssociatedData(
-            cluster: core.clusterID, placement: admitted.key.placement.rawValue, tenant: admitted.key.tenant.rawValue,
-            keyID: admitted.key.id.bytes, version: version.number.rawValue, context: admitted.context)
     }
 }

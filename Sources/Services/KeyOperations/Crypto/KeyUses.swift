@@ -1,14 +1,14 @@
 import Audit
 import Cluster
-import KeyCrypto
-import KeyModel
+package import KeyCrypto
+package import KeyModel
 import KeyReplication
-import ServiceCore
+package import ServiceCore
 import Synchronization
 
 /// A key that the caller may use for the call's action.
-struct AdmittedKey: Sendable {
-    var key: Key
+package struct AdmittedKey: Sendable {
+    package internal(set) var key: Key
     let runtime: PlacementRuntime
     let context: EncryptionContext
     /// Monotonic nanoseconds.
@@ -16,15 +16,18 @@ struct AdmittedKey: Sendable {
 }
 
 /// A version whose state allows the use, with its material.
-struct OpenVersion: Sendable {
-    let number: KeyVersionNumber
+package struct OpenVersion: Sendable {
+    package let number: KeyVersionNumber
     let use: KeyUse
     let isCompromised: Bool
-    let secret: SharedSecret
+    package let secret: SharedSecret
 }
 
 /// The steps of every use of a key: `admit`, `unwrap`, and after the work `noteUse`.
-final class KeyUses: Sendable {
+package final class KeyUses: Sendable {
+    /// Says why a key does not fit a call, or returns nil.
+    package typealias Requirement = @Sendable (Key) -> KMSError?
+
     let core: NodeCore
     let lanes: CryptoLanePool
     /// The calls that a compromised version has served.
@@ -47,7 +50,7 @@ final class KeyUses: Sendable {
     }
 
     /// As `NodeCore.serve`, with the errors of the primitives as callers see them.
-    func serve<Value>(
+    package func serve<Value>(
         _ actions: [Action], in context: RequestContext, _ body: (inout [Call]) async throws -> Value
     ) async throws(KMSError) -> Value {
         try await core.serve(actions, in: context) { calls in
@@ -59,12 +62,15 @@ final class KeyUses: Sendable {
         }
     }
 
-    /// Makes the checks of every call, and those of a use: freshness, the key's purpose and rate limits.
-    func admit(_ key: KeyReference, call: inout Call) async throws(KMSError) -> AdmittedKey {
+    /// Makes the checks of every call, and those of a use: freshness, the key's purpose and rate limits. A
+    /// `requirement` takes the place of the purpose that the action needs.
+    package func admit(_ key: KeyReference, requirement: Requirement? = nil, call: inout Call) async throws(KMSError)
+        -> AdmittedKey
+    {
         let address = KeyAddress.name(try KeyName(parsing: key.name))
         let runtime = try await core.enter(.key(address), reading: .withinMaximumStaleness, call: &call)
         return try lanes.withLane { lane throws(KMSError) in
-            try check(address, context: key.context, at: runtime, on: lane, call: &call)
+            try check(address, context: key.context, requirement: requirement, at: runtime, on: lane, call: &call)
         }
     }
 
@@ -77,8 +83,8 @@ final class KeyUses: Sendable {
     }
 
     private func check(
-        _ address: KeyAddress, context pairs: [(key: String, value: String)], at runtime: PlacementRuntime,
-        on lane: CryptoLane, call: inout Call
+        _ address: KeyAddress, context pairs: [(key: String, value: String)], requirement: Requirement? = nil,
+        at runtime: PlacementRuntime, on lane: CryptoLane, call: inout Call
     ) throws(KMSError) -> AdmittedKey {
         let bound = try mapCryptoErrors { try EncryptionContext(pairs) }
         try Self.requireReadableByAllHolders(pairs, at: runtime)
@@ -87,7 +93,9 @@ final class KeyUses: Sendable {
         call.record.freshnessMilliseconds = try core.requireFresh(runtime, now: now) / 1_000_000
         let entries = pairs.map { ContextEntry(key: $0.key, value: $0.value) }
         let key = try core.authorizedKey(address, context: entries, retriesIfAbsent: true, call: &call)
-        if let needed = call.action.unmetRequirement(of: key) {
+        if let requirement {
+            if let error = requirement(key) { throw error }
+        } else if let needed = call.action.unmetRequirement(of: key) {
             let kind = "\(key.algorithm.rawValue) with purpose \(key.purpose.rawValue)"
             throw KMSError(reason: .wrongPurpose, "\(call.action.rawValue) requires \(needed); \(key.name) is \(kind)")
         }
@@ -107,9 +115,9 @@ final class KeyUses: Sendable {
     }
 
     /// The material of a version, 0 for the primary one, if its state allows the use.
-    func unwrap(
+    package func unwrap(
         _ asked: UInt32, of admitted: AdmittedKey, to use: KeyUse, allowingCompromised: Bool = false,
-        call: inout Call
+        part: VersionPart = .material, call: inout Call
     ) throws(KMSError) -> OpenVersion {
         let key = admitted.key
         let number = asked == 0 ? key.primary : KeyVersionNumber(asked)
@@ -128,12 +136,24 @@ final class KeyUses: Sendable {
             let reason = obstacle.map { KMSError.Reason($0) } ?? .versionUnknown
             throw KMSError(reason: reason, "version \(number) of the key may not \(verb) now: \(why)")
         }
-        let secret = try core.materials.secret(of: version, in: key, at: admitted.runtime, now: admitted.now)
+        let secret = try core.materials.secret(part, of: version, in: key, at: admitted.runtime, now: admitted.now)
         return OpenVersion(number: number, use: use, isCompromised: version.state == .compromised, secret: secret)
     }
 
+    /// What binds a ciphertext to its version and to the call's context.
+    package func associatedData(for admitted: AdmittedKey, version: OpenVersion) throws(CryptoError) -> AssociatedData {
+        try AssociatedData(
+            cluster: core.clusterID, placement: admitted.key.placement.rawValue, tenant: admitted.key.tenant.rawValue,
+            keyID: admitted.key.id.bytes, version: version.number.rawValue, context: admitted.context)
+    }
+
+    /// Lends a cipher to a call that does not wait meanwhile.
+    package func withCipher<Value>(_ body: (MessageCipher) throws -> Value) throws(KMSError) -> Value {
+        try lanes.withLane { lane throws(KMSError) in try mapCryptoErrors { try body(lane.cipher) } }
+    }
+
     /// Counts a successful use.
-    func noteUse(of version: OpenVersion, in key: Key, bytes: Int, call: inout Call) {
+    package func noteUse(of version: OpenVersion, in key: Key, bytes: Int, call: inout Call) {
         guard !call.context.isDryRun else { return }
         core.usage.note(
             key, version: version.number, version.use, bytes: bytes, principal: call.context.principal, at: call.time)

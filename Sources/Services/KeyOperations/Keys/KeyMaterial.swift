@@ -1,16 +1,24 @@
 import Audit
 import Bytes
-import KeyCrypto
-import KeyModel
+package import KeyCrypto
+package import KeyModel
 import KeyReplication
 import ServiceCore
 import Synchronization
 
 /// Makes the material of new keys and versions.
-enum KeyMaterial {
+package enum KeyMaterial {
     /// RSA keys that were finished after their caller had left, and that nobody has seen. The next call takes one: a
     /// client whose attempts are shorter than the search would otherwise never get a key.
     private static let spares = Mutex<[KeyType: SharedSecret]>([:])
+
+    /// New material for a key with these settings.
+    package static func generate(_ algorithm: Algorithm, for name: KeyName, settings: TransitSettings)
+        async throws(KMSError) -> SharedSecret
+    {
+        guard settings.macKeySize != 0 else { return try await generate(algorithm, for: name) }
+        return try mapCryptoErrors { SharedSecret(try SystemRandom().secret(Int(settings.macKeySize))) }
+    }
 
     /// New material, made in the turn of the key's tenant.
     static func generate(_ algorithm: Algorithm, for name: KeyName) async throws(KMSError) -> SharedSecret {
@@ -30,7 +38,8 @@ enum KeyMaterial {
 }
 
 extension Algorithm {
-    var keyType: KeyType {
+    /// How the material of this algorithm is stored and used.
+    package var keyType: KeyType {
         switch self {
         case .aes256: .aes256
         case .hmacSHA256: .hmac(.sha256)
@@ -65,5 +74,5 @@ extension KeyType {
     }
 
     /// The weight of an operation that also hashes so many bytes.
-    func cost(forBytes bytes: Int) -> Int { cost + bytes / 32_768 }
+    package func cost(forBytes bytes: Int) -> Int { cost + bytes / 32_768 }
 }

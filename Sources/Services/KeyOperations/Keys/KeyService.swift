@@ -68,7 +68,7 @@ package struct KeyService: Sendable {
             let runtime = try await core.enter(.placement(scope.placement), call: &call)
             try core.requireOpen(in: runtime.view.rules.stage, call: &call)
             try core.requireJurisdiction(in: runtime.name, call: &call)
-            let visibility = core.access.visibility(of: runtime, by: .listKeys, to: context.principal)
+            let visibility = core.access.visibility(of: runtime, by: .listKeys, in: context)
             let page = try KeyPage(
                 of: runtime.view, prefix: scope.prefix, after: after, limit: min(max(limit, 1), Self.maximumPageSize),
                 isVisible: { isWanted($0.key) && visibility.shows($0.target) })

@@ -1,12 +1,14 @@
 import Audit
 import KeyCrypto
-import KeyModel
+package import KeyModel
 import KeyReplication
-import ServiceCore
+package import ServiceCore
 
 /// Proposes the commands that make or change one key, for a call that has been admitted.
-struct KeyWriter: Sendable {
+package struct KeyWriter: Sendable {
     let core: NodeCore
+
+    package init(core: NodeCore) { self.core = core }
 
     /// A key that is to be made.
     struct NewKey {
@@ -34,6 +36,7 @@ struct KeyWriter: Sendable {
 
         @inline(never)
         func command(id: KeyID, wrapped: WrappedKeyMaterial, in view: KeyView) throws(KMSError) -> KeyCommand.Body {
+            try name.checkAssignable()
             // An import that is repeated must not bring destroyed material back into the log.
             guard view.key(named: name)?.key.version(.first)?.state != .destroyed else {
                 throw KMSError(.alreadyExists, "the key \(name) exists already; destroyed keys keep their names")
@@ -69,8 +72,9 @@ struct KeyWriter: Sendable {
         }
     }
 
+    /// Draws the id of a new key.
     @inline(never)
-    func newKeyID() throws(KMSError) -> KeyID {
+    package func newKeyID() throws(KMSError) -> KeyID {
         guard let id = KeyID(try core.randomBytes(16)) else {
             throw KMSError(.internalError, "no key id could be made")
         }
@@ -91,7 +95,7 @@ struct KeyWriter: Sendable {
     }
 
     /// Proposes a command whose outcome is a key. `request` is what the idempotency key stands for.
-    func write(
+    package func write(
         _ body: KeyCommand.Body, request: String, idempotencyKey: [UInt8], expectedGeneration: UInt64 = 0,
         call: inout Call
     ) async throws(KMSError) -> Written<Key> {

@@ -42,11 +42,11 @@ package final class RotationController: Sendable {
         let now = monotonicNow()
         rotations.pending.note(maxStaleness: record.placement.maxStaleness, of: runtime.name, now: now)
         rotations.pending.keep(keys.map(\.id), of: runtime.name)
-        var waiting: [(name: KeyName, pending: PendingVersion)] = []
+        var waiting: [(key: Key, pending: PendingVersion)] = []
         for key in keys {
             guard let version = key.pendingVersion?.number else { continue }
             let pending = rotations.pending.observe(version, of: key.id, in: runtime.name, index: index, now: now)
-            if key.isEnabled, pending.age(at: now) >= Self.grace { waiting.append((key.name, pending)) }
+            if key.isEnabled, pending.age(at: now) >= Self.grace { waiting.append((key, pending)) }
         }
         guard runtime.status.isLeader, record.restoreRefusal == nil, keys.contains(where: \.isEnabled) else {
             return .settled
@@ -56,7 +56,7 @@ package final class RotationController: Sendable {
         return .after(.microseconds(100) * keys.count)
     }
 
-    private func complete(_ waiting: [(name: KeyName, pending: PendingVersion)], at runtime: PlacementRuntime) async {
+    private func complete(_ waiting: [(key: Key, pending: PendingVersion)], at runtime: PlacementRuntime) async {
         let index = waiting.map(\.pending.index).max() ?? 0
         let question = AppliedIndexQuery(placement: runtime.name, index: index, core: core)
         let left = await question.unanswered(of: runtime.view.holders, timeout: .seconds(1))
@@ -64,7 +64,7 @@ package final class RotationController: Sendable {
         let ready = waiting.filter { left.isEmpty || now >= rotations.pending.expiry(of: $0.pending, in: runtime.name) }
         _ = await runConcurrently(ready, width: Self.width) { [self] version in
             do {
-                try await activate(version.pending.version, of: version.name, at: runtime)
+                try await activate(version.pending.version, of: version.key, at: runtime)
                 return true
             } catch {
                 observe(error, runtime.name)
@@ -73,17 +73,18 @@ package final class RotationController: Sendable {
         }
     }
 
-    private func activate(_ version: KeyVersionNumber, of name: KeyName, at runtime: PlacementRuntime)
+    private func activate(_ version: KeyVersionNumber, of key: Key, at runtime: PlacementRuntime)
         async throws(KMSError)
     {
         var context = core.ownContext
         context.requestID = RequestContext.ownID("rotation")
         context.door = "keeper"
         try await core.serveOwnStep(.rotateKey, at: runtime, rule: "rotation", in: context) { call in
-            call.record.describe(name)
+            call.record.describe(key.name)
+            call.record.keyID = key.id.bytes
             call.record.keyVersion = version.rawValue
             call.record.effect = "version \(version) activated after its rotation was called"
-            _ = try await rotations.activate(version, of: name, call: &call)
+            _ = try await rotations.activate(version, of: key.name, call: &call)
         }
     }
 }

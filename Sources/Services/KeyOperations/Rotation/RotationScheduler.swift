@@ -209,6 +209,7 @@ struct RotationScheduler {
         context.deadline += key.algorithm == .aes256 ? .zero : .seconds(20)
         try await core.serveOwnStep(.rotateKey, at: runtime, in: context) { call in
             call.record.describe(key.name)
+            call.record.keyID = key.id.bytes
             call.record.keyVersion = UInt32(key.versions.count) + 1
             call.record.effect = "rotated by \(bound)"
             _ = try await rotations.addVersion(to: key, expected: 0, at: runtime, idempotencyKey: [], call: &call)

@@ -44,7 +44,7 @@ package struct RotationService: Sendable {
         let wrapGuard = runtime.view.wrapGuard
         let isAutomatic =
             call.context.authentication == .ownStep && runtime.view.featureLevel >= FeatureLevel.partialKeyChanges
-        let material = try await KeyMaterial.generate(key.algorithm, for: key.name)
+        let material = try await KeyMaterial.generate(key.algorithm, for: key.name, settings: key.transit)
         let number = KeyVersionNumber(UInt32(key.versions.count) + 1)
         call.record.keyVersion = number.rawValue
         // The wrap opens as this number only, which is known for no later generation than the one that was read.
@@ -64,9 +64,11 @@ package struct RotationService: Sendable {
         }
     }
 
-    /// Activates a version that was added, now or by an earlier try, unless that is done or has to wait.
-    func complete(
-        _ number: KeyVersionNumber, of added: Written<Key>, at runtime: PlacementRuntime, call: inout Call
+    /// Activates a version that was added, now or by an earlier try, unless that is done or has to wait. It waits
+    /// for the holders as long as `patience` and the caller's time allow.
+    package func complete(
+        _ number: KeyVersionNumber, of added: Written<Key>, at runtime: PlacementRuntime, patience: Duration? = nil,
+        call: inout Call
     ) async throws(KMSError) -> Written<Key> {
         let present = runtime.view.key(added.value.id)?.key ?? added.value
         guard present.pendingVersion?.number == number else { return Written(present, token: added.token) }
@@ -76,7 +78,9 @@ package struct RotationService: Sendable {
         let waiting =
             (call.record.effect.isEmpty ? "" : "\(call.record.effect); ") + "version \(number) waits for its activation"
         let reserve = min(.milliseconds(200), call.context.remaining / 4)
-        guard await isKnownToHolders(version, at: runtime, until: call.context.deadline - reserve) else {
+        var limit = call.context.deadline - reserve
+        if let patience { limit = min(limit, .now + patience) }
+        guard await isKnownToHolders(version, at: runtime, until: limit) else {
             core.amend(&call, effect: waiting)
             return Written(present, token: added.token)
         }

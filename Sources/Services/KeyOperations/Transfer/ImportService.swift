@@ -1,7 +1,7 @@
 import Audit
 import Bytes
 import Files
-import KeyCrypto
+package import KeyCrypto
 import KeyFormats
 package import KeyModel
 import KeyReplication
@@ -90,7 +90,7 @@ package struct ImportService: Sendable {
         let context = call.context
         let wrapGuard = runtime.view.wrapGuard
         let number = KeyVersionNumber(UInt32(key.versions.count) + 1)
-        let fingerprint = try await fingerprint(of: material, for: key)
+        let fingerprint = try await fingerprint(of: material, as: key.algorithm, for: key.name)
         if let twin = try await version(of: key, with: fingerprint, at: runtime) {
             return try repeated(twin, of: key, as: given, at: runtime, record: &call.record)
         }
@@ -112,9 +112,12 @@ package struct ImportService: Sendable {
         }
     }
 
-    private func fingerprint(of material: SharedSecret, for key: Key) async throws(KMSError) -> [UInt8] {
-        let type = key.algorithm.keyType
-        return try await WorkerPool.operations.run(for: key.name, cost: type.cost) { _ in
+    /// What tells one material from another, for the key of this name.
+    package func fingerprint(of material: SharedSecret, as algorithm: Algorithm, for name: KeyName)
+        async throws(KMSError) -> [UInt8]
+    {
+        let type = algorithm.keyType
+        return try await WorkerPool.operations.run(for: name, cost: type.cost) { _ in
             try type.fingerprint(of: material)
         }
     }
@@ -124,7 +127,8 @@ package struct ImportService: Sendable {
         -> KeyVersion?
     {
         for version in key.versions where version.wrapped != nil {
-            let present = try await fingerprint(of: core.materials.open(version, of: key, at: runtime), for: key)
+            let material = try core.materials.open(version, of: key, at: runtime)
+            let present = try await fingerprint(of: material, as: key.algorithm, for: key.name)
             if present == given { return version }
         }
         return nil
@@ -152,17 +156,36 @@ package struct ImportService: Sendable {
         of wrapped: [UInt8], under wrapping: KeyReference, for name: KeyName, as specification: KeySpecification,
         call: inout Call
     ) async throws(KMSError) -> SharedSecret {
+        let given = try await unwrap([wrapped], under: wrapping, for: name, call: &call)
+        return try await validated(given[0], as: specification, for: name)
+    }
+
+    /// Opens each of the wraps for the key of this name. `call` is the one on the wrapping key.
+    package func unwrap(_ wraps: [[UInt8]], under wrapping: KeyReference, for name: KeyName, call: inout Call)
+        async throws(KMSError) -> [SharedSecret]
+    {
         guard try KeyName(parsing: wrapping.name).placement == name.placement else {
             throw KMSError(.invalidRequest, "the wrapping key must belong to placement \(name.placement)")
         }
         call.record.effect = "wrapping key for \(name)"
         let admitted = try await uses.admit(wrapping, call: &call)
-        let opened = try await uses.firstMatch(wrapping, of: admitted, bytes: wrapped.count, call: &call) {
-            try KeyTransport.unwrap(wrapped, with: $1, of: $0)
+        var secrets: [SharedSecret] = []
+        for wrapped in wraps {
+            let opened = try await uses.firstMatch(wrapping, of: admitted, bytes: wrapped.count, call: &call) {
+                try KeyTransport.unwrap(wrapped, with: $1, of: $0)
+            }
+            guard let given = opened?.value else {
+                throw KMSError(.ciphertextRejected, "no usable version of the wrapping key can unwrap the material")
+            }
+            secrets.append(given)
         }
-        guard let given = opened?.value else {
-            throw KMSError(.ciphertextRejected, "no usable version of the wrapping key can unwrap the material")
-        }
+        return secrets
+    }
+
+    /// Material from elsewhere as it is stored. Throws unless it is a sound key of this specification.
+    package func validated(_ given: SharedSecret, as specification: KeySpecification, for name: KeyName)
+        async throws(KMSError) -> SharedSecret
+    {
         let type = specification.algorithm.keyType
         let pool: WorkerPool = if case .rsa = type { .primes } else { .operations }
         return try await pool.run(for: name, cost: type.cost) { _ in

@@ -1,0 +1,77 @@
+import FoundationEssentials
+import KeyModel
+import StrictJSON
+import TransitOperations
+
+/// A key in the form that Vault answers.
+extension TransitKey {
+    private var type: TransitKeyType? { TransitKeyType(of: key.specification) }
+
+    var typeName: String { type?.rawValue ?? key.algorithm.rawValue }
+
+    func reply(named name: TransitKeyName) -> VaultReply {
+        let encrypts = key.purpose == .encryptDecrypt
+        let oldest = key.oldestAvailableVersion
+        let macKeySize = key.transit.macKeySize == 0 ? defaultMACKeySize : key.transit.macKeySize
+        let data = JSON([
+            "name": .string(name.name),
+            "type": .string(typeName),
+            "key_size": type == .hmac ? .integer(macKeySize) : nil,
+            "keys": .object(versions.map { ("\($0.number)", entry(of: $0)) }),
+            "latest_version": .integer(key.primary.rawValue),
+            "min_available_version": .integer(oldest == .first ? 0 : oldest.rawValue),
+            "min_decryption_version": .integer(key.floor.rawValue),
+            "min_encryption_version": .integer(key.transit.minimumEncryptionVersion),
+            "deletion_allowed": .bool(key.transit.allowsDeletion),
+            "exportable": .bool(false),
+            "allow_plaintext_backup": .bool(false),
+            "derived": .bool(key.transit.isDerived),
+            "kdf": key.transit.isDerived ? .string("hkdf_sha256") : nil,
+            "convergent_encryption": key.transit.isDerived ? .bool(false) : nil,
+            "auto_rotate_period": .integer(rotation.age / 1000),
+            "imported_key": .bool(key.isImported && !key.isFromVault),
+            "supports_encryption": .bool(encrypts),
+            "supports_decryption": .bool(encrypts),
+            "supports_signing": .bool(key.purpose == .signVerify),
+            "supports_derivation": .bool(type == .aes256),
+        ])
+        return .data(data, warnings: warnings)
+    }
+
+    /// Ed25519 and ML-DSA keys are raw bytes in base64, and all others are PEM.
+    func publicKeyText(of version: KeyVersion) -> String? {
+        guard let der = publicKeys?[version.number] else { return nil }
+        switch type {
+        case .ed25519: return Array(der.suffix(32)).base64
+        case .mlDSA65: return Array(der.suffix(1952)).base64
+        case .mlDSA87: return Array(der.suffix(2592)).base64
+        default:
+            let lines = Data(der).base64EncodedString(options: [.lineLength64Characters, .endLineWithLineFeed])
+            return "-----BEGIN PUBLIC KEY-----\n\(lines)\n-----END PUBLIC KEY-----\n"
+        }
+    }
+
+    private var defaultMACKeySize: UInt32 {
+        key.algorithm == .hmacSHA512 ? 64 : key.algorithm == .hmacSHA384 ? 48 : 32
+    }
+
+    private var warnings: [String] {
+        var warnings: [String] = []
+        if let pending = key.pendingVersion {
+            warnings.append("version \(pending.number) is pending, and becomes the latest once every holder has it")
+        }
+        if publicKeys == nil { warnings.append("the public keys are omitted: they require the right getPublicKey") }
+        if !key.isEnabled { warnings.append("the key is disabled") }
+        return warnings
+    }
+
+    private func entry(of version: KeyVersion) -> JSON {
+        let created = version.createdInVaultAt ?? version.createdAt
+        guard type != .aes256, type != .hmac else { return .integer(created / 1000) }
+        let curves: [TransitKeyType?: String] = [.ecdsaP256: "P-256", .ecdsaP384: "P-384", .ecdsaP521: "P-521"]
+        return JSON([
+            "name": .string(curves[type] ?? typeName), "public_key": .string(publicKeyText(of: version) ?? ""),
+            "creation_time": .time(created),
+        ])
+    }
+}

@@ -1,0 +1,54 @@
+import KeyModel
+package import KeyOperations
+import KeyReplication
+package import ServiceCore
+
+/// The transit engine of Vault's API, on Claviger's own keys. Its refusals use the words that Vault's clients search for.
+package struct TransitService: Sendable {
+    let core: NodeCore
+    let keys: KeyServices
+
+    package init(core: NodeCore, keys: KeyServices) {
+        self.core = core
+        self.keys = keys
+    }
+
+    var uses: KeyUses { keys.uses }
+    var writer: KeyWriter { KeyWriter(core: core) }
+
+    /// The key that the name or an alias of that name leads to, as this replica has it. No right is checked.
+    func key(_ name: TransitKeyName, at runtime: PlacementRuntime) -> Key? {
+        runtime.view.key(named: name.key)?.key
+            ?? keys.finder.key(.alias(name.key.key, of: name.key.tenant), at: runtime)
+    }
+
+    /// The deleted keys that had this name.
+    func deletedKeys(_ name: TransitKeyName, at runtime: PlacementRuntime) -> [Key] {
+        runtime.view.keys(withPrefix: name.key.prefixOfDeleted, limit: .max).map(\.key)
+    }
+
+    /// Admits a call about an existing key. `absence` is what an allowed caller is told if there is none.
+    func admit(
+        to name: TransitKeyName, reading consistency: Consistency, absence: String, call: inout Call
+    ) async throws(KMSError) -> (runtime: PlacementRuntime, key: Key) {
+        let admitted: (runtime: PlacementRuntime, key: Key)
+        do throws(KMSError) {
+            admitted = try await core.admitToKey(name.key.description, reading: consistency, call: &call)
+        } catch {
+            throw error.reason == .notFound(.key) ? KMSError(reason: .notFound(.key), absence) : error
+        }
+        if let mismatch = name.mismatch(with: admitted.key) { throw mismatch }
+        return admitted
+    }
+
+    /// Proposes a command for an admitted call. `request` is what the idempotency key stands for.
+    func propose(
+        _ step: TransitCommand.Step, of key: KeyID, request: String, idempotencyKey: [UInt8], wrapGuard: UInt64 = 0,
+        at runtime: PlacementRuntime, call: inout Call
+    ) async throws(KMSError) -> Written<Key> {
+        try await core.requireFeatureLevel(FeatureLevel.transitKeys, at: runtime, in: call.context)
+        return try await writer.write(
+            .transit(TransitCommand(step, of: key)), request: "transit\0\(request)", idempotencyKey: idempotencyKey,
+            expectedGeneration: wrapGuard, call: &call)
+    }
+}
