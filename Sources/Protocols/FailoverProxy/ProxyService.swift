@@ -1,21 +1,15 @@
 package import Addressing
-import HTTPClient
 import HTTPFormats
 package import HTTPServer
 package import Logging
 import NIOCore
 import NIOHTTP1
 import NIOSSL
-import RequestSigning
 import Transport
 
 /// Sends each request to a holder of one placement, and to the next one if that fails. It has no credentials, and
-/// changes nothing that a client signs.
+/// shows nodes no certificate, so a caller is never more than its own request proves.
 package final class ProxyService: HTTPService {
-    /// These describe one connection, and not the request.
-    private static let connectionHeaders = [
-        "connection", "keep-alive", "proxy-connection", "te", "trailer", "transfer-encoding", "upgrade", "expect",
-    ]
     /// How long a request waits for a node to pass its check. A pause of the proxy itself makes all nodes seem silent.
     private static let grace = Duration.seconds(1)
     private static let pause = Duration.milliseconds(50)
@@ -23,6 +17,8 @@ package final class ProxyService: HTTPService {
     private let placement: String
     private let jurisdictions: [String]
     private let nodes: [Upstream]
+    private let aws: AWSRelay
+    private let vault: VaultRelay
 
     /// - Parameters:
     ///   - nodes: their HTTP ports, in the order of preference.
@@ -38,6 +34,8 @@ package final class ProxyService: HTTPService {
         self.placement = placement
         self.jurisdictions = jurisdictions
         self.nodes = nodes.map { Upstream($0, placement: placement, tls: tls, logger: logger) }
+        aws = AWSRelay(placement: placement)
+        vault = VaultRelay(placement: placement)
     }
 
     /// Checks every node once, and returns how many serve.
@@ -67,16 +65,12 @@ package final class ProxyService: HTTPService {
 
     /// Refuses before the body what the placement's rule does not cover. A node may hold other placements too.
     package func screen(_ request: HTTPRequest) -> HTTPScreening {
-        if let objection { return .refuse(Self.unavailable(objection)) }
-        let region = request.headers.first(name: "authorization").flatMap(AuthorizationHeader.init)?.scope.region
-        guard region ?? placement == placement else {
-            return .refuse(
-                AWSError(
-                    .invalidSignature, "This proxy serves the region \(placement) only. Set the client's region to it."
-                ).response())
-        }
+        let api = api(of: request)
+        if let objection { return .refuse(api.unavailable(objection)) }
+        let screening = api.screen(request)
         let isRuleUnknown = !jurisdictions.isEmpty && nodes.allSatisfy { $0.health == nil }
-        return isRuleUnknown ? .refuse(noNodeLeft) : .readBody()
+        guard case .readBody = screening, isRuleUnknown else { return screening }
+        return .refuse(api.unavailable(noNodeLeft))
     }
 
     package func handle(_ exchange: HTTPExchange) {
@@ -90,10 +84,16 @@ package final class ProxyService: HTTPService {
     }
 
     package func response(to rejection: HTTPRejection, of request: HTTPRequest?) -> HTTPResponse? {
-        AWSError(rejection).response()
+        (request.map(api(of:)) ?? aws).response(to: rejection)
     }
 
+    private func api(of request: HTTPRequest) -> any RelayedAPI { VaultWire.isRequested(by: request) ? vault : aws }
+
+    /// In both APIs a status below 500 is the same at every node, or asks the client to slow down.
     private func forward(_ request: HTTPRequest) async -> HTTPResponse {
+        let api = api(of: request)
+        // The request holds its body's share of the server's memory until the last attempt has ended.
+        defer { withExtendedLifetime(request) {} }
         let head = Self.head(of: request)
         let body = [UInt8](buffer: request.body)
         var choice = NodeChoice()
@@ -105,40 +105,26 @@ package final class ProxyService: HTTPService {
                 waited += Self.pause
                 continue
             }
-            guard let answer = try? await nodes[index].send(head, body: body) else { continue }
-            let response = HTTPResponse(
-                status: answer.head.status, headers: Self.endToEnd(answer.head.headers),
-                body: ByteBuffer(bytes: answer.body))
+            guard let response = try? await api.send(head, body: body, to: nodes[index]) else { continue }
             guard response.status.code >= 500 else { return response }
             lastFailure = response
         }
         // A node's own answer tells the cause, and has the id of its audit record.
         lastFailure?.status = .serviceUnavailable
-        return lastFailure ?? noNodeLeft
+        return lastFailure ?? api.unavailable(objection ?? noNodeLeft)
     }
 
-    private var noNodeLeft: HTTPResponse {
-        Self.unavailable("No node serves placement \(placement) now. The proxy's log says why.")
-    }
-
-    private static func unavailable(_ message: String) -> HTTPResponse {
-        AWSError(.dependencyTimeout, message).response()
-    }
+    private var noNodeLeft: String { "No node serves placement \(placement) now. The proxy's log says why." }
 
     private static func head(of request: HTTPRequest) -> HTTPRequestHead {
-        var headers = endToEnd(request.headers)
+        var headers = request.headers.endToEnd
         if !headers.contains(name: "content-length") {
             headers.add(name: "content-length", value: "\(request.body.readableBytes)")
         }
-        if headers["idempotency-key"].allSatisfy(\.isEmpty) {
-            headers.add(name: "idempotency-key", value: AWSResponse.newRequestID())
+        let isRead = [HTTPMethod.GET, .HEAD, .list].contains(request.method)
+        if !isRead, headers["idempotency-key"].allSatisfy(\.isEmpty) {
+            headers.replaceOrAdd(name: "idempotency-key", value: AWSResponse.newRequestID())
         }
         return HTTPRequestHead(version: .http1_1, method: request.method, uri: request.target, headers: headers)
-    }
-
-    private static func endToEnd(_ headers: HTTPHeaders) -> HTTPHeaders {
-        var headers = headers
-        for name in connectionHeaders { headers.remove(name: name) }
-        return headers
     }
 }

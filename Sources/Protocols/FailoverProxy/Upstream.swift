@@ -1,6 +1,7 @@
 import Addressing
 import HTTPClient
 import HTTPFormats
+import HTTPServer
 import Logging
 import NIOCore
 import NIOHTTP1
@@ -26,7 +27,8 @@ final class Upstream: Sendable {
     private static let silenceLimit = Duration.seconds(1)
     /// A node ends every call within a minute.
     private static let patience = TimeAmount.seconds(65)
-    private static let maximumAnswerBytes = 4 << 20
+    /// A list of secrets has no pages, and can be much longer than a request.
+    private static let maximumAnswerBytes = 64 << 20
 
     let address: HostPort
     private let healthPath: String
@@ -51,17 +53,19 @@ final class Upstream: Sendable {
     }
 
     /// Throws if the connection breaks, or if the node falls silent before it answers.
-    func send(_ head: HTTPRequestHead, body: [UInt8]) async throws -> HTTPAnswer {
+    func send(_ head: HTTPRequestHead, body: [UInt8]) async throws -> HTTPResponse {
         let attempt = Task {
             try await calls.exchange(head, body: body, limit: Self.maximumAnswerBytes, patience: Self.patience)
         }
         attempts.withLock { _ = $0.insert(attempt) }
         defer { attempts.withLock { _ = $0.remove(attempt) } }
-        return try await withTaskCancellationHandler {
+        let answer = try await withTaskCancellationHandler {
             try await attempt.value
         } onCancel: {
             attempt.cancel()
         }
+        return HTTPResponse(
+            status: answer.head.status, headers: answer.head.headers.endToEnd, body: ByteBuffer(bytes: answer.body))
     }
 
     /// Checks the node until cancelled.

@@ -14,7 +14,8 @@ import Transport
 /// `claviger proxy`
 struct ProxyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "proxy", abstract: "Gives clients of the AWS KMS API one URL that survives the loss of a region.",
+        commandName: "proxy",
+        abstract: "Gives clients of the AWS KMS and Vault APIs one URL that survives the loss of a region.",
         discussion: """
             The proxy holds no credentials. It sends each request to the first node that serves the placement, and \
             to the next one if that fails. On a loopback address it takes plain HTTP. On any other address it \
@@ -27,7 +28,9 @@ struct ProxyCommand: AsyncParsableCommand {
     private static let maximumNodes = 32
     private static let reloadInterval = Duration.seconds(30)
 
-    @Argument(help: ArgumentHelp("The placement, which clients name as their region.", valueName: "placement"))
+    @Argument(
+        help: ArgumentHelp(
+            "The placement: the region of AWS clients, and that of Vault tokens.", valueName: "placement"))
     var placement: String
 
     @Option(help: ArgumentHelp("The address to listen on.", valueName: "host:port"), transform: HostPort.init(option:))
