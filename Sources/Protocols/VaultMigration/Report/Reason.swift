@@ -1,0 +1,87 @@
+/// Why something is listed in a report. The raw values are stable names for programs.
+package enum Reason: String, CaseIterable, Encodable, Sendable {
+    // What the source serves and Claviger does not.
+    case notExportable, convergent, otherKeyType, softDeleted, tooManyVersions, valueTooLarge, beyondLimits
+    case otherEngine, mountConflict, denied, unreadable, refused, approvalRequired, keepsChanging
+
+    // Where the two sides differ.
+    case nameTaken, otherSource, otherMaterial, otherPurpose, begunAnew, changedOnBothSides, otherDefaults
+    case goneAtSource, goneHere, removedHere, deletedHere
+
+    // What no migration can move, or what only needs to be known.
+    case belowFloor, deletedVersions, changedHere, rsaForSigning, automaticRotation, plainSecrets
+    case policies, logins, tokens, leases, identities, namespaces
+
+    /// Whether a move with such a finding is complete nevertheless.
+    package var isNote: Bool {
+        switch self {
+        case .belowFloor, .deletedVersions, .changedHere, .rsaForSigning, .automaticRotation, .plainSecrets, .policies,
+            .logins, .tokens, .leases, .identities, .namespaces:
+            true
+        default: false
+        }
+    }
+
+    /// What the operator can do. The commands are for the source unless they begin with `claviger`.
+    package var remedy: String {
+        switch self {
+        case .notExportable:
+            "Run `vault write MOUNT/keys/NAME/config exportable=true`, which cannot be undone, and migrate again. "
+                + "Or re-encrypt the key's data with a new key in Claviger."
+        case .convergent:
+            "Re-encrypt the key's data with a new key in Claviger, and look values up by their HMAC."
+        case .otherKeyType: "Re-encrypt or re-sign the key's data with a new key in Claviger."
+        case .softDeleted:
+            "Restore the key with `bao write -f MOUNT/keys/NAME/soft-delete-restore`, or delete it at the source."
+        case .tooManyVersions: "Re-encrypt the key's data with a new key in Claviger."
+        case .valueTooLarge:
+            "Split the value into several secrets, or store it as a file with `claviger encrypt`. Then destroy the "
+                + "version at the source."
+        case .beyondLimits: "Rename or change it at the source, and migrate again."
+        case .otherEngine:
+            "Keep the source running for this engine, or replace it. Name the other mounts with --mount."
+        case .mountConflict: "Choose another mount in Claviger with --mount SOURCE=TARGET."
+        case .denied: "Add the right to the policy of the source's token, and migrate again."
+        case .unreadable: "Check it with the source's own tools, and migrate again."
+        case .refused: "Remove the cause in Claviger, and migrate again."
+        case .approvalRequired: "Have the request approved, and migrate again."
+        case .keepsChanging: "Stop its writers, and migrate again."
+        case .nameTaken, .otherSource:
+            "Choose another mount with --mount SOURCE=TARGET, or another tenant."
+        case .otherMaterial:
+            "The source has another key under this name now. Move it with --mount SOURCE=TARGET, or delete the key in "
+                + "Claviger if no data needs it, and migrate again."
+        case .otherPurpose: "A key's purpose never changes. Move the key again with --mount SOURCE=TARGET."
+        case .begunAnew:
+            "To take the source's history, remove the secret in Claviger, and migrate with --reimport-removed."
+        case .changedOnBothSides:
+            "Decide which side counts. For a secret, write the right value to Claviger. For a key, re-encrypt in "
+                + "Claviger what the source's newer versions protect. Make settings equal on both sides."
+        case .otherDefaults: "Write the source's settings to MOUNT/config in Claviger, if they suit all its secrets."
+        case .goneAtSource: "Delete or destroy it in Claviger too. A migration never does that."
+        case .goneHere:
+            "A destroyed version cannot return. If it is still needed, move it with --mount SOURCE=TARGET. Otherwise "
+                + "destroy it at the source too."
+        case .removedHere: "Remove it at the source too, or migrate with --reimport-removed."
+        case .deletedHere: "Delete it at the source too, or cancel its destruction in Claviger."
+        case .belowFloor:
+            "If data still needs these versions, lower min_decryption_version at the source before they move. "
+                + "Afterwards they are destroyed in Claviger for good."
+        case .deletedVersions:
+            "If these versions are still needed, run `vault kv undelete` at the source before they move. Afterwards "
+                + "they are destroyed in Claviger for good."
+        case .changedHere: "Nothing is missing in Claviger. Do not change it at the source any more."
+        case .rsaForSigning:
+            "If the key encrypts, name it with --rsa-encrypt MOUNT/NAME when it first moves. Its purpose never changes."
+        case .automaticRotation:
+            "Set auto_rotate_period in Claviger after the switch. Before, each side would add versions of its own."
+        case .plainSecrets: "Change the readers' paths from MOUNT/PATH to MOUNT/data/PATH, as KV version 2 has them."
+        case .policies: "Write their rules as Claviger's policies, and store them with `claviger policy put`."
+        case .logins: "Store the methods and their roles with `claviger login put`."
+        case .tokens: "Let clients log in again, or issue tokens with `claviger credential create --vault`."
+        case .leases: "Let them expire, or revoke them before the source stops."
+        case .identities: "Give users and roles their rights in Claviger's policies."
+        case .namespaces: "Migrate each one into a tenant of its own with --namespace."
+        }
+    }
+}
