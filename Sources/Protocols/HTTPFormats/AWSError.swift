@@ -55,6 +55,7 @@ package struct AWSError: Error, Hashable, Sendable {
             switch rejection {
             case .malformed, .unknownMethod: .serialization
             case .headTooLarge, .bodyTooLarge, .requestTimedOut: .validation
+            case .overloaded: .throttling
             case .responseTimedOut: .dependencyTimeout
             case .shuttingDown: .kmsInternal
             case .certificateRefused(let refusal): refusal.isFinal ? .accessDenied : .kmsInternal

@@ -1,0 +1,167 @@
+import FoundationEssentials
+package import HTTPFormats
+package import StrictJSON
+import TimeFormats
+
+/// The fields of a request, or of an object within it. As in Vault, numbers and booleans may come as strings, `null`
+/// counts as absent, and unknown fields are ignored. No error quotes a value.
+package struct VaultParameters: Sendable {
+    private static let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
+
+    /// Always an object.
+    package let json: JSON
+
+    /// Reads a body. An empty one and `null` have no fields.
+    package init(parsing body: [UInt8]) throws(VaultError) {
+        let bytes = body.starts(with: Self.byteOrderMark) ? Array(body.dropFirst(Self.byteOrderMark.count)) : body
+        guard !bytes.allSatisfy({ " \t\r\n".utf8.contains($0) }) else {
+            json = .object([])
+            return
+        }
+        let value: JSON
+        do {
+            value = try JSON(parsing: bytes)
+        } catch {
+            throw .invalid("failed to parse JSON input: \(error)")
+        }
+        switch value {
+        case .null: json = .object([])
+        case .object: json = value
+        default: throw .invalid("failed to parse JSON input: the body must be an object")
+        }
+    }
+
+    package init(query: [(name: String, value: String)]) {
+        json = .object(query.map { ($0.name, .string($0.value)) })
+    }
+
+    /// Throws unless the value is an object. `name` says in the error what it is.
+    package init(_ value: JSON, named name: String) throws(VaultError) {
+        guard case .object = value else { throw Self.wrongType(name, "an object") }
+        json = value
+    }
+
+    package subscript(name: String) -> JSON? { json[name] }
+
+    /// A string, or a number or boolean as it is written.
+    package func text(_ name: String) throws(VaultError) -> String? {
+        guard let value = json[name] else { return nil }
+        guard let text = Self.text(of: value) else { throw Self.wrongType(name, "a string") }
+        return text
+    }
+
+    /// A string that is not empty.
+    package func requiredText(_ name: String) throws(VaultError) -> String {
+        guard let text = try filledText(name) else { throw .invalid("missing \(name)") }
+        return text
+    }
+
+    package func bool(_ name: String) throws(VaultError) -> Bool? {
+        guard let text = try filledText(name, as: "true or false") else { return nil }
+        guard let value = Bool(vaultText: text) else { throw Self.wrongType(name, "true or false") }
+        return value
+    }
+
+    package func integer(_ name: String) throws(VaultError) -> Int? {
+        guard let text = try filledText(name, as: "a whole number") else { return nil }
+        guard let value = Int(text) else { throw Self.wrongType(name, "a whole number") }
+        return value
+    }
+
+    /// A duration that is given in seconds or with units, rounded up to seconds. It is never negative.
+    package func seconds(_ name: String) throws(VaultError) -> Int64? {
+        guard let text = try filledText(name, as: "a duration") else { return nil }
+        return try Self.seconds(in: text, named: name)
+    }
+
+    /// Bytes in standard base64. An empty string is no bytes, and line breaks are skipped, as `base64` writes them.
+    package func bytes(_ name: String) throws(VaultError) -> [UInt8]? {
+        guard let text = try text(name) else { return nil }
+        guard let bytes = [UInt8](base64: text) else { throw .invalid("failed to decode \(name) as base64") }
+        return bytes
+    }
+
+    /// A list, or one string with commas between the items.
+    package func texts(_ name: String) throws(VaultError) -> [String]? {
+        guard let value = json[name] else { return nil }
+        guard case .array(let items) = value else {
+            guard let text = Self.text(of: value) else { throw Self.wrongType(name, "a list") }
+            return text.split(separator: ",").map { item in String(item.filter { $0 != " " }) }
+        }
+        return try items.map { item throws(VaultError) in
+            guard let text = Self.text(of: item) else { throw Self.wrongType(name, "a list of strings or numbers") }
+            return text
+        }
+    }
+
+    package func integers(_ name: String) throws(VaultError) -> [Int]? {
+        try texts(name)?.map { text throws(VaultError) in
+            guard let value = Int(text) else { throw Self.wrongType(name, "a list of whole numbers") }
+            return value
+        }
+    }
+
+    package func object(_ name: String) throws(VaultError) -> VaultParameters? {
+        guard let value = json[name] else { return nil }
+        return try VaultParameters(value, named: name)
+    }
+
+    package func array(_ name: String) throws(VaultError) -> [JSON]? {
+        guard let value = json[name] else { return nil }
+        guard case .array(let items) = value else { throw Self.wrongType(name, "a list") }
+        return items
+    }
+
+    /// The members of an object whose values are strings, in their order.
+    package func textMembers(_ name: String) throws(VaultError) -> [(key: String, value: String)]? {
+        guard let value = json[name] else { return nil }
+        guard case .object(let members) = value else { throw Self.wrongType(name, "an object") }
+        return try members.map { member throws(VaultError) in
+            guard let text = Self.text(of: member.value) else { throw Self.wrongType(name, "an object of strings") }
+            return (member.key, text)
+        }
+    }
+
+    /// Reads a duration as `seconds(_:)` does.
+    static func seconds(in text: String, named name: String) throws(VaultError) -> Int64 {
+        do {
+            let milliseconds = try DurationFormat.milliseconds(text, bareUnit: .seconds)
+            return milliseconds / 1000 + (milliseconds % 1000 == 0 ? 0 : 1)
+        } catch {
+            throw .invalid("invalid \(name): \(error.rawValue); give seconds, or a duration such as 10m")
+        }
+    }
+
+    /// Nil also for an empty string, which clients send for a field that is not set.
+    private func filledText(_ name: String, as type: String = "a string") throws(VaultError) -> String? {
+        guard let value = json[name] else { return nil }
+        guard let text = Self.text(of: value) else { throw Self.wrongType(name, type) }
+        return text.isEmpty ? nil : text
+    }
+
+    private static func text(of value: JSON) -> String? {
+        switch value {
+        case .string(let text), .number(let text): text
+        case .bool(let value): String(value)
+        case .null, .array, .object: nil
+        }
+    }
+
+    private static func wrongType(_ name: String, _ type: String) -> VaultError { .invalid("\(name) must be \(type)") }
+}
+
+extension [UInt8] {
+    /// Reads standard base64 with its padding, and skips line breaks.
+    init?(base64 text: some StringProtocol) {
+        var encoded = Data(text.utf8)
+        var data = Data(base64Encoded: encoded)
+        if data == nil {
+            encoded.removeAll { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") }
+            data = Data(base64Encoded: encoded)
+        }
+        guard let data else { return nil }
+        self.init(data)
+    }
+
+    var base64: String { Data(self).base64EncodedString() }
+}
