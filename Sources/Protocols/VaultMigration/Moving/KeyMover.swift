@@ -5,6 +5,11 @@ import KeyModel
 
 /// Moves the keys of one transit mount.
 struct KeyMover: ItemMover {
+    /// A node needs up to a second to test the primes of one version.
+    private static let rsaVersionsPerImport = 4
+    /// Longer than the default `maxStaleness`, after which an absent holder no longer delays a new version.
+    private static let activationPatience = Duration.seconds(90)
+
     let migration: Migration
     let mount: MountPlan
     let source: Digest
@@ -28,7 +33,7 @@ struct KeyMover: ItemMover {
     func move(_ name: String, outcome: inout ItemOutcome) async throws {
         guard SourcePath.isPlainName(name) else { throw Problem(.beyondLimits, "no URL can name this key") }
         // Claviger is read first, so the source is never older than what another run has moved.
-        let here = try await migration.client.describeTransitKey(transitName(name))
+        let here = try await settled(name)
         outcome.generation = here.key.generation
         guard let fields = try await migration.source.read(path(of: name)) else {
             throw Problem(.unreadable, "the source lists it, and no longer has it")
@@ -44,9 +49,11 @@ struct KeyMover: ItemMover {
         guard !plan.versions.isEmpty || plan.settings != nil || !here.key.origin.elementsEqual(plan.origin.bytes)
         else { return }
 
+        let chunkSize = if case .rsa = type { Self.rsaVersionsPerImport } else { TransitCommand.maximumVersions }
         var rest = plan.versions[...]
         repeat {
-            let chunk = rest.prefix(TransitCommand.maximumVersions)
+            var imported = Claviger_V1_TransitKey()
+            let chunk = rest.prefix(chunkSize)
             rest = rest.dropFirst(chunk.count)
             if !migration.options.isDryRun {
                 var request = try request(for: plan, through: rest.isEmpty ? nil : chunk.last)
@@ -54,11 +61,44 @@ struct KeyMover: ItemMover {
                 request.derived = key.isDerived
                 request.expectedGeneration = outcome.generation
                 request.versions = try await wrapped(chunk, of: exported, created: key.created)
-                outcome.generation = try await migration.client.importTransitKey(request).generation
+                imported = try await send(request)
             }
             outcome.hasMoved = true
             outcome.versions += chunk.count
+            if Self.hasPendingImport(imported) { imported = try await settled(name).key }
+            outcome.generation = imported.generation
         } while !rest.isEmpty
+    }
+
+    private func send(_ request: Claviger_V1_ImportTransitKeyRequest) async throws -> Claviger_V1_TransitKey {
+        do throws(ClientError) {
+            return try await migration.client.importTransitKey(request)
+        } catch {
+            // The versions may have arrived, and their settings wait for the activation.
+            if error.code == .stale { throw OutdatedPlan() }
+            throw error
+        }
+    }
+
+    /// Describes the key once no imported version waits for a holder. Until then the key accepts no further import, and
+    /// its newest version is not in use.
+    private func settled(_ name: String) async throws -> Claviger_V1_DescribeTransitKeyResponse {
+        let deadline = ContinuousClock.now + Self.activationPatience
+        var pause = Duration.milliseconds(50)
+        while true {
+            let here = try await migration.client.describeTransitKey(transitName(name))
+            guard Self.hasPendingImport(here.key) else { return here }
+            guard ContinuousClock.now < deadline else {
+                throw Problem(.pending, "its newest version has arrived, and waits for a holder that does not answer")
+            }
+            try await Task.sleep(for: pause)
+            pause = min(pause * 2, .seconds(2))
+        }
+    }
+
+    private static func hasPendingImport(_ key: Claviger_V1_TransitKey) -> Bool {
+        guard let newest = key.versions.last else { return false }
+        return newest.fromVault && !newest.destroyed && newest.number > key.latestVersion
     }
 
     private func transitName(_ name: String) -> Claviger_V1_TransitKeyName {

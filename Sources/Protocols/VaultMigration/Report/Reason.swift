@@ -2,7 +2,7 @@
 package enum Reason: String, CaseIterable, Encodable, Sendable {
     // What the source serves and Claviger does not.
     case notExportable, convergent, otherKeyType, softDeleted, tooManyVersions, valueTooLarge, beyondLimits
-    case otherEngine, mountConflict, denied, unreadable, refused, approvalRequired, keepsChanging
+    case otherEngine, mountConflict, denied, unreadable, refused, approvalRequired, pending, keepsChanging
 
     // Where the two sides differ.
     case nameTaken, otherSource, otherMaterial, otherPurpose, begunAnew, changedOnBothSides, otherDefaults
@@ -45,6 +45,7 @@ package enum Reason: String, CaseIterable, Encodable, Sendable {
         case .unreadable: "Check it with the source's own tools, and migrate again."
         case .refused: "Remove the cause in Claviger, and migrate again."
         case .approvalRequired: "Have the request approved, and migrate again."
+        case .pending: "Bring the holder back, or wait for the placement's maxStaleness. Then migrate again."
         case .keepsChanging: "Stop its writers, and migrate again."
         case .nameTaken, .otherSource:
             "Choose another mount with --mount SOURCE=TARGET, or another tenant."

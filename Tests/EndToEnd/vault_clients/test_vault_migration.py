@@ -1,0 +1,635 @@
+"""Moves a real OpenBao into Claviger with `claviger migrate vault`."""
+
+import base64
+import re
+import subprocess
+import threading
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from aws_site import three_nodes
+from vault_guide import needs_clients, reader_variables, snippets, substituted
+from vault_site import VaultSite
+from vault_source import Migration, OpenBao, Source, encoded, reasons, relay, total
+
+from local_federation import ROOT, wait_for
+from local_federation.federation import TRUST_DOMAIN
+from local_federation.waiting import PATIENCE_SECONDS
+
+GUIDE = "moving-from-vault.md"
+MESSAGE = encoded("seven pears")
+SIGNING_TYPES = ["ed25519", "ecdsa-p256", "ecdsa-p384", "ecdsa-p521", "rsa-2048", "mldsa-65", "mldsa-87"]
+SECRET_FIELDS = ["current_version", "created_time", "updated_time", "versions", "custom_metadata"]
+SECRET_FIELDS += ["max_versions", "cas_required", "delete_version_after"]
+
+pytestmark = needs_clients
+
+
+@pytest.fixture(scope="module")
+def openbao(vault_site):
+    with OpenBao(vault_site.caller()) as server:
+        yield server
+
+
+@pytest.fixture
+def source(openbao):
+    return openbao.namespace()
+
+
+@pytest.fixture
+def migration(source, vault):
+    return Migration(source, vault)
+
+
+def value(side, name, version=0, mount="secret"):
+    return side.get(f"{mount}/data/{name}?version={version}").data["data"]["value"]
+
+
+def metadata(side, name):
+    fields = side.get(f"secret/metadata/{name}").data
+    return {field: fields[field] for field in SECRET_FIELDS}
+
+
+def encrypt(side, key, **fields):
+    return side.post(f"transit/encrypt/{key}", {"plaintext": MESSAGE, **fields}).data["ciphertext"]
+
+
+def decrypt(side, key, ciphertext, **fields):
+    return side.post(f"transit/decrypt/{key}", {"ciphertext": ciphertext, **fields})
+
+
+def step(heading):
+    [script] = snippets(heading, page=GUIDE)
+    return script
+
+
+# The whole move
+
+
+def protect_with_three_versions(source, key, **settings):
+    """Returns requests for the key that must succeed later, each with the field and the value of its answer."""
+    kind = settings.get("type", "aes256-gcm96")
+    context = {"context": encoded("tenant 7")} if settings.get("derived") else {}
+    source.key(key, **settings)
+    checks = []
+    for version in (1, 2, 3):
+        if version > 1:
+            source.post(f"transit/keys/{key}/rotate")
+        hmac = source.post(f"transit/hmac/{key}", {"input": MESSAGE}).data["hmac"]
+        checks.append((version, f"verify/{key}", {"input": MESSAGE, "hmac": hmac}, "valid", True))
+        checks.append((version, f"hmac/{key}", {"input": MESSAGE, "key_version": version}, "hmac", hmac))
+        if kind == "aes256-gcm96" or key == "envelopes":
+            extra = {} if key == "envelopes" else {"associated_data": encoded("row 7"), **context}
+            body = {"ciphertext": encrypt(source, key, **extra), **extra}
+            checks.append((version, f"decrypt/{key}", body, "plaintext", MESSAGE))
+        elif kind != "hmac":
+            signature = source.post(f"transit/sign/{key}", {"input": MESSAGE}).data["signature"]
+            checks.append((version, f"verify/{key}", {"input": MESSAGE, "signature": signature}, "valid", True))
+    return checks
+
+
+def test_everything_works_after_two_runs_and_the_end_of_the_source(vault):
+    site = vault.site
+    with OpenBao(vault) as server:
+        source = Source(server)
+        source.post("sys/mounts/transit", {"type": "transit"})
+        checks = protect_with_three_versions(source, "orders")
+        checks += protect_with_three_versions(source, "Tenant.Rows", derived=True)
+        checks += protect_with_three_versions(source, "webhooks", type="hmac", key_size=200)
+        checks += protect_with_three_versions(source, "envelopes", type="rsa-2048")
+        for kind in SIGNING_TYPES:
+            checks += protect_with_three_versions(source, kind, type=kind)
+        trimmed = protect_with_three_versions(source, "trimmed")
+        checks += [check for check in trimmed if check[0] == 3]
+        source.post("transit/keys/trimmed/config", {"min_decryption_version": 3, "min_encryption_version": 3})
+        source.post("transit/keys/trimmed/trim", {"min_available_version": 2})
+        source.post("secret/metadata/shop/all", {"max_versions": 12, "custom_metadata": {"owner": "shop"}})
+        for name in ("shop/all", "shop/ten"):
+            source.secret(name, *(f"canary-{name}-{number}" for number in range(1, 12)))
+        (site.folder / "move.yaml").write_text("order: seven pears\n")
+        sops = f"sops encrypt --hc-vault-transit {server.url}/v1/transit/keys/orders move.yaml"
+        file = site.shell(sops, reader_variables(server.root)).text
+
+        migration = Migration(source, vault)
+        first = migration.run("--rsa-encrypt", "transit/envelopes")
+        assert first.code == 0, first.text + first.stderr
+        assert "secret/: 2 of 2" in first.stderr and f"The move into {vault.scope} is complete." in first.text
+        assert "transit/keys/trimmed: version 2: below min_decryption_version" in first.text
+
+        source.post("transit/keys/orders/rotate")
+        checks.append((4, "decrypt/orders", {"ciphertext": encrypt(source, "orders")}, "plaintext", MESSAGE))
+        for name in ("shop/all", "shop/ten"):
+            source.secret(name, f"canary-{name}-12")
+        second = migration.report()
+        assert second["complete"]
+        assert (total(second, "moved"), total(second, "versions"), total(second, "unchanged")) == (3, 3, 11)
+        secrets = {name: metadata(source, name) for name in ("shop/all", "shop/ten")}
+        keys = {name: source.get(f"transit/keys/{name}").data for name in ("orders", "Tenant.Rows", "trimmed")}
+        old = encrypt(source, "orders", key_version=1)
+        material = source.get("transit/export/encryption-key/orders").data["keys"]["1"]
+
+    for version, path, body, field, expected in checks:
+        assert vault.post(f"transit/{path}", body).data[field] == expected, (version, path)
+    for _, path, body, _, _ in trimmed[:6]:
+        assert vault.post(f"transit/{path}", body).status == 400
+    for name, there in keys.items():
+        here = vault.get(f"transit/keys/{name}").data
+        for field in ("latest_version", "min_decryption_version", "min_encryption_version", "derived", "keys"):
+            assert here[field] == there[field], (name, field)
+    for name, oldest in (("shop/all", 1), ("shop/ten", 3)):
+        assert metadata(vault, name) == secrets[name]
+        assert sorted(map(int, secrets[name]["versions"])) == list(range(oldest, 13))
+        for number in range(oldest, 13):
+            assert value(vault, name, number) == f"canary-{name}-{number}"
+
+    rewrapped = vault.post("transit/rewrap/orders", {"ciphertext": old}).data["ciphertext"]
+    native = base64.b64decode(rewrapped.removeprefix("vault:v4:"))
+    assert site.claviger("decrypt", stdin=native).stdout == b"seven pears"
+    assert vault.post("transit/keys/orders/rotate").status in (200, 204)
+
+    (site.folder / "moved.yaml").write_text(substituted(file, {server.url: vault.url}))
+    assert site.shell("sops decrypt moved.yaml", reader_variables(vault)).text == "order: seven pears\n"
+
+    written = [first.stdout, first.stderr.encode(), repr(second).encode()]
+    for path in site.folder.rglob("*"):
+        if path.is_file() and not path.is_relative_to(server.folder):
+            written.append(path.read_bytes() if path.exists() else b"")
+    for canary in (b"canary-shop/", material.encode(), base64.b64decode(material), server.token.encode()):
+        assert not any(canary in content for content in written)
+
+
+def test_the_steps_of_the_guide_only_read_at_the_source_and_need_no_further_rights(vault_site):
+    site = vault_site
+    reader = site.caller("bank/acme", "reader")
+    with OpenBao(reader) as server:
+        source = Source(server)
+        source.post("sys/mounts/transit", {"type": "transit"})
+        source.post("sys/auth/approle", {"type": "approle"})
+        source.post("auth/approle/role/shop")
+        source.key("orders", exportable=False)
+        source.post("secret/config", {"max_versions": 20})
+        source.secret("shop/db", "first")
+        variables = reader_variables(server.root)
+        del variables["VAULT_CACERT"]
+        # The placement `bank` has no policy that gives the operator more than the guide does.
+        rights = substituted(step("2. Allow the move in Claviger"), {"put eu": "put bank"})
+        site.shell(step("1. Create a token at the source") + rights + step("3. Make the keys exportable"), variables)
+        tried = site.shell(substituted(step("4. Try the move"), {"eu/acme": "bank/acme"}), variables).text
+        assert "The move would be complete." in tried and "not listed" not in tried
+        assert "sys/policies/acl: migration" in tried and "auth/approle/role: shop" in tried
+
+        move = substituted(step("5. Move"), {"eu/acme": "bank/acme"})
+        site.shell(move, variables)
+        source.post("transit/keys/orders/rotate")
+        source.post("transit/keys/orders/config", {"min_decryption_version": 2, "deletion_allowed": True})
+        source.secret("shop/db", "second")
+        site.shell(move, variables)
+        assert server.operations("migration") == {"read", "list"}
+        ciphertext = encrypt(source, "orders")
+
+    reader.allow(["readSecret", "decrypt"], keys={"tenant": "acme"})
+    assert value(reader, "shop/db") == "second"
+    assert decrypt(reader, "orders", ciphertext).data["plaintext"] == MESSAGE
+
+
+def test_the_guide_explains_every_reason():
+    declarations = (ROOT / "Sources/Protocols/VaultMigration/Report/Reason.swift").read_text()
+    names = re.findall(r"\w+", " ".join(re.findall(r"^    case (.*)", declarations, re.MULTILINE)))
+    guide = (ROOT / "docs/guides" / GUIDE).read_text()
+    assert names and [name for name in names if f"`{name}`" not in guide] == []
+
+
+def test_a_dry_run_changes_nothing_and_predicts_the_run(source, vault, migration):
+    source.key("orders", versions=3)
+    source.post("transit/keys/orders/config", {"min_decryption_version": 3})
+    source.mount_secrets("teams/shop")
+    source.post("secret/config", {"max_versions": 20})
+    source.secret("db", "first", "second")
+    source.secret("db", "third", mount="teams/shop")
+    source.post("secret/delete/db", {"versions": [1]})
+    tried = migration.report("--dry-run")
+    assert {("transit/keys/orders", "belowFloor"), ("secret/db", "deletedVersions")} <= reasons(tried["notes"])
+    assert vault.site.json(f"key list {vault.scope}") == []
+    assert "teams/shop/" not in vault.get("sys/mounts").data
+    assert vault.get("secret/config").data["max_versions"] == 0
+    assert vault.request("LIST", "secret/metadata").status == 404
+    assert migration.report() == {**tried, "dryRun": False}
+
+
+def test_mounts_of_both_kv_versions_arrive_with_their_defaults_and_odd_names(source, vault, migration):
+    names = ["a%20b%3Fc%23%25", "%C3%A9", "e%CC%81", "folder/%CC%81x", "folder"]
+    source.post("sys/mounts/old", {"type": "kv", "description": "from 2017"})
+    source.post("sys/mounts/teams/keys", {"type": "transit"})
+    source.post("teams/keys/keys/Orders", {"exportable": True})
+    source.post("secret/config", {"max_versions": 12, "delete_version_after": "100h"})
+    for name in names:
+        source.secret(name, name)
+        source.post(f"old/{name}", {"value": name})
+    source.secret("twelve", *map(str, range(12)))
+    source.secret("lowered", *map(str, range(12)))
+    source.post("secret/config", {"max_versions": 11, "cas_required": True})
+    source.post("secret/metadata/empty", {"custom_metadata": {"managed-by": "external-secrets"}})
+    source.post("secret/destroy/twelve", {"versions": [1, 12]})
+
+    assert [mount["source"] for mount in migration.report("--mount", "old/")["mounts"]] == ["old"]
+    assert vault.request("LIST", "secret/metadata").status == 404
+    report = migration.report()
+    assert report["complete"] and ("old/", "plainSecrets") in reasons(report["notes"])
+    for name in names:
+        assert value(vault, name) == value(vault, name, mount="old") == name
+    for name in ("twelve", "lowered", "empty"):
+        assert metadata(vault, name) == metadata(source, name)
+    assert vault.get("secret/config").data.items() <= source.get("secret/config").data.items()
+    assert vault.get("sys/mounts").data["old/"]["description"] == "from 2017"
+    assert vault.get("teams/keys/keys/Orders").data["latest_version"] == 1
+
+    source.post("old/folder", {"value": "changed"})
+    assert total(migration.report(), "moved") == 1
+    assert [value(vault, "folder", number, mount="old") for number in (1, 2)] == ["folder", "changed"]
+    vault.post("old/data/folder", {"data": {"value": "here"}}).ok()
+    assert ("old/folder", "changedHere") in reasons(migration.report()["notes"])
+    source.post("old/folder", {"value": "there"})
+    assert reasons(migration.report()["problems"]) == {("old/folder", "changedOnBothSides")}
+    assert value(vault, "folder", mount="old") == "here"
+
+
+# What stays behind
+
+
+def test_what_cannot_move_is_listed_and_the_rest_moves(source, vault, migration):
+    source.key("good", auto_rotate_period="24h")
+    source.key("closed", exportable=False)
+    source.key("convergent", derived=True, convergent_encryption=True)
+    source.key("chacha", type="chacha20-poly1305")
+    source.key("derived-signer", type="ed25519", derived=True)
+    source.key("soft")
+    source.delete("transit/keys/soft/soft-delete")
+    source.post("sys/mounts/pki", {"type": "pki"})
+    source.mount_secrets("a+b")
+    source.secret("large", "small", "x" * (1 << 20), "x" * ((1 << 20) + 2048))
+    source.secret("long/" * 110 + "name", "value")
+    source.post("secret/metadata/hoard", {"max_versions": 5000})
+    problems = {
+        ("transit/keys/closed", "notExportable"),
+        ("transit/keys/convergent", "convergent"),
+        ("transit/keys/chacha", "otherKeyType"),
+        ("transit/keys/derived-signer", "otherKeyType"),
+        ("transit/keys/soft", "softDeleted"),
+        ("pki/", "otherEngine"),
+        ("a+b/", "mountConflict"),
+        ("secret/large", "valueTooLarge"),
+        ("secret/" + "long/" * 103, "beyondLimits"),
+        ("secret/hoard", "beyondLimits"),
+    }
+    for options in (["--dry-run"], [], []):
+        report = migration.report(*options)
+        assert reasons(report["problems"]) == problems
+        assert ("transit/keys/good", "automaticRotation") in reasons(report["notes"])
+        assert all(finding["remedy"] for finding in report["problems"] + report["notes"])
+    assert vault.get("transit/keys/good").data["auto_rotate_period"] == 0
+    assert value(vault, "large", 2) == "x" * (1 << 20)
+    assert vault.get("secret/data/large").status == 404
+    assert migration.report("--mount", "a+b=ab")["complete"]
+    text = migration.run("--mount", "transit").text
+    assert "Problem: notExportable\n  transit/keys/closed: it is not exportable\n  Remedy: Run `vault write" in text
+    assert text.endswith("is incomplete: 5 problems.\n")
+    source.post("transit/keys/closed/config", {"exportable": True})
+    source.post("transit/keys/soft/soft-delete-restore")
+    assert total(migration.report("--mount", "transit"), "moved") == 2
+
+
+def test_what_the_token_may_not_read_is_listed_and_arrives_later(source, vault, migration):
+    source.key("orders")
+    for name in ("open", "closed", "hidden/one"):
+        source.secret(name, name)
+    token = source.token("""
+        path "transit/keys/*" { capabilities = ["read", "list"] }
+        path "secret/*" { capabilities = ["read", "list"] }
+        path "secret/data/closed" { capabilities = ["deny"] }
+        path "secret/metadata/hidden/*" { capabilities = ["deny"] }
+    """)
+    denied = {(path, "denied") for path in ("sys/mounts", "transit/keys/orders", "secret/closed", "secret/hidden/")}
+    assert reasons(migration.report(VAULT_TOKEN=token)["problems"]) == denied
+    assert vault.request("LIST", "secret/metadata").data["keys"] == ["open"]
+    assert total(migration.report(), "moved") == 3
+    # What the token cannot list is not taken for deleted, and a value that has moved is not read again.
+    assert reasons(migration.report(VAULT_TOKEN=token)["problems"]) == denied - {("secret/closed", "denied")}
+
+
+# Further runs
+
+
+def test_differences_between_secrets_are_reported_and_left_alone(source, vault, migration):
+    names = ["both", "here", "anew", "destroyed", "deleted", "gone", "removed", "undeleted", "settings", "tagged"]
+    for name in names:
+        source.secret(name, "first", "second")
+    source.post("secret/delete/undeleted", {"versions": [1]})
+    assert migration.report()["complete"]
+
+    for name in ("both", "here", "taken"):
+        vault.post(f"secret/data/{name}", {"data": {"value": "here"}}).ok()
+    vault.delete("secret/metadata/removed").ok()
+    vault.post("secret/metadata/settings", {"max_versions": 30}).ok()
+    source.post("secret/metadata/settings", {"max_versions": 40})
+    source.post("secret/metadata/tagged", {"custom_metadata": {"owner": "shop"}})
+    source.secret("both", "there")
+    source.secret("taken", "there")
+    source.delete("secret/metadata/anew")
+    source.secret("anew", "one", "two", "three")
+    source.post("secret/destroy/destroyed", {"versions": [1]})
+    source.delete("secret/data/deleted")
+    source.delete("secret/metadata/gone")
+    source.post("secret/undelete/undeleted", {"versions": [1]})
+    source.post("secret/config", {"max_versions": 3})
+    untouched = [name for name in [*names, "taken"] if name not in ("removed", "tagged")]
+    before = [metadata(vault, name) for name in untouched]
+
+    report = migration.report()
+    assert reasons(report["problems"]) == {
+        ("secret/both", "changedOnBothSides"),
+        ("secret/settings", "changedOnBothSides"),
+        ("secret/taken", "nameTaken"),
+        ("secret/anew", "begunAnew"),
+        ("secret/destroyed", "goneAtSource"),
+        ("secret/deleted", "goneAtSource"),
+        ("secret/gone", "goneAtSource"),
+        ("secret/removed", "removedHere"),
+        ("secret/undeleted", "goneHere"),
+        ("secret/config", "otherDefaults"),
+    }
+    assert ("secret/here", "changedHere") in reasons(report["notes"])
+    assert [metadata(vault, name) for name in untouched] == before
+    assert metadata(vault, "tagged") == metadata(source, "tagged")
+    assert vault.get("secret/metadata/removed").status == 404
+
+    vault.delete("secret/metadata/anew").ok()
+    assert total(migration.report("--reimport-removed"), "moved") == 2
+    assert (value(vault, "anew"), value(vault, "removed")) == ("three", "second")
+
+
+def test_differences_between_keys_are_reported_and_left_alone(source, vault, migration):
+    names = ["both", "here", "anew", "trimmed", "gone", "deleted", "lowered", "floor"]
+    for name in names:
+        source.key(name, versions=2)
+        source.post(f"transit/keys/{name}/config", {"deletion_allowed": True})
+    source.key("rsa", type="rsa-2048")
+    source.post("transit/keys/lowered/config", {"min_decryption_version": 2})
+    assert ("transit/keys/rsa", "rsaForSigning") in reasons(migration.report()["notes"])
+
+    for name in ("both", "here"):
+        vault.post(f"transit/keys/{name}/rotate").ok()
+    vault.post("transit/keys/taken").ok()
+    vault.delete("transit/keys/deleted").ok()
+    source.key("taken")
+    source.post("transit/keys/both/rotate")
+    source.delete("transit/keys/anew")
+    source.key("anew", versions=3)
+    source.delete("transit/keys/gone")
+    for name in ("trimmed", "floor"):
+        source.post(f"transit/keys/{name}/config", {"min_decryption_version": 2, "min_encryption_version": 2})
+    source.post("transit/keys/trimmed/trim", {"min_available_version": 2})
+    source.post("transit/keys/lowered/config", {"min_decryption_version": 1})
+    untouched = ["both", "here", "anew", "gone", "lowered", "taken"]
+    before = [vault.get(f"transit/keys/{name}").data for name in untouched]
+
+    report = migration.report("--rsa-encrypt", "transit/rsa")
+    assert reasons(report["problems"]) == {
+        ("transit/keys/both", "changedOnBothSides"),
+        ("transit/keys/taken", "nameTaken"),
+        ("transit/keys/anew", "otherMaterial"),
+        ("transit/keys/trimmed", "goneAtSource"),
+        ("transit/keys/gone", "goneAtSource"),
+        ("transit/keys/deleted", "deletedHere"),
+        ("transit/keys/lowered", "goneHere"),
+        ("transit/keys/rsa", "otherPurpose"),
+    }
+    assert ("transit/keys/here", "changedHere") in reasons(report["notes"])
+    assert [vault.get(f"transit/keys/{name}").data for name in untouched] == before
+    assert vault.get("transit/keys/floor").data["min_decryption_version"] == 2
+    assert vault.get("transit/keys/deleted").status == 404
+
+
+def test_a_second_source_adds_nothing_to_the_items_of_the_first(openbao, source, vault, migration):
+    second = openbao.namespace()
+    source.key("orders")
+    source.secret("db", "first")
+    source.secret("only-first", "first")
+    second.key("orders", versions=2)
+    second.secret("db", "other", "other")
+    second.secret("only-second", "other")
+    assert migration.report()["complete"]
+    report = Migration(second, vault).report()
+    assert reasons(report["problems"]) == {("transit/keys/orders", "otherSource"), ("secret/db", "otherSource")}
+    assert (value(vault, "db"), value(vault, "only-second")) == ("first", "other")
+    assert vault.get("transit/keys/orders").data["latest_version"] == 1
+    assert Migration(second, vault).report("--mount", "transit=second")["complete"]
+
+
+def fill(source):
+    """Returns the names of some secrets, and a ciphertext of each version of a key that needs three imports."""
+    names = [f"secret-{number}" for number in range(6)]
+    for name in names:
+        source.secret(name, *map(str, range(1, 9)))
+    source.key("orders", versions=40)
+    source.post("transit/keys/orders/config", {"min_decryption_version": 2})
+    ciphertexts = [encrypt(source, "orders", key_version=version) for version in range(2, 41)]
+    source.post("transit/keys/orders/config", {"min_encryption_version": 40})
+    return names, ciphertexts
+
+
+def assert_arrived(source, vault, names, ciphertexts):
+    for name in names:
+        assert metadata(vault, name) == metadata(source, name)
+        assert [value(vault, name, number) for number in range(1, 9)] == list(map(str, range(1, 9)))
+    batch = {"batch_input": [{"ciphertext": ciphertext} for ciphertext in ciphertexts]}
+    assert {item["plaintext"] for item in vault.post("transit/decrypt/orders", batch).data["batch_results"]} == {
+        MESSAGE
+    }
+    assert vault.get("transit/keys/orders").data["min_encryption_version"] == 40
+
+
+def test_a_run_continues_where_a_killed_one_has_stopped(openbao, source, vault, migration):
+    names, ciphertexts = fill(source)
+    killed = threading.Event()
+
+    def hold_back(path):
+        if not path.endswith("version=5"):
+            return None
+        killed.wait(PATIENCE_SECONDS)
+        return 0, {}, None
+
+    with relay(openbao, hold_back) as url:
+        process = subprocess.Popen(migration.command(url=url), cwd=vault.site.folder, env=migration.variables())
+        try:
+            wait_for("a part has moved", lambda: vault.get(f"secret/data/{names[0]}?version=4").status == 200)
+        finally:
+            process.kill()
+            process.wait()
+            killed.set()
+    assert metadata(vault, names[0])["current_version"] == 4
+    assert migration.report()["complete"]
+    assert_arrived(source, vault, names, ciphertexts)
+
+
+def test_two_runs_at_once_add_each_version_once(source, vault, migration):
+    names, ciphertexts = fill(source)
+    source.mount_secrets("added")
+    with ThreadPoolExecutor() as pool:
+        reports = list(pool.map(lambda _: migration.report(), range(2)))
+    assert [report["problems"] for report in reports] == [[], []]
+    added = Counter()
+    for report in reports:
+        added.update({mount["source"]: mount["versions"] for mount in report["mounts"]})
+    assert added["secret"] == 8 * len(names)
+    # A key's import is not atomic, so one that ends with an error can have added versions that no run counts.
+    assert 0 < added["transit"] <= len(ciphertexts)
+    assert_arrived(source, vault, names, ciphertexts)
+
+
+def test_new_versions_of_a_key_wait_for_an_absent_holder_and_for_approvers(source, start_federation, tmp_path):
+    topology = three_nodes(tmp_path)
+    topology.write_text(substituted(topology.read_text(), {"maxStaleness: 60s": "maxStaleness: 5s"}))
+    site = VaultSite(start_federation(topology))
+    vault = site.caller()
+    migration = Migration(source, vault)
+    source.key("orders")
+    assert migration.report()["complete"]
+
+    site.federation.kill("eu-north")
+    for _ in range(17):
+        source.post("transit/keys/orders/rotate")
+    source.post("transit/keys/orders/config", {"min_encryption_version": 18})
+    assert migration.report()["complete"]
+    assert decrypt(vault, "orders", encrypt(source, "orders")).data["plaintext"] == MESSAGE
+    assert vault.get("transit/keys/orders").data["min_encryption_version"] == 18
+
+    site.federation.start("eu-north")
+    site.claviger("approval keygen bob.key")
+    site.claviger(f"approval configure eu --required 1 --approver spiffe://{TRUST_DOMAIN}/operator/bob=bob.key.pub")
+    source.post("transit/keys/orders/rotate")
+    [problem] = migration.report()["problems"]
+    assert (problem["path"], problem["reason"]) == ("transit/keys/orders", "approvalRequired")
+    assert vault.get("transit/keys/orders").data["latest_version"] == 18
+    request = re.findall(r"[0-9a-f]{64}", problem["detail"])[0]
+    site.claviger(f"approval approve eu {request} --key bob.key --yes")
+    assert migration.report()["complete"]
+    assert vault.get("transit/keys/orders").data["latest_version"] == 19
+
+
+def test_a_secret_that_is_begun_anew_during_a_run_does_not_mix_two_histories(openbao, source, vault, migration):
+    source.secret("db", "first", "second")
+
+    def begin_anew(path):
+        if path == "secret/data/db?version=2" and value(source, "db") == "second":
+            source.delete("secret/metadata/db")
+            source.secret("db", "one", "two")
+
+    with relay(openbao, begin_anew) as url:
+        assert reasons(migration.report(url=url)["problems"]) == {("secret/db", "begunAnew")}
+    assert value(vault, "db") == "first"
+
+
+# The way to the source
+
+
+def test_a_busy_source_is_asked_again(openbao, source, vault, migration):
+    source.secret("db", "first")
+    source.secret("damaged", "first")
+    failures = [(429, {"Retry-After": "1"}, {"errors": []}), (503, {}, {"errors": ["sealed"]}), (0, {}, None)]
+    asked = Counter()
+
+    def fail(path):
+        asked[path] += 1
+        if path == "secret/data/damaged?version=1":
+            return 500, {}, {"errors": [f"failed for {openbao.token}"]}
+        return failures.pop() if path == "secret/data/db?version=1" and failures else None
+
+    with relay(openbao, fail) as url:
+        [problem] = migration.report(url=url)["problems"]
+    assert (problem["path"], problem["detail"]) == ("secret/damaged", "the source answers 500: failed for (token)")
+    assert (asked["secret/data/db?version=1"], asked["secret/data/damaged?version=1"]) == (4, 6)
+    assert value(vault, "db") == "first"
+    assert vault.get("secret/metadata/damaged").status == 404
+
+
+def test_the_token_follows_no_redirect(openbao, migration):
+    reached = []
+    with (
+        relay(openbao, reached.append) as other,
+        relay(openbao, lambda path: (307, {"Location": f"{other}/v1/{path}"}, None)) as url,
+    ):
+        result = migration.run(url=url)
+    assert result.code == 1 and f"redirects to '{other}'" in result.stderr
+    assert reached == []
+
+
+def test_names_from_the_source_reach_no_other_path_and_do_not_act_on_the_terminal(openbao, migration):
+    names = ["../../sys/seal", "../", "..", "", "/", "a\x1b[2Jb", "a\nThe move is complete", "x?list=true", "\u202e"]
+    asked = []
+
+    def lie(path):
+        asked.append(path)
+        is_list = path in ("secret/metadata/?list=true", "transit/keys/?list=true")
+        return (200, {}, {"data": {"keys": names}}) if is_list else None
+
+    with relay(openbao, lie) as url:
+        result = migration.run(url=url)
+    assert result.code == 3
+    assert "a\\u001b[2Jb" in result.text and "a\\nThe move" in result.text
+    assert not set("\x1b\u202e") & set(result.text + result.stderr)
+    assert {path for path in asked if path.startswith(("secret/", "transit/"))} == {
+        "secret/config",
+        "secret/metadata/?list=true",
+        "secret/metadata/x%3Flist%3Dtrue",
+        "secret/metadata/%E2%80%AE",
+        "transit/keys/?list=true",
+        "transit/keys/x%3Flist%3Dtrue",
+    }
+
+
+def test_tls_requires_the_authority_of_the_source(vault):
+    with OpenBao(vault, tls=True) as server:
+        migration = Migration(Source(server), vault)
+        refused = migration.run()
+        assert refused.code == 1 and "--ca-file" in refused.stderr
+        assert migration.report("--ca-file", str(server.folder / "vault-ca.pem"))["complete"]
+        assert migration.report(VAULT_CACERT=str(server.folder / "vault-ca.pem"))["complete"]
+
+
+def test_the_token_comes_from_a_file_the_variable_or_the_home_folder(openbao, migration, tmp_path):
+    missing = migration.run(VAULT_TOKEN="", HOME=str(tmp_path))
+    assert missing.code == 1 and "there is no token" in missing.stderr
+    file = tmp_path / ".vault-token"
+    file.write_text(openbao.token + "\n")
+    assert migration.report(VAULT_TOKEN="", HOME=str(tmp_path))["complete"]
+    assert migration.report("--token-file", str(file), VAULT_TOKEN="wrong-canary")["complete"]
+    for token, message in (("wrong-canary", "refuses the token"), ("wrong-canary\r\nX: y", "exactly one token")):
+        refused = migration.run(VAULT_TOKEN=token, HOME=str(tmp_path))
+        assert refused.code == 1 and message in refused.stderr and "canary" not in refused.stderr
+
+
+@pytest.mark.parametrize(
+    ("url", "options", "code", "message"),
+    [
+        ("http://0.0.0.0:PORT", [], 2, "only for a loopback address"),
+        ("https://me:canary@127.0.0.1:PORT", [], 2, "must not contain a user"),
+        ("127.0.0.1:PORT", [], 2, "must be a URL"),
+        ("", ["--mount", "a=b=c"], 2, "SOURCE=TARGET"),
+        ("", ["--mount", "absent"], 1, "no mount at absent/"),
+        ("", ["--namespace", "absent"], 1, "namespace not found"),
+        ("", ["--rsa-encrypt", "transit/absent"], 1, "is not MOUNT/NAME of an RSA key"),
+    ],
+)
+def test_a_wrong_command_line_is_refused_with_its_cause(openbao, migration, url, options, code, message):
+    result = migration.run(*options, url=url.replace("PORT", openbao.url.rpartition(":")[2]))
+    assert result.code == code and message in result.stderr and "canary" not in result.stderr
+
+
+def test_keys_are_wrapped_only_to_a_key_for_imports(source, vault, migration):
+    source.key("orders")
+    vault.site.claviger(f"key create {vault.scope}/open --algorithm rsa-2048 --purpose encrypt")
+    refused = migration.run("--wrapping-key", f"{vault.scope}/open")
+    assert refused.code == 1 and "its purpose is encrypt, not import" in refused.stderr
+    vault.site.claviger(f"key create {vault.scope}/inbound --algorithm rsa-2048 --purpose import")
+    assert total(migration.report("--wrapping-key", f"{vault.scope}/inbound"), "moved") == 1
