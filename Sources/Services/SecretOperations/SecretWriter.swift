@@ -46,18 +46,20 @@ struct SecretWriter {
             attempts += 1
             do {
                 let written = try await attempt(call: &call, decide)
-                if written.value.secretVersion?.id != uploaded?.id { await discardUpload() }
+                if written.value.secretVersion?.id != uploaded?.id { discardUpload() }
                 return written
-            } catch let error as KMSError {
-                guard Self.isOvertaken(error), .now < context.deadline else {
-                    if error.code != .outcomeUnknown { await discardUpload() }
+            } catch {
+                guard let refused = error as? KMSError, Self.isOvertaken(refused), .now < context.deadline,
+                    !Task.isCancelled
+                else {
+                    discardUpload()
                     throw error
                 }
                 call.requireOwnRecord()
                 call.record.change = nil
                 // Patches of one secret take turns, and the pause keeps the same writer from losing every time.
                 if attempts > 1 {
-                    try await Task.sleep(for: .microseconds(Int.random(in: 0...min(attempts, 25) * 2000)))
+                    try? await Task.sleep(for: .microseconds(Int.random(in: 0...min(attempts, 25) * 2000)))
                 }
             }
         }
@@ -134,7 +136,7 @@ struct SecretWriter {
     {
         let id = ResourceID(secretValue: sealed.id, of: name.tenant)
         let isInline = sealed.bytes.count + otherBytes <= ResourceLimits.partBytes
-        if sealed.id != uploaded?.id { await discardUpload() }
+        if sealed.id != uploaded?.id { discardUpload() }
         if !isInline {
             uploaded = sealed
             let stored = runtime.view.uploads.first { $0.id == id }?.partCount ?? 0
@@ -152,12 +154,15 @@ struct SecretWriter {
         return SecretCommand.NewVersion(id: sealed.id, value: value)
     }
 
-    /// Frees the upload's place at once. If that fails, the leader removes the parts after ten minutes.
-    private mutating func discardUpload() async {
+    /// Frees the upload's place, also when the caller has left. If that fails, the leader removes the parts after ten
+    /// minutes. A last entry that is still on its way has either published the parts by then, or is refused.
+    private mutating func discardUpload() {
         guard let sealed = exchange(&uploaded, with: nil) else { return }
         let change = SecretCommand.Change.discardUpload(value: sealed.id, sealed.body)
         let command = SecretCommand(change, at: name.path, in: "", of: name.tenant, if: [])
-        try? await core.proposer.proposeRepeatable(.secret(command), at: runtime, in: context)
+        Task { [core, runtime] in
+            try? await core.proposer.proposeRepeatable(.secret(command), at: runtime, in: core.ownContext)
+        }
     }
 
     private func randomHalf() throws(KMSError) -> UInt64 { try core.randomBytes(8).bigEndian(at: 0) }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ClientAPI
 import ProgramSupport
+import TimeFormats
 
 /// One version of a secret, without its value.
 struct SecretVersionRow: Encodable {
@@ -133,7 +134,8 @@ private struct SettingsRow: Encodable {
         maxVersions = settings.maxVersions
         casRequired = settings.casRequired
         let delay = settings.deleteVersionAfter
-        deleteVersionAfter = delay == 0 ? nil : PeriodArgument(delay).description
+        deleteVersionAfter =
+            delay == 0 ? nil : DurationFormat.text(milliseconds: delay, inFirstOf: [.days, .hours, .minutes, .seconds])
     }
 
     var text: String {

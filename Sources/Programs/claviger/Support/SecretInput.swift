@@ -106,6 +106,7 @@ struct SecretInput: ParsableArguments {
         let bytes = try Input.read(path == "-" ? nil : path, limit: fileBytes, advice: "; a secret holds 1 MiB")
         let text = Array(try TextFile.decode(bytes, source: source, droppingMark: true).utf8)
         let example = #"a secret is a JSON object, such as {"password": "..."}"#
+        guard !text.isEmpty else { throw CommandFailure("\(source) is empty; \(example)") }
         let json: JSON
         do {
             json = try JSON(parsing: text)

@@ -25,6 +25,11 @@ package enum SecretMethod: String, CaseIterable, Sendable {
 /// A secret's name is `placement/tenant/mount/path`, and its value is a JSON object. A client reads its own writes at
 /// every holder.
 extension FailoverClient {
+    /// A node writes a value of up to this size in one log entry.
+    private static let smallValueBytes = 48 << 10
+    /// What a node may need in addition to move 1 MiB between regions.
+    private static let timeForLargeValue = TimeAmount.seconds(4)
+
     /// Adds a version. With `cas` the call is refused unless that is the current version, where zero means none.
     package func putSecret(
         _ name: String, value: [UInt8], cas: UInt64? = nil, isPatch: Bool = false, timeout: TimeAmount? = nil
@@ -35,7 +40,9 @@ extension FailoverClient {
         if let cas { request.cas = cas }
         request.isPatch = isPatch
         request.idempotencyKey = Data(Self.newIdempotencyKey())
-        let reply: Claviger_V1_PutSecretResponse = try await send(.putSecret, request, about: name, timeout: timeout)
+        let reply: Claviger_V1_PutSecretResponse = try await send(
+            .putSecret, request, about: name, mayBeLarge: isPatch || value.count > Self.smallValueBytes,
+            timeout: timeout)
         writtenSecrets.note(reply.consistencyToken, for: name)
         return reply.version
     }
@@ -48,7 +55,7 @@ extension FailoverClient {
         request.name = name
         request.version = version
         request.consistencyToken = writtenSecrets.token(for: name)
-        return try await send(.getSecret, request, about: name, timeout: timeout)
+        return try await send(.getSecret, request, about: name, mayBeLarge: true, timeout: timeout)
     }
 
     package func describeSecret(_ name: String, timeout: TimeAmount? = nil) async throws(ClientError)
@@ -115,7 +122,8 @@ extension FailoverClient {
         var request = request
         request.value = try Self.secretValue(request.value)
         request.idempotencyKey = Data(Self.newIdempotencyKey())
-        try await write(.importSecret, request, about: request.name)
+        try await write(
+            .importSecret, request, about: request.name, mayBeLarge: request.value.count > Self.smallValueBytes)
     }
 
     /// `mount` is `placement/tenant/mount`.
@@ -163,14 +171,17 @@ extension FailoverClient {
     }
 
     private func write(
-        _ method: SecretMethod, _ request: some Message, about name: String, timeout: TimeAmount? = nil
+        _ method: SecretMethod, _ request: some Message, about name: String, mayBeLarge: Bool = false,
+        timeout: TimeAmount? = nil
     ) async throws(ClientError) {
-        let reply: Claviger_V1_ChangeSecretResponse = try await send(method, request, about: name, timeout: timeout)
+        let reply: Claviger_V1_ChangeSecretResponse = try await send(
+            method, request, about: name, mayBeLarge: mayBeLarge, timeout: timeout)
         writtenSecrets.note(reply.consistencyToken, for: name)
     }
 
     private func send<Request: Message, Response: Message>(
-        _ method: SecretMethod, _ request: Request, about name: String, timeout: TimeAmount? = nil
+        _ method: SecretMethod, _ request: Request, about name: String, mayBeLarge: Bool = false,
+        timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Response {
         guard CiphertextRoute.placement(ofKey: name) != nil else {
             throw ClientError(
@@ -180,7 +191,10 @@ extension FailoverClient {
         let writes: [SecretMethod] = [
             .putSecret, .changeSecretVersions, .configureSecret, .importSecret, .setSecretDefaults,
         ]
-        return try await send(method.path, request, toKey: name, isWrite: writes.contains(method), timeout: timeout)
+        let isWrite = writes.contains(method)
+        return try await send(
+            method.path, request, route: try route(toKey: name, isWrite: isWrite), mayHedge: !isWrite, timeout: timeout,
+            extraReplyTime: mayBeLarge ? Self.timeForLargeValue : .zero)
     }
 
     /// Beyond the limit of requests, a node could only say that the message is too large.
