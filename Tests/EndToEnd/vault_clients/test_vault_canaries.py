@@ -76,7 +76,7 @@ def use_secrets(vault: Caller, canaries: Canaries, path: str) -> None:
     vault.post("secret/data/large", {"data": large}).ok()
     assert vault.get("secret/data/large").data["data"] == large
     stdin = json.dumps({"value": canaries.new("value over gRPC")}).encode()
-    vault.site.claviger(f"secret put {vault.scope}/secret/native", stdin=stdin)
+    vault.site.claviger(f"secret put {vault.scope}/secret/native --file -", stdin=stdin)
     assert vault.get("secret/data/native").data["data"] == json.loads(stdin)
 
 

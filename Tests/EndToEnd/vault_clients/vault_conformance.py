@@ -25,6 +25,8 @@ NOT_OFFERED = [
 def run_suite(caller: Caller, *options: str) -> str:
     """Runs the suite with the token of a tenant's administrator, and returns its output without the passed checks."""
     site = caller.site
+    # The suite's token stands for a root token, which may revoke every other one.
+    caller.allow(["manageCredentials"])
     command = [sys.executable, str(SUITE), f"--addr={caller.url}", f"--second-addr={site.url('eu-north')}"]
     command += [f"--ca={site.authority}", f"--vault-bin={BAO}", f"--skip={','.join(NOT_OFFERED)}"]
     command += [f"--provision={sys.executable} {PROVISION} {caller.scope} {ADMINISTRATOR}", *options]

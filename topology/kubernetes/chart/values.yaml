@@ -65,7 +65,7 @@ jobAlerts:
   enabled: false
   labels: {}
 
-# Gateways for clients of the AWS KMS API, one entry for each placement; see docs/guides/running-the-proxy.md.
+# Gateways for clients of the AWS KMS and Vault APIs, one for each placement; see docs/guides/running-the-proxy.md.
 #   - placement: eu
 #     nodes: [eu-1.keys.example:7701, eu-2.keys.example:7701, eu-3.keys.example:7701]
 #     caConfigMap: claviger-ca           # with the ca.pem of the nodes' certificates
