@@ -24,8 +24,9 @@ extension KeyStateMachine {
             try add(version, to: &key, approvedAt: permission.grantedAt, now: now, in: &table)
         }
         guard let last = key.versions.last, key != present else { return .accepted }
-        // A deleted key that gets material back is of no use without its name.
-        if key.versions.contains(where: { !$0.state.isEnding }) { try? returnName(to: &key, in: &table) }
+        // A key that was deleted before the backup stays so, because its successor may still follow.
+        let undoesDeletion = !part.isDeleted && key.versions.contains { !$0.state.isEnding }
+        if undoesDeletion { try returnName(to: &key, in: &table) }
         // The primary version may come in a later part, or never.
         key.primary = min(key.primary, last.number)
         if present == nil, !grants.isEmpty { table.setGrants(Array(grants.prefix(Grant.most)), on: key.id) }

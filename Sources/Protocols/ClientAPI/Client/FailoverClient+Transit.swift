@@ -48,12 +48,12 @@ extension FailoverClient {
     ) async throws(ClientError) -> Claviger_V1_TransitKey {
         var request = request
         request.idempotencyKey = Data(Self.newIdempotencyKey())
-        // The node tests the primes of each RSA key.
+        // The node tests the primes of each RSA key, and the concurrent calls of a migration may share one worker.
         let checkingTime = TimeAmount.seconds(
-            request.algorithm.hasPrefix("rsa") ? 3 * Int64(request.versions.count) : 0)
+            request.algorithm.hasPrefix("rsa") ? 15 * Int64(request.versions.count) : 0)
         let response: Claviger_V1_ImportTransitKeyResponse = try await send(
             TransitMethod.importTransitKey.path, request, toKey: "\(request.name.tenant)/\(request.name.name)",
-            isWrite: true, timeout: nil, extraTime: checkingTime)
+            isWrite: true, timeout: defaultTimeout + checkingTime, extraTime: checkingTime)
         return response.key
     }
 }

@@ -141,11 +141,14 @@ extension SimulatedFederation {
         let isEqual = view.image().keys.elementsEqual(backup.image.keys) { loaded, saved in
             KeyFacts(loaded) == KeyFacts(saved) && loaded.versions.map(\.wrapped) == saved.versions.map(\.wrapped)
                 && loaded.versions.map(\.isAutomatic) == saved.versions.map(\.isAutomatic)
+                && loaded.versions.map(\.createdInVaultAt) == saved.versions.map(\.createdInVaultAt)
+                && loaded.name == saved.name && loaded.transit == saved.transit
         }
         checker.require(isEqual, "I38", "the restore of \(backup.name) has loaded other keys than the backup has")
-        let saved = backup.image.resources.filter { $0.id.kind != ResourceHistory.token.number }
+        let saved = backup.image.resources.filter { $0.id.has(.backedUp) }
         checker.require(
-            view.image().resources == saved, "I38", "the restore of \(backup.name) has loaded other resources")
+            view.image().resources.map(\.withoutReceiptEpoch) == saved.map(\.withoutReceiptEpoch), "I38",
+            "the restore of \(backup.name) has loaded other resources")
         if !saved.isEmpty { events.note(.resourcesRestored) }
         if !view.credentialPairs.isEmpty { events.note(.credentialRestored) }
         checker.require(
@@ -160,7 +163,7 @@ extension SimulatedFederation {
     private func redo(_ job: Disaster.Job, attempt: UInt64, at node: SimulatedNode) {
         guard let view = node.view(of: job.group) else { return }
         let keys = view.image().keys.filter { _ in random.draw(below: 2) == 0 }
-        let others = view.image().resources.filter { $0.id.accessKeyName == nil }
+        let others = view.image().resources.filter { $0.id.accessKeyName == nil && !$0.id.isOfSecret }
         let doomed = others.isEmpty ? [] : [others[random.draw(below: others.count)]]
         let deletions = (doomed + (view.credentialPairs.first ?? [])).map {
             RepeatedChange.deleteResource($0.id, generation: $0.generation)
@@ -169,13 +172,14 @@ extension SimulatedFederation {
             key.name.key.hasPrefix("d")
                 ? RepeatedChange.changeVersion(key.id, .first, .destroyed, at: 1) : .disableKey(key.id)
         }
-        let changes = changesOfKeys + deletions
+        let changes = changesOfKeys + deletions + secretDestructions(toRedoIn: view)
         take(.redo(changes, attempt: attempt), for: job, at: node) { [unowned self] _ in
             let restoration = view.placement?.restoration
             if restoration?.attempt == attempt, restoration?.stage == .redoing {
                 for case .disableKey(let id) in changes {
                     checker.require(view.key(id)?.key.isEnabled == false, "I38", "a redo has left a key enabled")
                 }
+                checkRedoneSecrets(changes, in: view)
                 for case .deleteResource(let id, _) in changes {
                     events.note(id.accessKeyName == nil ? .resourceDeletionRedone : .revocationRedone)
                     checker.require(view.resource(id) == nil, "I38", "a redo has left a deleted resource")
@@ -202,9 +206,10 @@ extension SimulatedFederation {
     func restoreKeysNowAndThen() {
         guard phase == .trouble, let group = plan.placements.first?.group else { return }
         schedule(at: now + milliseconds(100..<900)) { self.restoreKeysNowAndThen() }
+        let prefix = random.draw(below: 3) == 0 ? Self.transitName : "d"
         guard checker.groups[group]?.mayLoseItsRows == false, let node = leader(of: group),
             let backup = anyBackup(of: group),
-            let key = backup.image.keys.last(where: { $0.tenant.rawValue == "beta" })
+            let key = backup.image.keys.last(where: { $0.tenant.rawValue == "beta" && $0.name.key.hasPrefix(prefix) })
         else { return }
         let job = Disaster.Job(group: group, principal: "spiffe://simulation/operator/cleo")
         let partial = PartialRestore(backup: backup.name, tenant: key.tenant, key: key.name)

@@ -22,6 +22,7 @@ extension SimulatedFederation {
         while history.checked.index < view.position.index {
             history.checked.index = LogIndex(history.checked.index.rawValue + 1)
             follow(entryAt: history.checked.index, of: known)
+            followTransit(entryAt: history.checked.index, of: known)
             if plan.faults.contains(.resources) { followResources(entryAt: history.checked.index, of: known) }
         }
         if plan.faults.contains(.approvals) { checkApprovals(of: known) }
@@ -38,6 +39,7 @@ extension SimulatedFederation {
         if plan.faults.contains(.resources) { checkResources(of: group, by: wrapper) }
         let keys = view.keys(limit: max(1, view.keyCount))
         checker.require(keys.count == history.versions.count, "I32", "group \(group.rawValue) has lost a key")
+        checkTransitKeys(among: keys.map(\.key), in: history)
         for entry in keys {
             if entry.key.isExportable { checkExports(of: entry.key, in: history) }
             for place in (history.versions[entry.key.id] ?? []).indices { check(place, of: entry.key, group, wrapper) }
@@ -58,7 +60,9 @@ extension SimulatedFederation {
         var versions = known.wraps.versions[key.id] ?? []
         defer { known.wraps.versions[key.id] = versions }
         if key.versions.count > versions.count { known.wraps.hasNewVersions = true }
-        if key.isImported, key.versions.count > max(1, versions.count) { events.note(.versionImported) }
+        if key.isImported, !key.isFromVault, key.versions.count > max(1, versions.count) {
+            events.note(.versionImported)
+        }
         if case .cancelAndDisable = request?.command { followDisablingCancellation(of: key, &versions) }
         versions += key.versions.dropFirst(versions.count).map(WrapHistory.Version.init)
         guard let request, case .changeState(_, let number, let change) = request.command else { return }
@@ -112,6 +116,7 @@ extension SimulatedFederation {
         }
         let version = key.versions[place]
         checker.require(version.isAutomatic == known.isAutomatic, "I50", "\(name) has changed its mark of rotation")
+        checker.require(version.createdInVaultAt == known.createdInVaultAt, "I52", "\(name) has changed its date")
         guard known.isDestroyed || version.state == .destroyed else {
             return checker.require((try? wrapper.open(version, of: key)) == known.key, "I32", "no holder opens \(name)")
         }

@@ -15,12 +15,13 @@ extension SimulatedFederation {
         // A tenant key in the empty placement would keep every backup out.
         guard checker.groups[placement.group]?.mayLoseItsRows == false else { return }
         guard !target.isUpgrading, let node = anyNode(in: placement.group),
-            let wrapper = wrapper(at: node, placement.group), let body = nextRequest(in: placement.name, by: wrapper)
+            let wrapper = wrapper(at: node, placement.group),
+            let body = nextRequest(in: placement.name, placement.group, by: wrapper)
         else { return }
         request(body, of: placement.group, at: node)
     }
 
-    private func nextRequest(in placement: String, by wrapper: SymbolicWrapper) -> KeyCommand.Body? {
+    private func nextRequest(in placement: String, _ group: GroupID, by wrapper: SymbolicWrapper) -> KeyCommand.Body? {
         let view = wrapper.view
         if view.featureLevel < FeatureLevel.keyLifecycle { return .raiseFeatureLevel(FeatureLevel.keyLifecycle) }
         switch random.draw(below: 60) {
@@ -33,6 +34,8 @@ extension SimulatedFederation {
             return view.epochStatus.current.flatMap { try? wrapper.makeTenantKey(.first, of: tenant, under: $0) }
                 .map { .putTenantKey(.init(tenant: tenant, number: .first, wrapped: $0)) }
         }
+        let usesTransit = view.featureLevel >= FeatureLevel.transitKeys && tenant.rawValue != Self.tenants.last
+        if usesTransit, random.draw(below: 3) == 0 { return nextTransitRequest(of: tenant, in: group, by: wrapper) }
         let prefix = "\(placement)/\(tenant)/d"
         let keys = view.keys(withPrefix: prefix, limit: 1000).map(\.key)
         if let key = keys.first(where: { $0.versions.contains { $0.state != .destroyed } }) {
@@ -97,11 +100,14 @@ extension SimulatedFederation {
         }
     }
 
-    private func request(_ body: KeyCommand.Body, of group: GroupID, at node: SimulatedNode) {
+    func request(_ body: KeyCommand.Body, expecting key: KeyID? = nil, of group: GroupID, at node: SimulatedNode) {
         record(.management, node, about: group, body.words)
         // The number tells equal requests apart in the log.
-        let header = CommandHeader(proposedAt: node.clock.date(now), principal: "operator/\(lastOperation)")
-        let payload = KeyCommandCodec.encode(KeyCommand(body, header: header))
+        var header = CommandHeader(proposedAt: node.clock.date(now), principal: "operator/\(lastOperation)")
+        header.expectedKey = key
+        let whole = KeyCommand(body, header: header)
+        let payload = KeyCommandCodec.encode(whole)
+        checker.groups[group]?.wraps.transit.requests[payload] = (whole, now)
         if case .lifecycle(let command) = body { checker.groups[group]?.wraps.requests[payload] = (command, now) }
         submit(payload, to: group, at: node, for: .maintenance { _ in })
     }

@@ -183,6 +183,7 @@ extension KeyCommand.Body {
         case .maintenance(let command): "\(command)"
         case .lifecycle(.changeState(let name, _, let change)): "\(caseName(of: change)) \(name)"
         case .lifecycle(let command): caseName(of: command)
+        case .transit(let command): "transit \(caseName(of: command.step))"
         default: caseName(of: self)
         }
     }

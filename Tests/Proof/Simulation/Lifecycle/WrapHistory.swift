@@ -24,6 +24,7 @@ final class WrapHistory {
     struct Version {
         let key: SymbolicKey
         let isAutomatic: Bool
+        let createdInVaultAt: Int64?
         /// The true time from which it may be destroyed.
         var destructibleFrom: UInt64?
         var isDestroyed = false
@@ -33,7 +34,10 @@ final class WrapHistory {
         init(_ version: KeyVersion) {
             key = version.wrapped?.inner ?? 0
             isAutomatic = version.isAutomatic
+            createdInVaultAt = version.createdInVaultAt
             isDestroyed = version.state == .destroyed
+            // A version that Vault did not give out has no receipt to wait for.
+            isReceiptComplete = isDestroyed && version.destruction == nil
             if version.state.isEnding { destructibleFrom = 1 }
         }
     }
@@ -73,6 +77,7 @@ final class WrapHistory {
     var restoredParts: [Key] = []
     var approvals = ApprovalHistory()
     var resources = ResourceHistory()
+    var transit = TransitHistory()
     /// What the last check saw of them.
     var checked = (index: LogIndex.zero, epoch: EpochNumber.first, replicas: 1)
 

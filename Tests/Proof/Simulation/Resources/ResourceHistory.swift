@@ -25,18 +25,25 @@ struct ResourceHistory {
     /// Its bodies are in the store, and the next regular turnover erases its data keys.
     static let secret = ResourceKind(901, "secret", level: 5, [.backedUp, .blocksRemoval, .erasedWithNextEpoch])
     static let password = ResourceKind(902, "password", level: 5, [.backedUp, .inMemory])
-    static let token = ResourceKind(903, "token", level: 5, [.inMemory, .deletedAtExpiry])
+    static let token = ResourceKind(903, "ticket", level: 5, [.inMemory, .deletedAtExpiry])
     static let kinds = [secret, password, token]
-    static let catalog = ResourceCatalog(ResourceKind.shipped + kinds)
+    /// One kind for each further set of traits that a shipped kind has, so that a new kind is played at once. They have
+    /// numbers of their own, because the state machine reads the bodies of some shipped kinds.
+    static let kindsOfShippedTraits: [ResourceKind] = ResourceKind.shipped.reduce(into: []) { found, shipped in
+        let isKnown = (kinds + found).contains { $0.traits == shipped.traits }
+        guard !isKnown, !shipped.has(.attachedToKey) else { return }
+        found.append(ResourceKind(1000 + shipped.number.rawValue, "like-\(shipped.name)", level: 5, shipped.traits))
+    }
+    static let catalog = ResourceCatalog(ResourceKind.shipped + kinds + kindsOfShippedTraits)
     /// The shipped kinds `description` and `key-policy`.
     static let attachedKinds = [ResourceKindNumber(2), ResourceKindNumber(3)]
     static let credential = ResourceKindNumber(4)
     static let accessKey = ResourceKindNumber(5)
-    static let expiringKinds = [token.number, credential, accessKey]
     /// Stands for the generation of a new key's attachment until rows show it, because the outcome does not.
     static let unseenGeneration = UInt64.max
 
     var known: [ResourceID: Known] = [:]
+    var secrets = SecretHistory()
     var erasures: [Erasure] = []
     var highestGeneration: UInt64 = 0
     var currentEpoch = EpochNumber.first
@@ -62,14 +69,14 @@ struct ResourceHistory {
     /// Notes that a resource is deleted, or gets `next` as its data key.
     mutating func dropDataKey(of id: ResourceID, for next: WrappedKeyMaterial? = nil) {
         guard let key = known[id]?.resource.dataKey?.inner, key != next?.inner else { return }
-        let isUrgent = id.kind != Self.secret.number && id.kind != Self.credential
-        erasures.append(Erasure(key: key, epoch: currentEpoch, isUrgent: isUrgent))
+        erasures.append(Erasure(key: key, epoch: currentEpoch, isUrgent: !id.has(.erasedWithNextEpoch)))
     }
 
     /// Goes on from the rows that a restore or a recovery has left. Nothing is known of their deadlines.
     mutating func restart(from view: KeyView, epoch: EpochNumber) {
         let image = view.image()
-        let resources = image.resources
+        let resources = image.resources.filter { !$0.id.isOfSecret }
+        secrets.restart(from: view)
         createdKeys = Set(image.keys.map(\.id))
         revoked = []
         grants = image.grants.mapValues { grants in
@@ -81,4 +88,9 @@ struct ResourceHistory {
         currentEpoch = epoch
         areBodiesUnchecked = true
     }
+}
+
+extension ResourceID {
+    /// Whether the resource's kind has the traits.
+    func has(_ traits: ResourceKind.Traits) -> Bool { ResourceHistory.catalog.kind(kind)?.has(traits) == true }
 }

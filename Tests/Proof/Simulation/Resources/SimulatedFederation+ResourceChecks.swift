@@ -18,12 +18,12 @@ extension SimulatedFederation {
             // The rows are compared as if this entry had not come, so a second effect fails I43.
             return events.note(.resourceWriteRepeated)
         }
+        let payload = known.applied[index]?.payload ?? []
+        guard let command = try? KeyCommandCodec.decode(payload) else { return }
+        if case .secret(let secret) = command.body { return follow(secret, outcome, payload: payload, in: wraps) }
         guard wraps.isFollowed else { return }
         if case .epoch(let epoch) = outcome, epoch.state == .active {
             wraps.resources.currentEpoch = max(wraps.resources.currentEpoch, epoch.number)
-        }
-        guard let payload = known.applied[index]?.payload, let command = try? KeyCommandCodec.decode(payload) else {
-            return
         }
         switch (command.body, outcome) {
         case (.resources(let changes), .resources(let generation)):
@@ -85,7 +85,7 @@ extension SimulatedFederation {
             resource.generation = generation
             wraps.resources.dropDataKey(of: id, for: resource.dataKey)
             var next = ResourceHistory.Known(resource: resource)
-            if ResourceHistory.expiringKinds.contains(id.kind), let end = resource.expiresAt {
+            if id.has(.deletedAtExpiry), let end = resource.expiresAt {
                 // Apply may count the wait from the group's clock, which can be a minute ahead of the proposer's.
                 let wait = UInt64(clamping: end - header.proposedAt - Milliseconds.minute)
                 let fastest = machines.map(\.clock.rate).max() ?? 1000
@@ -115,7 +115,8 @@ extension SimulatedFederation {
     /// Compares the newest rows with the entries. `wrapper` has the epoch keys of all surviving holders.
     func checkResources(of group: GroupID, by wrapper: SymbolicWrapper) {
         let wraps = wrapper.history
-        let shown = wraps.view.image().resources
+        let shown = wraps.view.image().resources.filter { !$0.id.isOfSecret }
+        checkSecrets(by: wrapper)
         checkAttachments(in: wraps)
         checkCredentials(among: shown, in: wraps)
         checkGrants(in: wraps)
@@ -175,7 +176,7 @@ extension SimulatedFederation {
     /// I36: what is left to do for resources, or nil.
     func pendingResourceWork(in wraps: WrapHistory) -> String? {
         let isExpiryAhead = wraps.resources.known.values.contains {
-            $0.resource.expiresAt != nil && ResourceHistory.expiringKinds.contains($0.resource.id.kind)
+            $0.resource.expiresAt != nil && $0.resource.id.has(.deletedAtExpiry)
         }
         if isExpiryAhead { return "a resource waits for its expiry" }
         if !wraps.view.uploads.isEmpty { return "an abandoned upload is still there" }

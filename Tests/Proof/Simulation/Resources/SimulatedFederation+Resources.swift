@@ -60,8 +60,12 @@ extension SimulatedFederation {
 
     /// The entries of one write: perhaps parts, and then one or two changes.
     private func nextEntries(of tenant: TenantName, by wrapper: SymbolicWrapper, date: Int64) -> [[ResourceChange]] {
-        let kind = ResourceHistory.kinds[random.draw(below: ResourceHistory.kinds.count)]
-        let number = random.draw(below: 3)
+        // The further kinds have one name each, so that their writes meet as often as the others.
+        let isFurtherKind = random.draw(below: 3) == 0
+        let kinds = isFurtherKind ? ResourceHistory.kindsOfShippedTraits : ResourceHistory.kinds
+        let kind = kinds[random.draw(below: kinds.count)]
+        guard !kind.has(.needsApproval) || wrapper.view.approvers.isEmpty else { return [] }
+        let number = isFurtherKind ? 0 : random.draw(below: 3)
         let id = ResourceID(kind: kind.number, tenant: tenant, name: "r\(number)")
         let present = wrapper.view.resource(id)
         let expected = present?.generation ?? 0
@@ -132,7 +136,7 @@ extension SimulatedFederation {
     }
 
     /// Proposes a write again, as a service does that has not learned the outcome. Other writes come in between.
-    private func retryLater(_ payload: [UInt8], in group: GroupID, history: Int?) {
+    func retryLater(_ payload: [UInt8], in group: GroupID, history: Int?) {
         schedule(at: now + milliseconds(100..<2000)) {
             guard self.phase == .trouble, let known = self.checker.groups[group], known.number == history,
                 !known.mayLoseItsRows, let node = self.anyNode(in: group)

@@ -67,6 +67,7 @@ enum ScenarioText {
         case .accepted: "accepted"
         case .epoch(let epoch): "epoch \(epoch.number) is \(epoch.state), \(epoch.receipts.count) receipts"
         case .resources(let generation): "resources at generation \(generation)"
+        case .secretVersion(let version): "version \(version.number) of a secret"
         case .rejected(let refusal): "refused as \(KMSError(refusal))"
         }
     }

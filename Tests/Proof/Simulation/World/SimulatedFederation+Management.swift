@@ -62,6 +62,7 @@ extension SimulatedFederation {
         if plan.faults.contains(.resources) {
             operateResources()
             operateKeyDetails()
+            operateSecrets()
         }
         exportKeys()
         if plan.hasDisaster { prepareDisaster() }

@@ -122,10 +122,12 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case epochTurnedOver, tenantKeyReplaced, crashInTurnover, wipeAttested
     case destroyedAtDeadline, destroyedOnRequest, destructionCancelled, receiptCompleted, versionImported
     case versionExported
+    case versionsFromVault, keyTrimmed, keyDeleted, nameReturned, nameNotReturned, formerKeyMeant
     case resourceConflict, resourcePartStored, uploadAbandoned, resourceExpired, dataKeyRewrapped, dataKeyErased
     case resourceWriteRepeated, resourcesRestored, resourceDeletionRedone
     case attachmentRemoved, creationRepeated, tagsMerged, cancelledAndDisabled, rotatedAutomatically, grantReplaced
     case credentialRevoked, credentialRewrapped, credentialRestored, revocationRedone
+    case secretCASLost, secretWriteRepeated, secretVersionDropped, secretDestroyed, secretDestructionRedone
     case droppedByLoss, duplicated, delivered, digestsCompared
     case refusalStoredAsSentence, refusalStoredAsCode
     case placementRecovered, directoryRecovered, groupFounded, crashInHistoryStart, claimRefused

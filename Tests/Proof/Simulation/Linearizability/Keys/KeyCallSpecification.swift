@@ -321,7 +321,7 @@ package struct KeyRequest: Hashable, Sendable {
             key = name
         case .initialize, .admitHolder, .removeHolder, .updatePlacement, .beginEpoch, .recordReceipt, .activateEpoch,
             .retireEpoch, .putTenantKey, .putPolicy, .deletePolicy, .raiseFeatureLevel, .assignReplicas, .close,
-            .lifecycle, .maintenance, .access, .backup, .importVersion, .resources:
+            .lifecycle, .maintenance, .access, .backup, .importVersion, .secret, .transit, .resources:
             return nil
         }
         self.init(action, of: key, principal: command.header.principal, idempotency: command.header.idempotency)
@@ -340,7 +340,7 @@ package enum KeyAnswer: Hashable, Sendable {
         switch outcome {
         case .created(let key), .updated(let key): self = .key(KeyFacts(key))
         case .rejected(let rejection): self = .refused(KMSError(rejection).code)
-        case .accepted, .epoch, .resources: return nil
+        case .accepted, .epoch, .resources, .secretVersion: return nil
         }
     }
 }
