@@ -1,5 +1,5 @@
 import Addressing
-package import HTTPClient
+import HTTPClient
 
 /// The URL of the Vault or OpenBao that is read.
 package struct SourceAddress: HTTPEndpoint, Sendable, CustomStringConvertible {

@@ -1,5 +1,5 @@
 import Files
-package import KeyCrypto
+import KeyCrypto
 
 /// The token with which the source is read.
 package struct SourceToken: Sendable, Redacted {
