@@ -12,6 +12,8 @@ package enum HostilePort: String, CaseIterable, Sendable, Encodable {
     case http
     /// The same port under a flood of wrong signatures and unknown access keys.
     case signatures
+    /// The Vault API at that port, with malformed requests, false tokens and false logins.
+    case vault
 
-    var needsHTTPPort: Bool { self == .http || self == .signatures }
+    package var needsHTTPPort: Bool { [.http, .signatures, .vault].contains(self) }
 }

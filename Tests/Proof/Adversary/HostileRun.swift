@@ -30,9 +30,8 @@ package struct HostileRun: Sendable {
 
     /// Throws when the attack cannot take place; what it breaks is in the report.
     package func run(progress: @escaping @Sendable (String) -> Void = { _ in }) async throws -> HostileReport {
-        let needsHTTPPort = ports.contains(where: \.needsHTTPPort)
-        if needsHTTPPort { _ = try setup.httpPort() }
-        let healthy = try await HealthyClients(setup, callsHTTPPort: needsHTTPPort)
+        if ports.contains(where: \.needsHTTPPort) { _ = try setup.httpPort() }
+        let healthy = try await HealthyClients(setup, ports: ports)
         // A thread of its own, so that the callers' times are not the attacker's.
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         do {
@@ -69,7 +68,7 @@ package struct HostileRun: Sendable {
             for (index, port) in ports.enumerated() {
                 let attack = Attack(
                     port: port, address: try setup.address(of: port),
-                    kinds: try await setup.volleys(for: port, healthy.client, aws: healthy.aws?.volleys),
+                    kinds: try await setup.volleys(for: port, beside: healthy),
                     contexts: try setup.contexts(for: port), group: group)
                 let tally = await attack.run(inputs: inputs, seed: seed &+ UInt64(index) << 40) {
                     progress("\(port): \($0) inputs")
@@ -91,13 +90,16 @@ package struct HostileRun: Sendable {
             attacks: attacks, callers: callers + [HealthyCaller("replicated writes", writes)],
             writesAcknowledged: writes.answered.count,
             writesLost: record.finalReads.count { $0.exists != true } + record.fallenBack.count,
-            processes: watch.finish(), audit: try await auditGrowth(since: began, healthy.aws))
+            processes: watch.finish(), audit: try await auditGrowth(since: began, healthy))
     }
 
-    private func auditGrowth(since start: ContinuousClock.Instant, _ aws: AWSAccess?) async throws -> AuditGrowth? {
-        guard let aws, ports.contains(.signatures) else { return nil }
+    private func auditGrowth(since start: ContinuousClock.Instant, _ healthy: HealthyClients) async throws
+        -> AuditGrowth?
+    {
+        guard let aws = healthy.aws, ports.contains(.signatures) || ports.contains(.vault) else { return nil }
         let directory = "\(setup.federation.layout.node(setup.target.name).dataPath)/audit"
-        let signers: Set = [aws.client.user.principal, aws.volleys.user.principal]
+        let signers = Set([aws.client.user.principal, aws.volleys.user.principal]).union(
+            healthy.vault?.principals ?? [])
         let records = try await blocking { try AuditGrowth.records(in: directory, signers: signers) }
         return AuditGrowth(records: records, within: .now - start)
     }

@@ -7,8 +7,9 @@ import Topology
 import Wire
 
 extension HostileSetup {
-    /// Everything that is thrown at a port. The client is an operator's; it is asked for what an attacker would know.
-    func volleys(for port: HostilePort, _ client: FailoverClient, aws: AWSVolleys?) async throws -> [VolleyKind] {
+    /// Everything that is thrown at a port. The healthy clients are asked for what an attacker would know.
+    func volleys(for port: HostilePort, beside healthy: HealthyClients) async throws -> [VolleyKind] {
+        let client = healthy.client
         switch port {
         case .peer: return try peerVolleys(groups: await foreignGroups(client)).all()
         case .api:
@@ -19,8 +20,9 @@ extension HostileSetup {
                 + StreamVolleys.tls(opening: HTTP2Bytes.opening, as: .workload, share: 0.15) + workload.all()
                 + GRPCVolleys(entry: .tls(.operator), methods: keys).brokenMessages(of: "an operator's ")
         case .metrics: return HTTP1Volleys.all()
-        case .http: return aws?.malformed() ?? []
-        case .signatures: return aws?.forged() ?? []
+        case .http: return healthy.aws?.volleys.malformed() ?? []
+        case .signatures: return healthy.aws?.volleys.forged() ?? []
+        case .vault: return healthy.vault?.volleys.all() ?? []
         case .plugin:
             let socket = try KMSSocket(placement: plugin.placement, path: plugin.files.socketPath)
             let sealed: V2_EncryptResponse

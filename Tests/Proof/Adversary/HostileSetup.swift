@@ -74,7 +74,7 @@ package struct HostileSetup: Sendable {
         case .peer: try SocketAddress(ipAddress: host, port: Int(target.peerPort))
         case .api: try SocketAddress(ipAddress: host, port: Int(target.apiPort))
         case .metrics: try SocketAddress(ipAddress: host, port: Int(target.metricsPort))
-        case .http, .signatures: try SocketAddress(ipAddress: host, port: httpPort())
+        case .http, .signatures, .vault: try SocketAddress(ipAddress: host, port: httpPort())
         case .plugin: try SocketAddress(unixDomainSocketPath: plugin.files.socketPath)
         }
     }

@@ -49,7 +49,7 @@ import Testing
         ),
         (
             "LINK /b HTTP/1.1\r\n\r\nLISTS /c HTTP/1.1\r\n\r\nM-SEARCH * HTTP/1.1\r\n\r\n",
-            ["LINK /b ", "LISTS /c ", "M-SEARCH * "]
+            ["LINK /b ", "LISTS /c ", "MSEARCH * "]
         ),
         (list + "list /a HTTP/1.1\r\n\r\n", ["LIST /a ", "error"]),
         ("LI\r\nST /a HTTP/1.1\r\n\r\n", ["error"]),

@@ -1,23 +1,18 @@
 import FoundationEssentials
 package import NIOCore
 package import StrictJSON
-import Synchronization
 import TestSupport
 
 /// A client of the AWS KMS API that keeps its connections, and never repeats a request.
 package final class AWSClient: Sendable {
-    /// A proxy may spend a node's ten seconds before it asks the next one.
-    private static let patience = TimeAmount.seconds(20)
-
     package let user: AWSUser
     package let target: HTTP1Target
-    private let loop: any EventLoop
-    private let idle = Mutex<[HTTP1Connection]>([])
+    private let connections: HTTP1Pool
 
     package init(_ user: AWSUser, at target: HTTP1Target, on loop: any EventLoop) {
         self.user = user
         self.target = target
-        self.loop = loop
+        connections = HTTP1Pool(target, on: loop)
     }
 
     /// The parameters of an Encrypt.
@@ -30,17 +25,7 @@ package final class AWSClient: Sendable {
 
     /// The body of the answer. Throws unless its status is 200.
     package func answer(to operation: String, _ parameters: JSON) async throws -> [UInt8] {
-        let kept = idle.withLock { $0.popLast() }
-        let connection = if let kept { kept } else { try await HTTP1Connection(target, on: loop) }
-        do {
-            let request = user.request(operation, body: parameters.bytes)
-            let body = try await connection.answer(to: request, within: Self.patience)
-            idle.withLock { $0.append(connection) }
-            return body
-        } catch {
-            await connection.close()
-            throw error
-        }
+        try await connections.answer(to: user.request(operation, body: parameters.bytes))
     }
 
     /// Makes a symmetric key, and returns its ARN.
@@ -77,9 +62,7 @@ package final class AWSClient: Sendable {
     }
 
     /// Closes the idle connections. A later call makes a new one.
-    package func close() async {
-        for connection in idle.withLock({ exchange(&$0, with: []) }) { await connection.close() }
-    }
+    package func close() async { await connections.close() }
 
     private func call(_ operation: String, _ parameters: JSON) async throws -> JSON {
         try JSON(parsing: await answer(to: operation, parameters))

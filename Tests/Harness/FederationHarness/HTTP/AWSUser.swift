@@ -1,6 +1,5 @@
 package import ClientAPI
 import FoundationEssentials
-import NIOCore
 import RequestSigning
 import TestSupport
 import TimeFormats
@@ -21,18 +20,7 @@ package struct AWSUser: Sendable {
         let made = try await retrying("\(placement) makes no credential") {
             try await client.createCredential(for: name, in: "\(placement)/\(tenant)")
         }
-        let document = """
-            statements:
-              - id: user
-                effect: allow
-                principals: ["\(made.credential.principal)"]
-                actions: [\(actions.joined(separator: ", "))]
-                keys: {tenant: \(tenant)}
-            """
-        try await retrying("the policy of \(name) is not taken") {
-            _ = try await client.putPolicy(
-                placement: placement, name: "\(tenant)-\(name)", document: document, timeout: .seconds(5))
-        }
+        try await client.allow(made.credential, actions: actions, in: placement)
         accessKey = made.credential.accessKeyID
         secret = made.secretAccessKey
         principal = made.credential.principal

@@ -1,7 +1,7 @@
 package import NIOCore
 import TestSupport
 
-/// Splits what a node or a proxy sends into answers. Both always state the length of a body.
+/// Splits what a node or a proxy sends into answers. Both state the length of a body, unless the status is 204.
 package struct HTTP1AnswerReader {
     private static let lengthField = Array("content-length:".utf8)
     private static let statusDigits = 9..<12
@@ -34,7 +34,9 @@ package struct HTTP1AnswerReader {
                 bodySize = number(line.dropFirst(lengthField.count))
             }
             guard line.isEmpty else { continue }
-            guard let bodySize, let status = number(bytes[statusDigits]) else {
+            guard let status = number(bytes[statusDigits]),
+                let bodySize = status == 204 ? 0 : bodySize
+            else {
                 throw TestFailure("an answer lacks its status or its length")
             }
             return (status, start, bodySize)

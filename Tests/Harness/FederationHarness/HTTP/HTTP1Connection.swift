@@ -1,7 +1,7 @@
 import LocalDeployment
 package import NIOCore
 import NIOPosix
-import NIOSSL
+package import NIOSSL
 import TestSupport
 package import Topology
 package import Transport
@@ -13,11 +13,11 @@ package struct HTTP1Target: Sendable {
     fileprivate let port: Int
     fileprivate let tls: NIOSSLContext?
 
-    /// A port of the loopback address without TLS.
-    package init(loopbackPort: UInt16) {
+    /// A port of the loopback address, by default without TLS.
+    package init(loopbackPort: UInt16, tls: NIOSSLContext? = nil) {
         host = "127.0.0.1"
         port = Int(loopbackPort)
-        tls = nil
+        self.tls = tls
     }
 
     /// The HTTP port of a local node. The client trusts the authorities of `credentials`, and shows no certificate.
@@ -33,8 +33,8 @@ package struct HTTP1Target: Sendable {
     }
 }
 
-/// One kept connection on a chosen event loop, for requests that are serialized already. Only the status 200 is an
-/// answer. It does not connect again: after its end all calls fail.
+/// One kept connection on a chosen event loop, for requests that are serialized already. Only 200 and 204 are
+/// answers. It does not connect again: after its end all calls fail.
 package final class HTTP1Connection: Sendable {
     private let channel: any Channel
     private let calls: NIOLoopBound<HTTP1Calls>
@@ -107,7 +107,7 @@ private final class HTTP1Calls: ChannelInboundHandler {
         do {
             while let answer = try reader.next() {
                 guard let call = calls.popFirst() else { throw TestFailure("an answer came without a request") }
-                if answer.status == 200 {
+                if answer.status == 200 || answer.status == 204 {
                     call.completion(.success(answer.body))
                 } else {
                     let text = String(decoding: answer.body.readableBytesView.prefix(300), as: UTF8.self)

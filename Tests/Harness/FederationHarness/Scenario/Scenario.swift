@@ -116,6 +116,9 @@ package struct Load: Sendable, Equatable {
         package static let ofFiles = allCases.filter { ![.overload, .finalRead, .callers].contains($0) }
     }
 
+    /// The API that a load calls through a proxy.
+    package enum API: String, Sendable, CaseIterable { case aws, vault }
+
     package var kind: Kind
     package var placement: String
     /// Calls per second of all clients together.
@@ -128,6 +131,7 @@ package struct Load: Sendable, Equatable {
     package var regions: [String]
     /// Whether a crypto load's key is rotated meanwhile.
     package var rotates = true
+    package var api = API.aws
 
     package init(
         _ kind: Kind, placement: String, rate: Double, clients: Int = 1, keys: Int = 8, regions: [String] = []

@@ -19,14 +19,15 @@ package struct AuditGrowth: Sendable, Encodable {
         return records > allowed ? "failed authentications left \(records) audit records; \(allowed) are allowed" : nil
     }
 
-    /// Counts the records of failed authentications, and any other of the AWS KMS API that is not a signer's. Blocks.
+    /// Counts the records of failed authentications, and any other of the HTTP port that is not a signer's. Blocks.
     static func records(in directory: String, signers: Set<String>) throws -> Int {
         var count = 0
         var last: Int64 = 0
         while true {
             let entries = try AuditReader.entries(directory: directory, after: last, limit: page)
             count += entries.map(\.record).count { record in
-                record.action == "authenticate" || record.door == "aws" && !signers.contains(record.principal)
+                record.action == "authenticate"
+                    || ["aws", "vault"].contains(record.door) && !signers.contains(record.principal)
             }
             guard entries.count == page else { return count }
             last = entries[page - 1].sequence

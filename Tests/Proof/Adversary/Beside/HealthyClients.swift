@@ -16,6 +16,8 @@ final class HealthyClients: Sendable {
     let client: FailoverClient
     /// Nil unless the HTTP port is attacked.
     let aws: AWSAccess?
+    /// Nil unless the Vault API is attacked.
+    let vault: VaultAccess?
     private let setup: HostileSetup
     private let node: UnaryClient
     private let socket: KMSSocket
@@ -23,14 +25,15 @@ final class HealthyClients: Sendable {
     /// Every so many calls one comes over a connection of its own: newcomers must get in, too.
     private static let newcomer = 20
 
-    init(_ setup: HostileSetup, callsHTTPPort: Bool) async throws {
+    init(_ setup: HostileSetup, ports: [HostilePort]) async throws {
         self.setup = setup
         var configuration = ClientConfiguration(
             endpoints: setup.federation.topology.clientEndpoints.filter { $0.node != setup.captured.name },
             credentials: try setup.operatorCredentials(), preferredRegions: [setup.target.region])
         configuration.trustDomain = setup.federation.topology.trustDomain
         client = try await FailoverClient(configuration)
-        aws = callsHTTPPort ? try await AWSAccess(setup, by: client) : nil
+        aws = ports.contains(where: \.needsHTTPPort) ? try await AWSAccess(setup, by: client) : nil
+        vault = ports.contains(.vault) ? try await VaultAccess(setup, by: client) : nil
         node = try Self.connection(to: setup)
         socket = try KMSSocket(placement: setup.plugin.placement, path: setup.plugin.files.socketPath)
     }
@@ -43,14 +46,14 @@ final class HealthyClients: Sendable {
             Callers("GET /metrics", perSecond: 10) { _ in try await self.scrape() },
         ]
         guard let aws else { return always }
-        return always + [
-            Callers("encrypt and decrypt over HTTP", perSecond: 20) { try await Self.crypt($0, with: aws) }
-        ]
+        let overHTTP = Callers("encrypt and decrypt over HTTP", perSecond: 20) { try await Self.crypt($0, with: aws) }
+        return always + [overHTTP] + (vault?.callers(newcomer: Self.newcomer) ?? [])
     }
 
     func close() async {
         await client.close()
         await aws?.client.close()
+        await vault?.close()
         await node.close()
         await socket.close()
     }

@@ -4,9 +4,6 @@ import StrictJSON
 /// Malformed input and false credentials for the port that serves the AWS KMS API.
 struct AWSVolleys: Sendable {
     private static let entry = Volley.Entry.tls(.nobody)
-    /// Requests on one connection.
-    private static let row = 20
-    private static let refused = 400..<500
 
     /// Signs correctly, and may use the key.
     let user: AWSUser
@@ -28,28 +25,28 @@ struct AWSVolleys: Sendable {
     /// Well-formed requests that must not be authenticated.
     func forged() -> [VolleyKind] {
         [
-            inRow("wrong signatures", 0.7) { chance in
+            .inRow("wrong signatures", 0.7) { chance in
                 var forger = victim
                 forger.secret = "\(chance.next())"
                 return forger.request("Encrypt", body: encryption)
             },
-            inRow("unknown access keys", 0.1) { chance in
+            .inRow("unknown access keys", 0.1) { chance in
                 var forger = user
                 let letters = chance.bytes(16...16).map { UInt8(ascii: "A") + $0 % 26 }
                 forger.accessKey = String(decoding: Array(user.accessKey.utf8.dropLast(16)) + letters, as: UTF8.self)
                 return forger.request("Encrypt", body: encryption)
             },
-            inRow("signatures of other bodies", 0.18) { chance in
+            .inRow("signatures of other bodies", 0.18) { chance in
                 let body = encryption
                 return user.head("Encrypt", signing: chance.bytes(0...20), framing: "content-length: \(body.count)")
                     + body
             },
-            inRow("unknown region", 0.01, count: 1) { chance in
+            .inRow("unknown region", 0.01, count: 1) { chance in
                 var forger = user
                 forger.placement = "r\(chance.next())"
                 return forger.request("Encrypt", body: encryption)
             },
-            inRow("no signature", 0.01, count: 1) { _ in
+            .inRow("no signature", 0.01, count: 1) { _ in
                 Array("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n{}".utf8)
             },
         ]
@@ -57,16 +54,18 @@ struct AWSVolleys: Sendable {
 
     private func brokenHTTP() -> [VolleyKind] {
         [
-            single("changed request", 0.1, .leave(after: 10)) { $0.mutated(user.request("Encrypt", body: encryption)) },
+            .single("changed request", 0.1, .leave(after: 10)) {
+                $0.mutated(user.request("Encrypt", body: encryption))
+            },
             // Only a signed head gets the node to read a body.
-            single("bad lengths and chunks", 0.04, .leave(after: 10)) { chance in
+            .single("bad lengths and chunks", 0.04, .leave(after: 10)) { chance in
                 HTTP1Volleys.badBody(&chance) { user.head("Encrypt", signing: [], framing: $0) }
             },
-            single("oversize head", 0.01, .leave(after: 30)) { HTTP1Volleys.oversizeHead(&$0) },
-            inRow("oversize length", 0.01, count: 1) { chance in
+            .single("oversize head", 0.01, .leave(after: 30)) { HTTP1Volleys.oversizeHead(&$0) },
+            .inRow("oversize length", 0.01, count: 1) { chance in
                 user.head("Encrypt", signing: [], framing: "content-length: \(chance.number(140_000...(1 << 40)))")
             },
-            inRow("oversize chunks", 0.005, count: 1) { chance in
+            .inRow("oversize chunks", 0.005, count: 1) { chance in
                 let body = encryption + [UInt8](repeating: UInt8(ascii: " "), count: chance.number(140_000...300_000))
                 let head = user.head("Encrypt", signing: body, framing: "transfer-encoding: chunked")
                 let size = Array("\(String(body.count, radix: 16))\r\n".utf8)
@@ -104,9 +103,9 @@ struct AWSVolleys: Sendable {
             ),
         ]
         return [
-            inRow("signed malformed JSON", 0.3) { user.request("GenerateDataKey", body: malformedJSON(&$0)) },
+            .inRow("signed malformed JSON", 0.3) { user.request("GenerateDataKey", body: malformedJSON(&$0)) },
             // A change can leave a request valid, but it must never be the node's fault.
-            inRow("signed changed JSON", 0.3, statuses: 200..<500) { chance in
+            .inRow("signed changed JSON", 0.3, statuses: 200..<500) { chance in
                 let call = chance.one(of: calls, else: calls[0])
                 return user.request(call.0, body: chance.mutated(call.1))
             },
@@ -126,23 +125,6 @@ struct AWSVolleys: Sendable {
         case 1: return start + [UInt8](repeating: UInt8(ascii: "["), count: chance.number(30...50_000))
         case 2: return start + Array(#"32,"a":""#.utf8) + [0xC0, 0xFF] + Array(#""}"#.utf8)
         default: return start + Array(chance.one(of: endings, else: "").utf8)
-        }
-    }
-
-    private func single(
-        _ name: String, _ share: Double, _ ending: Volley.Ending, _ bytes: @escaping @Sendable (inout Chance) -> [UInt8]
-    ) -> VolleyKind {
-        VolleyKind(name, share) { Volley(entry: Self.entry, bytes: bytes(&$0), ending: ending) }
-    }
-
-    /// Requests on one connection, each of which must get one of the statuses.
-    private func inRow(
-        _ name: String, _ share: Double, count: Int = row, statuses: Range<Int> = refused,
-        _ request: @escaping @Sendable (inout Chance) -> [UInt8]
-    ) -> VolleyKind {
-        VolleyKind(name, share) { chance in
-            let bytes = (0..<count).flatMap { _ in request(&chance) }
-            return Volley(entry: Self.entry, bytes: bytes, inputs: count, ending: .statuses(statuses, count: count))
         }
     }
 }

@@ -34,8 +34,8 @@ package struct Finding: Sendable, Codable, Equatable {
         case policy
         /// A call through a proxy failed.
         case proxyCall
-        /// The CreateKey calls through a proxy have not made exactly one key each.
-        case keyCount
+        /// The writes through a proxy have not made exactly one key or version each.
+        case writeCount
         /// A node's reply without a row in its audit record, or with a row that contradicts it.
         case auditMissing
         /// More than one row for one attempt.

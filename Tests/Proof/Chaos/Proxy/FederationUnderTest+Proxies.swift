@@ -26,14 +26,27 @@ extension FederationUnderTest {
     func startProxy(for load: Load) async throws {
         let holders = try nodes(of: load.placement).map { try topology.existing($0) }
         guard let region = holders.last?.region else { throw TestFailure(load.placement, "has no holder") }
-        let user = try await AWSUser(
-            "client", placement: load.placement, tenant: "proxied", actions: ["use", "manage", "read", "describeKey"],
-            by: commander)
         let port = try await blocking {
             try self.network.run(at: .clients(region)) { try self.launchProxy(of: load.placement, holders: holders) }
         }
-        let client = AWSClient(user, at: HTTP1Target(loopbackPort: port), on: eventLoop(in: region))
-        proxies.add(try await ProxyLoad(load, client: client))
+        let calls = try await proxiedCalls(of: load, at: HTTP1Target(loopbackPort: port), from: region)
+        proxies.add(ProxyLoad(load: load, calls: calls))
+    }
+
+    private func proxiedCalls(of load: Load, at proxy: HTTP1Target, from region: String) async throws
+        -> any ProxiedCalls
+    {
+        switch load.api {
+        case .aws:
+            let user = try await AWSUser(
+                "client", placement: load.placement, tenant: "proxied",
+                actions: ["use", "manage", "read", "describeKey"], by: commander)
+            return try await ProxiedAWSCalls(client: AWSClient(user, at: proxy, on: eventLoop(in: region)))
+        case .vault:
+            let user = try await VaultUser(
+                "client", placement: load.placement, tenant: "proxied", actions: ["secrets"], by: commander)
+            return try await ProxiedVaultCalls(client: VaultClient(user, at: proxy, on: eventLoop(in: region)))
+        }
     }
 
     /// Returns the proxy's port on the loopback address of the calling thread's network.

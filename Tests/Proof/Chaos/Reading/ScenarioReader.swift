@@ -146,6 +146,7 @@ struct ScenarioReader: Sendable {
         var load = Load(kind, placement: try placement(fields.required("placement")), rate: 1)
         if settings.contains("rate") { load.rate = try fields.required("rate").number(in: 0.1...10_000) }
         if let clients = fields.optional("clients") { load.clients = try clients.integer(in: 1...64) }
+        if let api = fields.optional("api") { load.api = try api.word() }
         if let keys = fields.optional("keys") { load.keys = try keys.integer(in: 1...10_000) }
         if let regions = fields.optional("regions") {
             load.regions = try distinct(regions, orElse: "no region is listed") { (value) throws(DocumentError) in
@@ -160,7 +161,8 @@ struct ScenarioReader: Sendable {
         switch kind {
         case .writes, .crypto, .kubernetes: ["rate", "regions"]
         case .lifecycle, .registers: ["rate", "clients", "keys", "regions"]
-        case .probe, .pinned, .callers: ["rate"]
+        case .probe, .pinned: ["rate"]
+        case .callers: ["rate", "api"]
         case .policies: ["rate", "keys", "regions"]
         case .listing: ["rate", "clients", "regions"]
         case .revocation, .turnover, .destruction: ["regions"]

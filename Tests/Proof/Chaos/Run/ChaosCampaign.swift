@@ -107,7 +107,7 @@ package struct ChaosCampaign: Sendable {
             record.calls += await proxies.finishLoads(numberingFrom: record.calls.count)
         }
         for call in record.calls.of(.proxy) {
-            if case .done(.listed(let count)) = call.outcome { tell("\(count) CreateKey calls have made one key each") }
+            if case .done(.listed(let count)) = call.outcome { tell("\(count) writes have taken effect once each") }
         }
         tell("judge the history")
         defer { tell("done") }

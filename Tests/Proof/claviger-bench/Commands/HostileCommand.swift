@@ -24,7 +24,7 @@ struct HostileCommand: AsyncParsableCommand {
     var seed: UInt64 = 20_261_123
 
     @Option(
-        parsing: .upToNextOption, help: "What is attacked. http and signatures need a run without peer."
+        parsing: .upToNextOption, help: "What is attacked. http, signatures and vault need a run without peer."
     )
     var ports: [HostilePort] = [.peer, .api, .metrics, .plugin]
 
@@ -45,10 +45,12 @@ struct HostileCommand: AsyncParsableCommand {
 
     /// Credentials need a feature level that a federation reaches only after all its nodes have run. The attack on the
     /// peer port needs a node that has never run.
-    private var attacksHTTP: Bool { ports.contains(.http) || ports.contains(.signatures) }
+    private var attacksHTTP: Bool { ports.contains(where: \.needsHTTPPort) }
 
     func validate() throws {
-        if attacksHTTP, ports.contains(.peer) { throw ValidationError("--ports: peer excludes http and signatures") }
+        if attacksHTTP, ports.contains(.peer) {
+            throw ValidationError("--ports: peer excludes http, signatures and vault")
+        }
         guard (1...10_000_000).contains(inputs) else { throw ValidationError("--inputs is from 1 to 10000000") }
         guard target != captured else { throw ValidationError("--target and --captured are two nodes") }
         guard federation.isOwn else { throw ValidationError("only a federation that is started here is attacked") }

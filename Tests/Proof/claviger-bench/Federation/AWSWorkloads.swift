@@ -49,7 +49,7 @@ struct AWSWorkloads: Sendable {
         ]
         await client.close()
         generator = LoadGenerator(
-            subject: "claviger-aws", target: .http1(target, placement: bench.placement),
+            subject: "claviger-aws", target: .http1(target, healthPath: "/healthz/\(bench.placement)"),
             server: node.pid.map { [$0] } ?? [], servers: bench.pids)
     }
 

@@ -4,6 +4,8 @@ import ArgumentParser
 struct ThreeNodes {
     /// The first is that of `--placement`.
     let placements: [String]
+    /// Whether each node has an HTTP port.
+    var servesHTTP = false
     private let spreadsLeaders: Bool
     private static let nodes = ["eu-west", "eu-central", "eu-north"]
 
@@ -26,8 +28,9 @@ struct ThreeNodes {
     var text: String {
         let regions = zip(Self.nodes, ["aws", "gcp", "azure"]).map { "  \($0): {cloud: \($1), jurisdictions: [EU]}" }
         let nodes = zip(1..., Self.nodes).map { number, name in
-            "  - {name: \(name), number: \(number), region: \(name), host: 127.0.0.1, "
-                + "peerPort: \(7400 + number), apiPort: \(7500 + number), metricsPort: \(7600 + number)}"
+            let http = servesHTTP ? ", httpPort: \(7700 + number)" : ""
+            return "  - {name: \(name), number: \(number), region: \(name), host: 127.0.0.1, "
+                + "peerPort: \(7400 + number), apiPort: \(7500 + number), metricsPort: \(7600 + number)\(http)}"
         }
         let groups = placements.enumerated().map { index, name in
             let leader = Self.nodes[spreadsLeaders ? index % Self.nodes.count : 0]

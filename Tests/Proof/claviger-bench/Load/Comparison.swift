@@ -1,6 +1,26 @@
 /// One load on Claviger and on another system, twice each. The order (ours, theirs, theirs, ours) cancels a steady
 /// drift of the machine's speed.
 struct Comparison {
+    /// Claviger's figures over OpenBao's, or the AWS KMS API's over gRPC's, each the mean of two measurements.
+    struct Ratios: Encodable {
+        let operation: String
+        let shape: String
+        let rateRatio: Double?
+        let p50Ratio: Double?
+        let p99Ratio: Double?
+        /// Of the node that is asked.
+        let cpuPerCallRatio: Double?
+
+        init(_ comparison: Comparison) {
+            operation = comparison.ours[0].operation
+            shape = comparison.ours[0].shape
+            rateRatio = comparison.ratio(\.callsPerSecond)
+            p50Ratio = comparison.ratio(\.latencyMicroseconds.p50)
+            p99Ratio = comparison.ratio(\.latencyMicroseconds.p99)
+            cpuPerCallRatio = comparison.ratio(\.serverMicrosecondsPerCall)
+        }
+    }
+
     let measurements: [Measurement]
     var ours: [Measurement] { [measurements[0], measurements[3]] }
     var theirs: [Measurement] { [measurements[1], measurements[2]] }

@@ -39,17 +39,17 @@ enum LoadTarget: Sendable {
     case unary(UnaryTarget)
     /// For a server that speaks JSON instead of gRPC.
     case http2(HTTP2Target)
-    /// The HTTP port of a node that holds the placement.
-    case http1(HTTP1Target, placement: String)
+    /// A server of HTTP/1.1, and the path at which it says that it serves.
+    case http1(HTTP1Target, healthPath: String)
 
     /// Returns when the connection carries calls.
     func connect(on loop: any EventLoop) async throws -> any LoadClient {
         switch self {
         case .http2(let target):
             return try await HTTP2Client(target, on: loop)
-        case .http1(let target, let placement):
+        case .http1(let target, let healthPath):
             let connection = try await HTTP1Connection(target, on: loop)
-            let check = "GET /healthz/\(placement) HTTP/1.1\r\nhost: localhost\r\n\r\n"
+            let check = "GET \(healthPath) HTTP/1.1\r\nhost: localhost\r\n\r\n"
             _ = try await connection.answer(to: Array(check.utf8), within: .seconds(10))
             return connection
         case .unary(let target):

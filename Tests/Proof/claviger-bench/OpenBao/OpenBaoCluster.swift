@@ -1,3 +1,4 @@
+import FederationHarness
 import Files
 import FoundationEssentials
 import LocalDeployment
@@ -7,8 +8,11 @@ import NIOSSL
 import TestSupport
 
 /// Three nodes of OpenBao on this machine, with integrated storage, TLS and a file audit device: the measure for
-/// crypto calls.
+/// crypto calls and secrets.
 struct OpenBaoCluster: Sendable {
+    /// What is mounted and measured.
+    enum Engine: Sendable { case transit, secrets }
+
     private struct Node: Sendable {
         let port: Int
         let pid: Int32
@@ -17,26 +21,31 @@ struct OpenBaoCluster: Sendable {
     }
 
     private let nodes: [Node]
+    private let engine: Engine
     private let tls: NIOSSLContext
-    /// The root token, until `start` has made one that may only use the key.
+    private let http1TLS: NIOSSLContext
+    /// The root token, until `start` has made one that may only make the measured calls.
     private var token = ""
     private(set) var version = ""
 
     static let encryptPath = "/v1/transit/encrypt/bench"
     static let decryptPath = "/v1/transit/decrypt/bench"
 
-    /// Starts the nodes in `directory`, on six ports from `port` on. Returns when all vote and the transit key exists.
-    static func start(program: String, directory: String, port: Int) async throws -> OpenBaoCluster {
+    /// Starts the nodes in `directory`, on six ports from `port` on. Returns when all vote and the engine is mounted.
+    static func start(program: String, engine: Engine, directory: String, port: Int) async throws -> OpenBaoCluster {
         let identity = try await blocking { try LoopbackIdentity(in: directory) }
         let nodes = try (0..<3).map { index in
             try launch(program, home: "\(directory)/bao-\(index)", port: port + index, identity)
         }
         var tls = TLSConfiguration.makeClientConfiguration()
-        (tls.applicationProtocols, tls.trustRoots) = (["h2"], .file(identity.authority))
-        var cluster = OpenBaoCluster(nodes: nodes, tls: try NIOSSLContext(configuration: tls))
+        tls.trustRoots = .file(identity.authority)
+        let http1TLS = try NIOSSLContext(configuration: tls)
+        tls.applicationProtocols = ["h2"]
+        var cluster = OpenBaoCluster(
+            nodes: nodes, engine: engine, tls: try NIOSSLContext(configuration: tls), http1TLS: http1TLS)
         do {
             try await cluster.form(authority: TextFile.read(identity.authority, limit: 1 << 16))
-            try await cluster.enableTransit()
+            try await cluster.mountEngine()
         } catch {
             let log = TextFile.lastLines(5, of: nodes[0].log).joined(separator: "\n  ")
             throw BenchFailure("OpenBao: \(error); the end of the first node's log:\n  \(log)")
@@ -129,11 +138,18 @@ struct OpenBaoCluster: Sendable {
         }
     }
 
-    private mutating func enableTransit() async throws {
+    private mutating func mountEngine() async throws {
         let node = try await active()
-        try await call(node, "/v1/sys/mounts/transit", Self.json(["type": "transit"]))
-        try await call(node, "/v1/transit/keys/bench", Self.json(["type": "aes256-gcm96"]))
-        let policy = ["encrypt", "decrypt"].map { #"path "transit/\#($0)/bench" { capabilities = ["update"] }"# }
+        let policy: [String]
+        switch engine {
+        case .transit:
+            try await call(node, "/v1/sys/mounts/transit", Self.json(["type": "transit"]))
+            try await call(node, "/v1/transit/keys/bench", Self.json(["type": "aes256-gcm96"]))
+            policy = ["encrypt", "decrypt"].map { #"path "transit/\#($0)/bench" { capabilities = ["update"] }"# }
+        case .secrets:
+            try await call(node, "/v1/sys/mounts/secret", Self.json(["type": "kv-v2"]))
+            policy = [#"path "secret/data/bench/*" { capabilities = ["create", "update", "read"] }"#]
+        }
         try await call(node, "/v1/sys/policies/acl/bench", Self.json(["policy": policy.joined(separator: "\n")]))
         let made: NewToken = try Self.decoded(
             await call(node, "/v1/auth/token/create", Self.json(TokenRequest())))
@@ -145,8 +161,10 @@ struct OpenBaoCluster: Sendable {
     /// Loads the active node, since a standby could only be slower. Throws unless its audit file grows with the calls.
     func measure(_ workload: any Workload, _ plan: LoadPlan) async throws -> Measurement {
         let node = try await active()
+        let loaded: LoadTarget =
+            engine == .secrets ? .http1(http1Target(node), healthPath: "/v1/sys/health") : target(node)
         let generator = LoadGenerator(
-            subject: "openbao", target: target(node), server: [node.pid], servers: nodes.map(\.pid))
+            subject: "openbao", target: loaded, server: [node.pid], servers: nodes.map(\.pid))
         let before = try Self.size(of: node.auditFile)
         let result = try await generator.measure(workload, plan)
         let written = try Self.size(of: node.auditFile) - before
@@ -163,6 +181,12 @@ struct OpenBaoCluster: Sendable {
         return { try await call(node, $0, $1) }
     }
 
+    /// A client of the node that is active now.
+    func vaultClient() async throws -> VaultClient {
+        let target = http1Target(try await active())
+        return VaultClient(VaultUser(token: token), at: target, on: MultiThreadedEventLoopGroup.singleton.any())
+    }
+
     private func active() async throws -> Node {
         try await retrying("no node is active") {
             for node in nodes {
@@ -177,6 +201,10 @@ struct OpenBaoCluster: Sendable {
     private func target(_ node: Node) -> LoadTarget {
         let headers = token.isEmpty ? [:] : ["x-vault-token": token]
         return .http2(HTTP2Target(port: node.port, tls: tls, headers: headers))
+    }
+
+    private func http1Target(_ node: Node) -> HTTP1Target {
+        HTTP1Target(loopbackPort: UInt16(node.port), tls: http1TLS)
     }
 
     @discardableResult

@@ -23,12 +23,20 @@ import Testing
 
     @Test func aWrongNumberOfKeysIsAViolation() {
         let doubled = history(call: .done(.nothing), count: .refused(code: "there are 2 keys"))
-        #expect(doubled.kinds == [.keyCount])
+        #expect(doubled.kinds == [.writeCount])
         #expect(doubled.figure(.violations) == 1)
     }
 
     @Test func keysThatWereNotCountedMayBeLost() {
         #expect(history(call: .done(.nothing), count: nil).figure(.lostWrites) == nil)
+    }
+
+    @Test func theLoadNamesItsAPI() throws {
+        func text(_ api: String) -> String {
+            ScenarioText.with(schedule: ["at: 1s, kill: eu-west"]).replacing("crypto: {", with: "proxy: {api: \(api), ")
+        }
+        #expect(try ScenarioText.parse(text("vault")).loads.map(\.api).contains(.vault))
+        #expect(ScenarioText.complaint(about: text("grpc")).contains("aws, vault"))
     }
 
     @Test func theLoadExcludesChanges() throws {
