@@ -19,6 +19,7 @@ extension SecretService {
         }
     }
 
+    /// Makes deleted versions readable again. Destroyed ones stay as they are.
     package func undelete(
         _ versions: [UInt64], of name: SecretName, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> ConsistencyToken {
@@ -133,7 +134,7 @@ extension SecretService: MountContents {
         guard try table.read(SecretSettings.self, tenant: tenant, name: mount.path) != nil else { return }
         try await core.serveOwnStep(.configureSecret, at: runtime, rule: Self.removalRule, in: context) { call in
             call.record.tenant = tenant.rawValue
-            _ = try await table.write(request: "remove defaults", idempotencyKey: [], call: &call) { transaction, _ in
+            try await table.write(request: "remove defaults", idempotencyKey: [], call: &call) { transaction, _ in
                 try mounts.requireRemoval(of: mount, tenant: tenant, in: &transaction)
                 try transaction.delete(SecretSettings.self, tenant: tenant, name: mount.path)
                 transaction.summary = "defaults of the mount removed"

@@ -5,6 +5,7 @@ import os
 import random
 import re
 import shutil
+import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from http.client import HTTPException
@@ -78,7 +79,12 @@ def memory_after_restart(caller: Caller, node: str) -> int:
     federation.start(node)
     answered(caller.at(node), "GET", "data/absent")
     (pid,) = [row["pid"] for row in federation.json("local", "status") if row["node"] == node]
-    return int(re.findall(r"VmRSS:\s+(\d+)", Path(f"/proc/{pid}/status").read_text())[0]) * 1024
+    # A node checks its passphrase once more after its start, and scrypt takes 32 MiB for that moment.
+    samples = []
+    for _ in range(10):
+        samples.append(int(re.findall(r"VmRSS:\s+(\d+)", Path(f"/proc/{pid}/status").read_text())[0]) * 1024)
+        time.sleep(0.2)
+    return min(samples)
 
 
 def test_large_secrets_stay_out_of_memory_and_outlive_a_restart_a_rejoin_and_a_restore(admin, backups):
@@ -164,9 +170,7 @@ def test_restores_bring_back_no_destroyed_version(admin, backups):
     admin.post("secret/destroy/late", {"versions": [1]}).ok()
     admin.post(f"secret/destroy/{odd}", {"versions": list(range(1, 200, 2))}).ok()
     admin.delete("secret/metadata/removed").ok()
-    assert "no secret or alias that can be added" in backups.refusal(
-        "restore eu --from vault/backups --tenant acme --yes"
-    )
+    assert "no secret or alias to add" in backups.refusal("restore eu --from vault/backups --tenant acme --yes")
     assert destroyed(admin, "partly") == [False, True, False]
     assert admin.get("secret/metadata/removed").status == 404
 

@@ -42,6 +42,7 @@ package struct SecretCommand: Hashable, Sendable {
         package init(rawValue: UInt32) { self.rawValue = rawValue }
     }
 
+    /// A version that has no number yet.
     package struct NewVersion: Hashable, Sendable {
         package let id: SecretID
         /// Nil for a version that is imported as destroyed.

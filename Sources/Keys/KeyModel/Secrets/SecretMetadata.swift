@@ -3,6 +3,7 @@ import Sovereignty
 
 /// The custom metadata of a secret. It is a resource of its own, so that a new version does not write it again.
 package struct SecretMetadata: Hashable, Sendable {
+    /// One name with its text.
     package struct Entry: Hashable, Sendable {
         package let name: String
         package let value: String

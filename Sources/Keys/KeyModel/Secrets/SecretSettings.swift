@@ -33,6 +33,7 @@ package struct SecretSettings: Hashable, Sendable {
 
     package init() {}
 
+    /// These settings with those that the change sets.
     package func after(_ change: Change) -> SecretSettings {
         var next = self
         next.maximumVersions = change.maximumVersions ?? maximumVersions

@@ -18,6 +18,7 @@ package struct VersionSet: Hashable, Sendable, CustomStringConvertible {
 
     package var isEmpty: Bool { runs.isEmpty }
 
+    /// Whether a run has the number.
     package func contains(_ number: UInt64) -> Bool { runs.contains { $0.contains(number) } }
 
     /// As `1-3+7`: one word without a comma, for commands, rows and audit records.

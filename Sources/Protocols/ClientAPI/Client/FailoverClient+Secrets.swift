@@ -58,6 +58,7 @@ extension FailoverClient {
         return try await send(.getSecret, request, about: name, mayBeLarge: true, timeout: timeout)
     }
 
+    /// The settings and the versions of a secret.
     package func describeSecret(_ name: String, timeout: TimeAmount? = nil) async throws(ClientError)
         -> Claviger_V1_Secret
     {

@@ -94,7 +94,7 @@ extension SimulatedFederation {
         guard wraps.isFollowed else { return }
         let present = wraps.resources.secrets.known[command.resourceID]
         if hasLostCAS, case .update(let update) = command.change {
-            events.note(.secretCASLost)
+            events.note(.secretConflict)
             return checker.require(update.cas != present?.current ?? 0, "I53", "the right cas of a write is refused")
         }
         wraps.resources.areBodiesUnchecked = true
