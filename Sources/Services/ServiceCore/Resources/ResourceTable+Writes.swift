@@ -14,7 +14,6 @@ extension ResourceTable {
     /// `decide` may run several times, and must have allowed the call when it returns. `request` describes all that the
     /// caller has asked for, and must not contain a secret. An empty `idempotencyKey` stands for a fresh one.
     @discardableResult
-    @discardableResult
     package func write(
         request: String, idempotencyKey: [UInt8], call: inout Call,
         decide: (inout ResourceTransaction, inout Call) async throws -> Void
