@@ -14,11 +14,11 @@ KV = {"type": "kv-v2"}
 VALUE = {"data": {"a": "1"}}
 PLAINTEXT = {"plaintext": "YQ=="}
 
-# Each call needs exactly this action. `{new}` is a secret that does not exist.
+# Each call needs exactly this action. The secret `{path}-{action}` does not exist before its call.
 CALLS = [
     ("readSecret", "GET", "secret/data/{path}", None),
     ("readSecret", "GET", "secret/subkeys/{path}", None),
-    ("createSecret", "POST", "secret/data/{path}-new", VALUE),
+    ("createSecret", "POST", "secret/data/{path}-{action}", VALUE),
     ("updateSecret", "POST", "secret/data/{path}", VALUE),
     ("describeSecret", "GET", "secret/metadata/{path}", None),
     ("configureSecret", "POST", "secret/metadata/{path}", {"custom_metadata": {"a": "b"}}),
@@ -55,7 +55,7 @@ def test_each_call_needs_its_own_action_on_its_own_path(vault):
         caller = narrowed(vault, vault.allow([action], secrets={"tenant": vault.tenant, **path}))
         for needed, method, pattern, body in CALLS:
             for folder in ("shop", "bank"):
-                answer = caller.request(method, pattern.format(path=f"{folder}/db", folder=folder), body)
+                answer = caller.request(method, pattern.format(path=f"{folder}/db", folder=folder, action=action), body)
                 is_allowed = needed == action and (folder == "shop" or action == "manageMounts")
                 assert answer.status in ((200, 204) if is_allowed else (403,)), (action, method, pattern, folder)
 
@@ -64,9 +64,19 @@ def test_older_groups_and_operators_gain_no_secret(vault):
     vault.post("secret/data/shop/db", VALUE).ok()
     user = settled(vault.user("veteran", ["use", "manage", "admin", "read", "destroy"]))
     for _, method, pattern, body in CALLS:
-        user.request(method, pattern.format(path="shop/db", folder="shop"), body).refused(403, "permission denied")
+        user.request(method, pattern.format(path="shop/db", folder="shop", action="any"), body).refused(403)
     for action, name in [("readSecret", "/secret/a"), ("listSecrets", "/secret/"), ("manageMounts", "")]:
-        assert not vault.site.json(f"policy explain bank/acme{name} --principal {OPERATOR} --action {action}")["allowed"]
+        told = vault.site.json(f"policy explain bank/acme{name} --principal {OPERATOR} --action {action}")
+        assert not told["allowed"]
+
+
+def test_rights_on_a_whole_tenant_are_given_for_each_tenant(vault):
+    vault.put_login("apps", {"type": "approle", "roles": [{"name": "web"}]})
+    actions = ["createSecretId", "manageMounts"]
+    for tenant, status in [("another", 403), (vault.tenant, 200)]:
+        caller = narrowed(vault, vault.allow(actions, keys={"tenant": tenant}))
+        assert caller.post("auth/apps/role/web/secret-id").status == status
+        assert caller.get("sys/mounts").status == status
 
 
 def test_a_list_shows_only_what_is_allowed_and_explain_agrees(vault):
@@ -81,7 +91,7 @@ def test_a_list_shows_only_what_is_allowed_and_explain_agrees(vault):
     assert user.request("LIST", "secret/metadata").data["keys"] == ["shop/"]
     assert user.request("LIST", "secret/metadata/shop").data["keys"] == ["db"]
     user.request("LIST", "secret/metadata/shop/closed").refused(403)
-    user.post("secret/config", {"max_versions": 20}).refused(403, f"folder {vault.scope}/secret/")
+    user.post("secret/config", {"max_versions": 20}).refused(403, "configureSecret")
     told = explained(vault, user.principal, "listSecrets", "/secret/")
     assert told["allowed"] and told["partial"]
     assert explained(vault, user.principal, "readSecret", "/secret/shop/db")["allowed"]
@@ -94,7 +104,9 @@ def test_a_narrowed_token_has_neither_grants_nor_other_policies(vault):
     user = vault.user("worker")
     only = user.allow(["encrypt", "listKeys"], keys={"name": "one"})
     user.allow(["listKeys"])
-    vault.site.claviger(f"grant create {vault.scope}/two --principal {user.principal} --action encrypt --until 2099-01-01")
+    vault.site.claviger(
+        f"grant create {vault.scope}/two --principal {user.principal} --action encrypt --until 2099-01-01"
+    )
     settled(user).post("transit/encrypt/two", PLAINTEXT).ok()
     child = narrowed(user, only)
     child.post("transit/encrypt/one", PLAINTEXT).ok()

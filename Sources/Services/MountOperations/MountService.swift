@@ -118,6 +118,8 @@ package struct MountService: Sendable {
     private static func requireRoom(for path: String, among mounts: [Mount]) throws(KMSError) {
         let folder = path + "/"
         if let other = mounts.first(where: { folder.hasPrefix($0.path + "/") || $0.path.hasPrefix(folder) }) {
+            // Scripts take the refusal below for success, which a mount without writes is not.
+            try other.requireOpen()
             throw KMSError(.alreadyExists, "path is already in use at \(other.path)/")
         }
         guard mounts.count(where: { !$0.isBuiltIn }) < maximumAdded else {

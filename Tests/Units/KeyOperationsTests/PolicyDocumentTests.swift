@@ -154,7 +154,7 @@ struct PolicyDocumentTests {
         (
             statement(("[use]", "[use], key: {tenant: acme}")),
             "statements[0].key: unknown field; did you mean 'keys'? expected one of: id, effect, principals, actions, "
-                + "keys, when"
+                + "keys, secrets, when"
         ),
         (statement(("[use]", "[use], keys: {tenant: }")), "statements[0].keys.tenant: is empty"),
         (

@@ -176,7 +176,9 @@ extension Operations {
             policy.document = "# \"All\" that\nis read.\n"
             let released = Released.Policy(
                 name: policy.name, version: policy.version, statements: policy.statements, document: policy.document)
-            #expect(PolicyService.request(toPut: policy) == "policy\0\(released)")
+            // The statements of the releases have no such field.
+            let text = "\(released)".split(separator: ", secrets: nil").joined()
+            #expect(PolicyService.request(toPut: policy) == "policy\0\(text)")
         }
 
         @Test("The federation's own policies wait for the upgrade, and then decide")

@@ -24,7 +24,7 @@ extension VaultRoute {
         VaultRoute(.read, "sys/internal/ui/mounts", name: "listMounts", action: .useToken) {
             try await $0.listVisibleMounts()
         },
-        VaultRoute(.read, "sys/internal/ui/mounts/*path", name: "readMount", action: .useToken, kind: .use) {
+        VaultRoute(.read, "sys/internal/ui/mounts/*path", name: "readMount", action: .useToken) {
             try await $0.preflight()
         },
         VaultRoute(.write, "sys/capabilities-self", name: "capabilities", action: .useToken) {
