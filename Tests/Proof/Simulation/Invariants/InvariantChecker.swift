@@ -63,12 +63,12 @@ extension InvariantChecker {
     func keysOnlyGrow(_ group: GroupID, _ outcome: KnownOutcome, at index: LogIndex, on replica: ReplicaID) {
         guard let history = groups[group, on: replica], index > history.discardedThrough else { return }
         guard case .key(let outcome) = outcome, let key = outcome.key else { return }
+        // The name of a transit key passes on, which I51 follows. Such a key is known by its id.
+        let name = key.name.original.key == SimulatedFederation.transitName ? key.name.deleted(key.id) : key.name
         defer {
-            if history.keys[key.name].map({ $0.generation < key.generation }) ?? true {
-                history.keys[key.name] = key
-            }
+            if history.keys[name].map({ $0.generation < key.generation }) ?? true { history.keys[name] = key }
         }
-        guard let known = history.keys[key.name] else { return }
+        guard let known = history.keys[name] else { return }
         // A repeated request gets its first answer, which may be older than the key is by now.
         guard key.generation >= known.generation else { return }
         require(
