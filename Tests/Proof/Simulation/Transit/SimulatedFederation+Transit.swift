@@ -36,6 +36,9 @@ extension SimulatedFederation {
             name: name, specification: KeySpecification(.aes256, isImported: isFromVault), versions: versions)
         creation.settings.isDerived = random.draw(below: 2) == 0
         creation.change.allowsDeletion = random.draw(below: 4) > 0
+        // A key that arrives with two versions is then trimmed next.
+        creation.change.floor = versions.last?.number
+        creation.change.minimumEncryptionVersion = versions.last?.number.rawValue
         return .transit(TransitCommand(.create(creation), of: KeyID(high: random.next(), low: random.next())))
     }
 
