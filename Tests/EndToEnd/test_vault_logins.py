@@ -261,6 +261,8 @@ def test_sync_does_not_undo_a_put_and_shows_its_token_to_one_server(vault):
         second.pages = {"/keys": {"keys": [current.jwk]}}
         vault.put_login("jwt", jwt_method(jwksURL=f"{first.url}/former"))
         assert "--ca-file" in refusal(site, line)
+        mistaken = refusal(site, line.replace("bearer", "canary"))
+        assert "--token-file: its file cannot be opened" in mistaken and "canary" not in mistaken
         first.before.append(lambda: vault.put_login("jwt", jwt_method({"ttl": "5m"}, discoveryURL=first.url)))
         site.claviger(f"{line} --ca-file {site.authority}")
     assert (first.authorizations, second.authorizations) == (["Bearer for-the-cluster"] * 2, [None])

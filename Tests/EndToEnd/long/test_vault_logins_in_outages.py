@@ -2,9 +2,10 @@
 
 import hashlib
 import json
+from contextlib import suppress
 
 from audit_searches import records
-from aws_site import HOLDERS, three_nodes
+from aws_site import HOLDERS
 from disasters import lose
 from guarded_site import GuardedSite
 from restore_site import RestoreSite
@@ -19,7 +20,6 @@ from vault_logins import (
     jwt_method,
     secret_id,
 )
-from vault_site import VaultSite
 
 from local_federation import wait_for
 from local_federation.federation import TRUST_DOMAIN
@@ -151,19 +151,20 @@ def test_methods_keys_and_users_tokens_wait_for_approval_and_logins_do_not(own_v
     assert guarded.requests(line)
 
 
-def test_the_authority_of_a_jurisdiction_logs_in_only_where_that_is_allowed(start_federation, tmp_path):
-    site = VaultSite(start_federation(three_nodes(tmp_path, "  both: {jurisdictions: [EU, US], replicas: 3}\n")))
+def test_the_authority_of_a_jurisdiction_logs_in_only_where_that_is_allowed(own_vault_site):
+    site = own_vault_site
     uri = f"spiffe://{TRUST_DOMAIN}/workload/app"
-    site.claviger(f"ca init --dir us --trust-domain {TRUST_DOMAIN} --jurisdiction US")
-    site.claviger(f"ca issue --ca us --uri {uri} --out app")
-    site.federation.kill("eu-west")
-    site.claviger("ca trust --identity .local/nodes/eu-west/identity --add us/ca.pem")
-    site.federation.start("eu-west")
-    answers = {}
-    for placement in ("eu", "both"):
-        vault = site.caller(f"{placement}/acme")
-        vault.put_login("cert", {"type": "cert", "roles": [{"name": "app", "identities": uri}]})
-        await_service(vault)
-        answers[placement] = vault.login("cert", identity=site.folder / "app")
-    answers["eu"].refused(400, "jurisdiction")
-    answers["both"].ok()
+    vault = site.caller()
+    vault.put_login("cert", {"type": "cert", "roles": [{"name": "app", "identities": uri}]})
+    for name in ("EU", "US"):
+        site.claviger(f"ca init --dir {name} --trust-domain {TRUST_DOMAIN} --jurisdiction {name}")
+        site.claviger(f"ca issue --ca {name} --uri {uri} --out app-{name}")
+        site.claviger(f"ca trust --identity .local/nodes/eu-west/identity --add {name}/ca.pem")
+
+    def login(name):
+        with suppress(OSError):
+            return vault.login("cert", identity=site.folder / f"app-{name}")
+        return None
+
+    wait_for("the node trusts both authorities", lambda: login("US")).refused(400, "jurisdiction")
+    login("EU").ok()

@@ -87,6 +87,7 @@ struct IssuerKeyFetcher {
 
     private func bearerToken() throws -> String? {
         guard let tokenFile else { return nil }
+        try SecretFileOption.require(tokenFile, of: "--token-file")
         let words = try TextFile.read(tokenFile, limit: 64 << 10, droppingMark: true).split(
             whereSeparator: \.isWhitespace)
         guard words.count == 1, words[0].utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {

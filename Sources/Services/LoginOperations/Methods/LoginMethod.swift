@@ -9,6 +9,7 @@ import YAMLGuard
 ///     roles:
 ///       - {name: web, audiences: [claviger], namespaces: [shop], serviceAccounts: [web], ttl: 1h}
 package struct LoginMethod: Sendable {
+    /// The proof that callers give. The raw value is the `type` in the document.
     package enum Kind: String, CaseIterable, Sendable { case approle, jwt, kubernetes, cert }
 
     /// Where the command line fetches the issuer's keys. No node calls it.

@@ -22,7 +22,7 @@ extension LoginService {
             }
             let method = try LoginMethod(parsing: document)
             var endedRoles: [String] = []
-            _ = try await ResourceTable(of: runtime, at: core).write(
+            try await ResourceTable(of: runtime, at: core).write(
                 request: "put login\0\(tenant)\0\(name)\0\(document)", idempotencyKey: idempotencyKey, call: &call
             ) { transaction, _ in
                 endedRoles = try replace(
@@ -62,7 +62,7 @@ extension LoginService {
     ) async throws(KMSError) {
         try await core.serve(.manageCredentials, in: context) { call in
             let (runtime, tenant) = try await credentials.admit(toTenant: scope, call: &call)
-            _ = try await ResourceTable(of: runtime, at: core).write(
+            try await ResourceTable(of: runtime, at: core).write(
                 request: "remove login\0\(tenant)\0\(name)\0\(role)", idempotencyKey: idempotencyKey, call: &call
             ) { transaction, _ in
                 guard try transaction.read(LoginMethodRow.self, tenant: tenant, name: name) != nil else {

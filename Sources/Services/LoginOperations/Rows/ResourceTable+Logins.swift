@@ -7,7 +7,7 @@ extension ResourceTable {
         _ request: String, call: inout Call, decide: (inout ResourceTransaction) async throws -> Value
     ) async throws -> Value {
         var decided: Value?
-        _ = try await write(request: request, idempotencyKey: [], call: &call) { transaction, _ in
+        try await write(request: request, idempotencyKey: [], call: &call) { transaction, _ in
             decided = try await decide(&transaction)
         }
         guard let decided else { throw KMSError(.internalError, "the write had no decision") }

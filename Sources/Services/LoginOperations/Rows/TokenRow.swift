@@ -13,6 +13,7 @@ package struct TokenOrigin: Hashable, Sendable {
 
 /// A token without its secret. It belongs to its tenant, and its name is the SHA-256 of the secret.
 package struct TokenRow: ResourceModel {
+    /// The type of a token. The raw value is stored.
     package enum Kind: UInt8, Sendable {
         case service = 1
         /// Can be neither renewed nor revoked by its holder.
