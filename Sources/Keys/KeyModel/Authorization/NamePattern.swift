@@ -12,6 +12,7 @@ package struct NamePattern: Hashable, Sendable, CustomStringConvertible {
         self.text = text
     }
 
+    /// Whether the pattern matches the whole name.
     package func matches(_ name: String) -> Bool { wildcardMatch(Array(text.utf8), Array(name.utf8)) }
 
     package var description: String { text }
