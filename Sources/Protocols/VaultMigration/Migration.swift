@@ -45,7 +45,7 @@ package struct Migration: Sendable {
     /// Moves what can move. It throws only if one of the two sides cannot be used at all.
     package func run(progress: Progress) async throws -> MigrationReport {
         var report = MigrationReport(source: source.address.description, tenant: tenant, dryRun: options.isDryRun)
-        var present = try await client.listMounts(in: tenant)
+        var present = try await presentMounts()
         let selected = try await selectedMounts(reporting: &report)
         try await checkEncryptingKeys(among: selected.map(\.mount))
         for (mount, target) in selected {
@@ -62,6 +62,20 @@ package struct Migration: Sendable {
     }
 
     // MARK: - Mounts
+
+    /// This is the first call to Claviger. Below feature level 5 no policy can name its action.
+    private func presentMounts() async throws(ClientError) -> [Claviger_V1_Mount] {
+        do {
+            return try await client.listMounts(in: tenant)
+        } catch {
+            guard error.code == .permissionDenied else { throw error }
+            var refusal = error
+            refusal.message +=
+                "; a policy can allow a migration from feature level 5 on, so finish an upgrade first with "
+                + "`claviger federation upgrade`"
+            throw refusal
+        }
+    }
 
     private func selectedMounts(reporting report: inout MigrationReport) async throws -> [(
         mount: SourceMount, target: String
@@ -84,7 +98,11 @@ package struct Migration: Sendable {
             let detail = "the token lacks `read` on \(SourceMount.mountsPath), so there may be further mounts"
             report.add(Problem(.denied, detail), at: SourceMount.mountsPath)
         }
-        return listing.mounts.filter { $0.engine != .builtIn }.map { ($0, $0.path) }
+        let mounts = listing.mounts.filter { $0.engine != .builtIn }
+        if mounts.isEmpty, listing.isWhole {
+            report.add(Problem(.nothingToMove, "the source has no secrets engine"), at: SourceMount.mountsPath)
+        }
+        return mounts.map { ($0, $0.path) }
     }
 
     /// A key's purpose is final, so a mistyped name must stop the run before the right key arrives for signing.

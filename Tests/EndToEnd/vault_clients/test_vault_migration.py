@@ -182,11 +182,23 @@ def test_the_steps_of_the_guide_only_read_at_the_source_and_need_no_further_righ
         move = substituted(step("5. Move"), {"eu/acme": "bank/acme"})
         site.shell(move, variables)
         source.post("transit/keys/orders/rotate")
-        source.post("transit/keys/orders/config", {"min_decryption_version": 2, "deletion_allowed": True})
         source.secret("shop/db", "second")
+        site.shell(move, variables)
+        source.post("transit/keys/orders/config", {"min_decryption_version": 2, "deletion_allowed": True})
         site.shell(move, variables)
         assert server.operations("migration") == {"read", "list"}
         ciphertext = encrypt(source, "orders")
+
+        clean_up, create_wrapping_key = snippets("7. Clean up", page=GUIDE)
+        site.shell(substituted(clean_up, {"eu/acme": "bank/acme", "delete eu": "delete bank"}), variables)
+        source.key("later")
+        later = Migration(source, reader)
+        denied = later.run()
+        assert denied.code == 1 and "manageMounts" in denied.stderr and "finish an upgrade" in denied.stderr
+        site.shell(rights + substituted(create_wrapping_key, {"eu/acme": "bank/acme"}), variables)
+        stopped = later.run()
+        assert stopped.code == 1 and "vault-migration" in stopped.stderr and "destroyed" in stopped.stderr
+        assert later.report("--wrapping-key", "bank/acme/second-migration")["complete"]
 
     reader.allow(["readSecret", "decrypt"], keys={"tenant": "acme"})
     assert value(reader, "shop/db") == "second"
@@ -410,6 +422,75 @@ def test_differences_between_keys_are_reported_and_left_alone(source, vault, mig
     assert vault.get("transit/keys/deleted").status == 404
 
 
+@pytest.mark.parametrize("settings", [{}, {"type": "hmac", "key_size": 32}, {"type": "ed25519"}], ids=str)
+def test_a_key_gets_no_versions_unless_a_moved_one_can_be_compared(source, vault, migration, settings):
+    for name in ("anew", "same"):
+        source.key(name, versions=2, **settings)
+    assert migration.report()["complete"]
+    before = [vault.get(f"transit/keys/{name}").data for name in ("anew", "same")]
+
+    source.post("transit/keys/anew/config", {"deletion_allowed": True})
+    source.delete("transit/keys/anew")
+    source.key("anew", versions=3, **settings)
+    source.post("transit/keys/same/rotate")
+    for name in ("anew", "same"):
+        source.post(f"transit/keys/{name}/config", {"min_decryption_version": 3})
+    expected = {("transit/keys/anew", "notComparable"), ("transit/keys/same", "notComparable")}
+    assert reasons(migration.report()["problems"]) == expected
+    assert [vault.get(f"transit/keys/{name}").data for name in ("anew", "same")] == before
+
+    for name in ("anew", "same"):
+        source.post(f"transit/keys/{name}/config", {"min_decryption_version": 2})
+    assert reasons(migration.report()["problems"]) == {("transit/keys/anew", "otherMaterial")}
+    assert [vault.get(f"transit/keys/{name}").data["latest_version"] for name in ("anew", "same")] == [2, 3]
+
+
+def test_a_version_without_material_is_compared_by_its_date(openbao, source, vault, migration):
+    source.key("orders", versions=2)
+    assert migration.report()["complete"]
+    vault.site.federation.allow(placement=vault.placement, tenant=vault.tenant, actions=["manage", "destroy"])
+    for command in ("deactivate", "schedule-destroy --even-if-used", "destroy --even-if-used"):
+        vault.site.claviger(f"key {command} {vault.scope}/orders --version 2")
+    source.post("transit/keys/orders/config", {"min_decryption_version": 2})
+    source.post("transit/keys/orders/rotate")
+    older = source.get("transit/keys/orders").data
+    older["keys"]["2"] -= 60
+
+    with relay(openbao, lambda path: (200, {}, {"data": older}) if path == "transit/keys/orders" else None) as url:
+        assert reasons(migration.report(url=url)["problems"]) == {("transit/keys/orders", "otherMaterial")}
+    assert total(migration.report(), "versions") == 1
+
+
+def test_what_only_claviger_has_taken_out_of_use_is_reported_as_that(source, vault, migration):
+    changes = {
+        "disabled": "disable",
+        "compromised": "compromise --version 1",
+        "deactivated": "deactivate --version 2",
+        "scheduled": "schedule-destroy --version 1 --even-if-used",
+    }
+    for name in (*changes, "trimmed"):
+        source.key(name, versions=2)
+    assert migration.report()["complete"]
+    vault.site.federation.allow(placement=vault.placement, tenant=vault.tenant, actions=["manage", "destroy"])
+    for name, command in changes.items():
+        vault.site.claviger(f"key {command} {vault.scope}/{name}")
+    vault.post("transit/keys/trimmed/config", {"min_decryption_version": 2, "min_encryption_version": 2}).ok()
+    vault.post("transit/keys/trimmed/trim", {"min_available_version": 2}).ok()
+
+    for options in (["--dry-run"], []):
+        report = migration.report(*options)
+        assert reasons(report["problems"]) == {
+            ("transit/keys/disabled", "unusableHere"),
+            ("transit/keys/compromised", "unusableHere"),
+            ("transit/keys/deactivated", "unusableHere"),
+            ("transit/keys/scheduled", "goneHere"),
+            ("transit/keys/trimmed", "goneHere"),
+        }
+        assert (total(report, "moved"), total(report, "unchanged")) == (0, 0)
+    vault.site.claviger(f"key enable {vault.scope}/disabled")
+    assert total(migration.report(), "unchanged") == 1
+
+
 def test_a_second_source_adds_nothing_to_the_items_of_the_first(openbao, source, vault, migration):
     second = openbao.namespace()
     source.key("orders")
@@ -482,14 +563,14 @@ def test_two_runs_at_once_add_each_version_once(source, vault, migration):
     for report in reports:
         added.update({mount["source"]: mount["versions"] for mount in report["mounts"]})
     assert added["secret"] == 8 * len(names)
-    # A key's import is not atomic, so one that ends with an error can have added versions that no run counts.
-    assert 0 < added["transit"] <= len(ciphertexts)
+    assert added["transit"] == len(ciphertexts)
     assert_arrived(source, vault, names, ciphertexts)
 
 
 def test_new_versions_of_a_key_wait_for_an_absent_holder_and_for_approvers(source, start_federation, tmp_path):
     topology = three_nodes(tmp_path)
-    topology.write_text(substituted(topology.read_text(), {"maxStaleness: 60s": "maxStaleness: 5s"}))
+    # The activation waits this long, which is longer than an ordinary call may take.
+    topology.write_text(substituted(topology.read_text(), {"maxStaleness: 60s": "maxStaleness: 12s"}))
     site = VaultSite(start_federation(topology))
     vault = site.caller()
     migration = Migration(source, vault)
@@ -500,7 +581,8 @@ def test_new_versions_of_a_key_wait_for_an_absent_holder_and_for_approvers(sourc
     for _ in range(17):
         source.post("transit/keys/orders/rotate")
     source.post("transit/keys/orders/config", {"min_encryption_version": 18})
-    assert migration.report()["complete"]
+    report = migration.report()
+    assert report["complete"] and total(report, "versions") == 17
     assert decrypt(vault, "orders", encrypt(source, "orders")).data["plaintext"] == MESSAGE
     assert vault.get("transit/keys/orders").data["min_encryption_version"] == 18
 
@@ -508,11 +590,15 @@ def test_new_versions_of_a_key_wait_for_an_absent_holder_and_for_approvers(sourc
     site.claviger("approval keygen bob.key")
     site.claviger(f"approval configure eu --required 1 --approver spiffe://{TRUST_DOMAIN}/operator/bob=bob.key.pub")
     source.post("transit/keys/orders/rotate")
-    [problem] = migration.report()["problems"]
-    assert (problem["path"], problem["reason"]) == ("transit/keys/orders", "approvalRequired")
+    source.key("long", versions=17)
+    *of_long, lag, problem = migration.report()["problems"]
+    assert reasons(of_long) == {("transit/keys/long", "behind"), ("transit/keys/long", "approvalRequired")}
+    assert of_long[0]["detail"] == "Claviger is at version 16, and the source is at version 17"
+    assert reasons([lag, problem]) == {("transit/keys/orders", "behind"), ("transit/keys/orders", "approvalRequired")}
     assert vault.get("transit/keys/orders").data["latest_version"] == 18
-    request = re.findall(r"[0-9a-f]{64}", problem["detail"])[0]
-    site.claviger(f"approval approve eu {request} --key bob.key --yes")
+    for waiting in (of_long[1], problem):
+        request = re.findall(r"[0-9a-f]{64}", waiting["detail"])[0]
+        site.claviger(f"approval approve eu {request} --key bob.key --yes")
     assert migration.report()["complete"]
     assert vault.get("transit/keys/orders").data["latest_version"] == 19
 
@@ -551,6 +637,24 @@ def test_a_busy_source_is_asked_again(openbao, source, vault, migration):
     assert (asked["secret/data/db?version=1"], asked["secret/data/damaged?version=1"]) == (4, 6)
     assert value(vault, "db") == "first"
     assert vault.get("secret/metadata/damaged").status == 404
+
+
+def test_a_source_that_shows_nothing_is_no_complete_move(openbao, source, migration):
+    def empty(*prefixes):
+        return relay(openbao, lambda path: (200, {}, {"data": {}}) if path.startswith(prefixes) else None)
+
+    source.secret("db", "first")
+    with empty("") as url:
+        refused = migration.run(url=url)
+    assert refused.code == 1 and "every Vault has sys/" in refused.stderr
+    with empty("transit/keys/", "secret/metadata/db") as url:
+        assert reasons(migration.report(url=url)["problems"]) == {
+            ("transit/", "unreadable"),
+            ("secret/db", "unreadable"),
+        }
+    for mount in ("transit", "secret"):
+        source.delete(f"sys/mounts/{mount}")
+    assert reasons(migration.report()["problems"]) == {("sys/mounts", "nothingToMove")}
 
 
 def test_the_token_follows_no_redirect(openbao, migration):
@@ -593,6 +697,7 @@ def test_tls_requires_the_authority_of_the_source(vault):
         migration = Migration(Source(server), vault)
         refused = migration.run()
         assert refused.code == 1 and "--ca-file" in refused.stderr
+        assert "SSL" not in refused.stderr and ".cc:" not in refused.stderr
         assert migration.report("--ca-file", str(server.folder / "vault-ca.pem"))["complete"]
         assert migration.report(VAULT_CACERT=str(server.folder / "vault-ca.pem"))["complete"]
 
@@ -616,6 +721,8 @@ def test_the_token_comes_from_a_file_the_variable_or_the_home_folder(openbao, mi
         ("https://me:canary@127.0.0.1:PORT", [], 2, "must not contain a user"),
         ("127.0.0.1:PORT", [], 2, "must be a URL"),
         ("", ["--mount", "a=b=c"], 2, "SOURCE=TARGET"),
+        ("", ["--mount", "a=c", "--mount", "b=c/"], 2, "c/ is the target of two mounts"),
+        ("", ["--token-file", "s.canary"], 1, "--token-file: its file cannot be opened"),
         ("", ["--mount", "absent"], 1, "no mount at absent/"),
         ("", ["--namespace", "absent"], 1, "namespace not found"),
         ("", ["--rsa-encrypt", "transit/absent"], 1, "is not MOUNT/NAME of an RSA key"),

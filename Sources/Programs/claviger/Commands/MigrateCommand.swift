@@ -73,12 +73,13 @@ struct MigrateCommand: ParsableCommand {
                 throw ValidationError("the tenant must be named as PLACEMENT/TENANT, such as eu/acme")
             }
             do { _ = try SourceAddress(parsing: from) } catch { throw ValidationError("--from: \(error)") }
-            do { _ = try mount.map(MountSelection.init) } catch { throw ValidationError("--mount: \(error)") }
+            do { _ = try MountSelection.all(parsing: mount) } catch { throw ValidationError("--mount: \(error)") }
         }
 
         func run() async throws {
             // A core file would put the keys and values that pass through this process on a disk.
             guard claviger_forbid_dumps() == 0 else { throw CommandFailure("core dumps cannot be disabled") }
+            try SecretFileOption.require(tokenFile, of: "--token-file")
             let token = try SourceToken(
                 file: tokenFile, variable: Self.variable("VAULT_TOKEN"), home: Self.variable("HOME"))
             let source = try SourceConnection(
@@ -86,7 +87,7 @@ struct MigrateCommand: ParsableCommand {
                 namespace: (namespace ?? Self.variable("VAULT_NAMESPACE"))?.unlessEmpty,
                 authorities: caFile ?? Self.variable("VAULT_CACERT"))
             var options = Migration.Options()
-            options.mounts = try mount.map(MountSelection.init)
+            options.mounts = try MountSelection.all(parsing: mount)
             options.encryptingKeys = rsaEncrypt
             options.wrappingKey = wrappingKey
             options.reimportsRemoved = reimportRemoved

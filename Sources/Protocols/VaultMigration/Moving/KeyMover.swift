@@ -46,38 +46,70 @@ struct KeyMover: ItemMover {
             source: source, encrypts: migration.options.encryptingKeys.contains("\(mount.source.path)/\(name)"))
         let plan = try KeyPlan(candidate, here: here)
         outcome.problems = plan.problems
-        guard !plan.versions.isEmpty || plan.settings != nil || !here.key.origin.elementsEqual(plan.origin.bytes)
-        else { return }
+        if here.hasKey {
+            let states = try await migration.client.describeKey(here.key.key, confirmed: true)
+            outcome.problems += KeyPlan.unusable(states, servedAs: key)
+        }
 
+        var request = Claviger_V1_ImportTransitKeyRequest()
+        request.name = transitName(name)
+        request.algorithm = plan.algorithm
+        request.purpose = plan.purpose
+        request.derived = key.isDerived
+        request.wrappingKey = migration.wrappingKey.name
+        var origin = here.key.origin
+        var newest = here.key.versions.last?.number
+        let problems = outcome.problems
         let chunkSize = if case .rsa = type { Self.rsaVersionsPerImport } else { TransitCommand.maximumVersions }
-        var rest = plan.versions[...]
-        repeat {
-            var imported = Claviger_V1_TransitKey()
-            let chunk = rest.prefix(chunkSize)
-            rest = rest.dropFirst(chunk.count)
-            if !migration.options.isDryRun {
-                var request = try request(for: plan, through: rest.isEmpty ? nil : chunk.last)
-                request.name = transitName(name)
-                request.derived = key.isDerived
-                request.expectedGeneration = outcome.generation
-                request.versions = try await wrapped(chunk, of: exported, created: key.created)
-                imported = try await send(request)
+        outcome.problems = problems + Self.lag(from: newest, of: plan)
+        for start in stride(from: 0, to: plan.versions.count, by: chunkSize) {
+            let chunk = plan.versions.dropFirst(start).prefix(chunkSize)
+            var addition = request
+            // Only a new key gets its settings in the same step as its versions. For any other key the node would
+            // write them later, and could fail after the versions have arrived.
+            if newest == nil {
+                addition = try adding(settingsOf: plan, through: chunk.last ?? .max, to: request)
+                origin = addition.origin
             }
-            outcome.hasMoved = true
+            if !migration.options.isDryRun {
+                addition.versions = try await wrapped(chunk, of: exported, created: key.created)
+            }
+            let imported = try await send(addition, outcome: &outcome)
             outcome.versions += chunk.count
+            newest = chunk.last
+            outcome.problems = problems + Self.lag(from: newest, of: plan)
+            guard var imported else { continue }
             if Self.hasPendingImport(imported) { imported = try await settled(name).key }
             outcome.generation = imported.generation
-        } while !rest.isEmpty
+            // The generation may include what a second run has added since.
+            guard imported.versions.last?.number == newest else { throw OutdatedPlan() }
+        }
+        request = try adding(settingsOf: plan, through: .max, to: request)
+        if request.origin != origin { _ = try await send(request, outcome: &outcome) }
     }
 
-    private func send(_ request: Claviger_V1_ImportTransitKeyRequest) async throws -> Claviger_V1_TransitKey {
+    /// The finding for a key that stays at the version `newest`, if an error ends its move there.
+    private static func lag(from newest: UInt32?, of plan: KeyPlan) -> [Problem] {
+        guard let newest, let wanted = plan.versions.last, newest < wanted else { return [] }
+        return [Problem(.behind, "Claviger is at version \(newest), and the source is at version \(wanted)")]
+    }
+
+    /// Imports on the condition of the outcome's generation. Nil in a dry run.
+    private func send(_ request: Claviger_V1_ImportTransitKeyRequest, outcome: inout ItemOutcome) async throws
+        -> Claviger_V1_TransitKey?
+    {
+        var request = request
+        request.expectedGeneration = outcome.generation
+        var imported: Claviger_V1_TransitKey?
         do throws(ClientError) {
-            return try await migration.client.importTransitKey(request)
+            if !migration.options.isDryRun { imported = try await migration.client.importTransitKey(request) }
         } catch {
-            // The versions may have arrived, and their settings wait for the activation.
+            // The version of another writer waits for its activation.
             if error.code == .stale { throw OutdatedPlan() }
             throw error
         }
+        outcome.hasMoved = true
+        return imported
     }
 
     /// Describes the key once no imported version waits for a holder. Until then the key accepts no further import, and
@@ -109,15 +141,14 @@ struct KeyMover: ItemMover {
         return message
     }
 
-    /// - Parameter last: the newest version after this call, if further calls follow. No setting may exceed it.
-    private func request(for plan: KeyPlan, through last: UInt32?) throws -> Claviger_V1_ImportTransitKeyRequest {
-        var request = Claviger_V1_ImportTransitKeyRequest()
-        request.algorithm = plan.algorithm
-        request.purpose = plan.purpose
-        request.wrappingKey = migration.wrappingKey.name
+    /// - Parameter last: the newest version after this call. No setting may exceed it.
+    private func adding(settingsOf plan: KeyPlan, through last: UInt32, to request: Claviger_V1_ImportTransitKeyRequest)
+        throws -> Claviger_V1_ImportTransitKeyRequest
+    {
+        var request = request
         var origin = plan.origin
         if var settings = plan.settings {
-            settings.minimumEncryptionVersion = min(settings.minimumEncryptionVersion, last ?? .max)
+            settings.minimumEncryptionVersion = min(settings.minimumEncryptionVersion, last)
             request.settings.minDecryptionVersion = settings.floor
             request.settings.minEncryptionVersion = settings.minimumEncryptionVersion
             request.settings.deletionAllowed = settings.allowsDeletion
@@ -131,7 +162,6 @@ struct KeyMover: ItemMover {
     private func wrapped(_ numbers: ArraySlice<UInt32>, of key: ExportedKey, created: [UInt32: Int64]) async throws
         -> [Claviger_V1_ImportedTransitVersion]
     {
-        guard !numbers.isEmpty else { return [] }
         let encoded = try await migration.wrappingKey.publicKey()
         let recipient = try KeyType.publicKey(parsing: encoded)
         return try numbers.map { number in

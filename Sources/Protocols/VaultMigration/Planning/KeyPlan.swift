@@ -15,6 +15,15 @@ struct KeyPlan {
         let source: Digest
         /// Whether the operator has named this RSA key for encrypting.
         let encrypts: Bool
+
+        /// Whether a moved version is the same at the source, by material or else by date. Nil if neither can tell.
+        func matches(_ moved: Claviger_V1_TransitKeyVersion) -> Bool? {
+            if !moved.fingerprint.isEmpty, let given = fingerprints[moved.number] {
+                return moved.fingerprint.elementsEqual(given)
+            }
+            guard moved.created != 0, let given = key.created[moved.number], given != 0 else { return nil }
+            return moved.created == given
+        }
     }
 
     let algorithm: String
@@ -85,11 +94,8 @@ struct KeyPlan {
         purpose = here.purpose
         let moved = here.versions.filter(\.fromVault)
         let lastMoved = moved.last?.number ?? 0
-        let hasOtherMaterial = moved.contains { version in
-            guard !version.fingerprint.isEmpty, let given = candidate.fingerprints[version.number] else { return false }
-            return !version.fingerprint.elementsEqual(given)
-        }
-        guard !hasOtherMaterial, here.algorithm == algorithm, here.derived == key.isDerived else {
+        let comparisons = moved.compactMap(candidate.matches)
+        guard !comparisons.contains(false), here.algorithm == algorithm, here.derived == key.isDerived else {
             throw Problem(.otherMaterial, "the key of this name in Claviger has other material")
         }
         guard key.latestVersion >= lastMoved else {
@@ -105,29 +111,66 @@ struct KeyPlan {
             }
             problems.append(Problem(.changedHere, "Claviger has rotated it since version \(lastMoved)"))
         }
+        // The source may have created another key under the name, whose versions and settings must not reach this one.
+        guard !comparisons.isEmpty || versions.isEmpty else {
+            throw Problem(
+                .notComparable,
+                "Claviger has versions up to \(lastMoved), the source exports versions from \(key.settings.floor), and "
+                    + "none can be compared, so it may be another key")
+        }
         let trimmed = moved.filter { !$0.destroyed && $0.number < key.oldestVersion }
         problems.add(.goneAtSource, versions: trimmed.map(\.number), "trimmed at the source, and still in Claviger")
         let lost = moved.filter { $0.destroyed && $0.number >= key.settings.floor }
         problems.add(.goneHere, versions: lost.map(\.number), "usable at the source, and destroyed in Claviger")
-        try planSettings(key.settings, of: here)
+        if !comparisons.isEmpty { try planSettings(key.settings, of: here) }
     }
 
     private mutating func planSettings(_ given: KeySettings, of here: Claviger_V1_TransitKey) throws {
-        var wanted = given
-        // A floor that the source has lowered cannot reach versions that have arrived as destroyed.
-        wanted.floor = max(given.floor, here.versions.first { !$0.destroyed }?.number ?? 0)
-        if wanted.minimumEncryptionVersion != 0 {
-            wanted.minimumEncryptionVersion = max(wanted.minimumEncryptionVersion, wanted.floor)
-        }
+        // A floor that the source has lowered cannot reach versions that are destroyed in Claviger.
+        let wanted = given.raised(to: here.versions.first { !$0.destroyed }?.number ?? 0)
         let present = KeySettings(
             floor: max(1, here.settings.minDecryptionVersion),
             minimumEncryptionVersion: here.settings.minEncryptionVersion, allowsDeletion: here.settings.deletionAllowed)
+        let presentDigest = try Digest(of: present)
         let digest = try Digest(of: wanted)
-        switch Change(source: digest, here: try Digest(of: present), lastRun: origin.settings) {
-        case .neither: origin.settings = digest
+        // Claviger may have destroyed further versions since the last run, which is no change at the source.
+        let isAsLastRun = try (given.floor...wanted.floor).contains { floor in
+            try Digest(of: given.raised(to: floor)) == origin.settings
+        }
+        switch Change(source: isAsLastRun ? origin.settings : digest, here: presentDigest, lastRun: origin.settings) {
+        case .neither: origin.settings = presentDigest
         case .atSource: settings = wanted
         case .here: problems.append(Problem(.changedHere, "its settings were changed in Claviger"))
         case .onBothSides: throw Problem(.changedOnBothSides, "both sides have changed its settings")
         }
+    }
+
+    /// What the source serves, and Claviger has but refuses to use.
+    static func unusable(_ here: Claviger_V1_Key, servedAs key: SourceKey) -> [Problem] {
+        var problems = here.enabled ? [] : [Problem(.unusableHere, "it is disabled in Claviger")]
+        let served = here.versions.filter { (key.settings.floor...key.latestVersion).contains($0.number) }
+        let states: [(Claviger_V1_KeyState, String)] = [
+            (.disabled, "disabled"), (.compromised, "compromised"), (.expired, "expired"),
+        ]
+        for (state, word) in states {
+            let numbers = served.filter { $0.state == state }.map(\.number)
+            problems.add(.unusableHere, versions: numbers, "usable at the source, and \(word) in Claviger")
+        }
+        let retired = served.filter { $0.number == here.primaryVersion && $0.state == .deactivated }
+        problems.add(
+            .unusableHere, versions: retired.map(\.number), "deactivated in Claviger, so the key cannot protect")
+        return problems
+    }
+}
+
+extension KeySettings {
+    /// These settings with a floor of at least this version.
+    fileprivate func raised(to version: UInt32) -> KeySettings {
+        var raised = self
+        raised.floor = max(floor, version)
+        if minimumEncryptionVersion != 0 {
+            raised.minimumEncryptionVersion = max(minimumEncryptionVersion, raised.floor)
+        }
+        return raised
     }
 }

@@ -17,6 +17,20 @@ package struct MountSelection: Sendable {
         source = paths[0]
         target = paths[paths.count - 1]
     }
+
+    /// Refuses two selections with one target, because a dry run could not tell which of their names collide.
+    package static func all(parsing texts: [String]) throws(MigrationFailure) -> [MountSelection] {
+        var selections: [MountSelection] = []
+        for text in texts {
+            let selection = try MountSelection(parsing: text)
+            guard !selections.contains(where: { $0.target == selection.target }) else {
+                throw MigrationFailure(
+                    "\(selection.target)/ is the target of two mounts; to merge them, move one in each run")
+            }
+            selections.append(selection)
+        }
+        return selections
+    }
 }
 
 /// Where the contents of one mount go. Making it performs no I/O.

@@ -3,10 +3,11 @@ package enum Reason: String, CaseIterable, Encodable, Sendable {
     // What the source serves and Claviger does not.
     case notExportable, convergent, otherKeyType, softDeleted, tooManyVersions, valueTooLarge, beyondLimits
     case otherEngine, mountConflict, denied, unreadable, refused, approvalRequired, pending, keepsChanging
+    case behind, nothingToMove
 
     // Where the two sides differ.
     case nameTaken, otherSource, otherMaterial, otherPurpose, begunAnew, changedOnBothSides, otherDefaults
-    case goneAtSource, goneHere, removedHere, deletedHere
+    case goneAtSource, goneHere, removedHere, deletedHere, unusableHere, notComparable
 
     // What no migration can move, or what only needs to be known.
     case belowFloor, deletedVersions, changedHere, rsaForSigning, automaticRotation, plainSecrets
@@ -47,17 +48,25 @@ package enum Reason: String, CaseIterable, Encodable, Sendable {
         case .approvalRequired: "Have the request approved, and migrate again."
         case .pending: "Bring the holder back, or wait for the placement's maxStaleness. Then migrate again."
         case .keepsChanging: "Stop its writers, and migrate again."
+        case .behind:
+            "Solve the key's other problem, and migrate again. Until then, do not encrypt or sign with it in "
+                + "Claviger, and do not rotate it there: a rotation shuts the missing versions out for good."
+        case .nothingToMove: "Check --from and --namespace."
         case .nameTaken, .otherSource:
             "Choose another mount with --mount SOURCE=TARGET, or another tenant."
         case .otherMaterial:
             "The source has another key under this name now. Move it with --mount SOURCE=TARGET, or delete the key in "
                 + "Claviger if no data needs it, and migrate again."
+        case .notComparable:
+            "Lower min_decryption_version at the source to a version that Claviger has, migrate again, and raise it "
+                + "afterwards. If the source has trimmed these versions, move the key with --mount SOURCE=TARGET."
         case .otherPurpose: "A key's purpose never changes. Move the key again with --mount SOURCE=TARGET."
         case .begunAnew:
             "To take the source's history, remove the secret in Claviger, and migrate with --reimport-removed."
         case .changedOnBothSides:
             "Decide which side counts. For a secret, write the right value to Claviger. For a key, re-encrypt in "
-                + "Claviger what the source's newer versions protect. Make settings equal on both sides."
+                + "Claviger what the source's newer versions protect, or move it again with --mount SOURCE=TARGET. "
+                + "Make settings equal on both sides."
         case .otherDefaults: "Write the source's settings to MOUNT/config in Claviger, if they suit all its secrets."
         case .goneAtSource: "Delete or destroy it in Claviger too. A migration never does that."
         case .goneHere:
@@ -65,6 +74,9 @@ package enum Reason: String, CaseIterable, Encodable, Sendable {
                 + "destroy it at the source too."
         case .removedHere: "Remove it at the source too, or migrate with --reimport-removed."
         case .deletedHere: "Delete it at the source too, or cancel its destruction in Claviger."
+        case .unusableHere:
+            "Find out why with `claviger audit search`. Enable a disabled key with `claviger key enable`. Otherwise "
+                + "retire the key or its versions at the source too."
         case .belowFloor:
             "If data still needs these versions, lower min_decryption_version at the source before they move. "
                 + "Afterwards they are destroyed in Claviger for good."

@@ -38,8 +38,10 @@ package final class SourceConnection: Sendable {
     /// The names in a folder, whose path is given without a slash at its end. Folders among them end with one.
     func list(_ path: String) async throws -> [String] {
         let answer = try await get(path + "/", query: "?list=true", limit: Self.answerLimit)
-        guard let keys = try await data(of: answer, path: path + "/", capability: "list")?["keys"] else { return [] }
-        guard case .array(let items) = keys else { throw SourceError.malformed("keys") }
+        let keys = try await data(of: answer, path: path + "/", capability: "list")?["keys"]
+        // Vault answers 404 for an empty folder, so a success without names says nothing about the folder.
+        if keys == nil, answer.head.status.code == 404 { return [] }
+        guard case .array(let items)? = keys else { throw SourceError.malformed("keys") }
         let names = items.compactMap(\.text)
         guard names.count == items.count else { throw SourceError.malformed("keys") }
         return names
@@ -133,18 +135,20 @@ package final class SourceConnection: Sendable {
             throw SourceError.tooLarge
         } catch {
             try Task.checkCancellation()
-            if Self.isFailedHandshake(error) {
-                throw MigrationFailure(
-                    "TLS with \(address) failed; check the host name, and name its authority with --ca-file: \(error)")
+            if let advice = Self.advice(afterHandshake: error) {
+                throw MigrationFailure("TLS with \(address) failed: \(advice)")
             }
             guard isLast else { return nil }
             throw MigrationFailure("\(address) cannot be reached: \(Self.cause(of: error))")
         }
     }
 
-    private static func isFailedHandshake(_ error: any Error) -> Bool {
-        if case NIOSSLError.handshakeFailed(.sslError) = error { return true }
-        return error is NIOSSLExtraError
+    /// Nil unless TLS has failed for good. The library's own text names its source files, and helps no operator.
+    private static func advice(afterHandshake error: any Error) -> String? {
+        if error is NIOSSLExtraError { return "check that --from has a host name that is in its certificate" }
+        guard case NIOSSLError.handshakeFailed(.sslError) = error else { return nil }
+        return "check that it serves HTTPS with a valid certificate, and name that certificate's authority with "
+            + "--ca-file"
     }
 
     private static func cause(of error: any Error) -> ConnectionFailure.Cause {

@@ -6,7 +6,7 @@ package struct MigrationFailure: Error, CustomStringConvertible {
 }
 
 /// Why one thing cannot be read at the source. The run continues with the next one.
-enum SourceError: Error {
+package enum SourceError: Error {
     /// The token lacks this capability on this path.
     case denied(path: String, capability: String)
     /// The answer has more bytes than the request allows.

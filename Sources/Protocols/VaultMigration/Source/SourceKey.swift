@@ -1,8 +1,8 @@
 import KeyCrypto
-import StrictJSON
+package import StrictJSON
 
 /// What the source tells about a transit key, without its material.
-struct SourceKey: Sendable {
+package struct SourceKey: Sendable {
     /// The types that Claviger has, by Vault's names.
     private static let types: [String: KeyType] = [
         "aes256-gcm96": .aes256, "hmac": .hmac(.sha256), "ed25519": .ed25519,
@@ -29,7 +29,7 @@ struct SourceKey: Sendable {
     /// Nil for a type that Claviger lacks.
     var type: KeyType? { Self.types[typeName] }
 
-    init(_ fields: JSON) throws(SourceError) {
+    package init(_ fields: JSON) throws(SourceError) {
         guard let typeName = fields["type"]?.text else { throw .malformed("type") }
         self.typeName = typeName
         isExportable = try fields.flag("exportable")

@@ -1,7 +1,7 @@
-import StrictJSON
+package import StrictJSON
 
 /// A secrets engine of the source.
-struct SourceMount: Sendable {
+package struct SourceMount: Sendable {
     enum Engine: String, Sendable {
         case transit
         case plainSecrets = "kv-v1"
@@ -23,7 +23,7 @@ struct SourceMount: Sendable {
     /// Random, so it tells this mount from one of the same name in another Vault or namespace.
     let uuid: String
 
-    init(path: String, _ fields: JSON) throws(SourceError) {
+    package init(path: String, _ fields: JSON) throws(SourceError) {
         guard let type = fields["type"]?.text else { throw .malformed("type") }
         guard let uuid = fields["uuid"]?.text ?? fields["accessor"]?.text else { throw .malformed("uuid") }
         self.path = SourcePath.folder(path) ?? path
@@ -52,6 +52,9 @@ extension SourceConnection {
             table = try await read(SourceMount.visibleMountsPath)?["secret"]
         }
         guard let table else { throw SourceError.malformed("data") }
+        guard !isWhole || !table.members.isEmpty else {
+            throw SourceError.unusable("it lists none, although every Vault has sys/; check --from")
+        }
         let mounts = try table.members.map { try SourceMount(path: $0.key, $0.value) }
         return (mounts.sorted { $0.path < $1.path }, isWhole)
     }

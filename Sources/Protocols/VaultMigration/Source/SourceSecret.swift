@@ -1,7 +1,7 @@
-import StrictJSON
+package import StrictJSON
 
 /// The metadata of a secret of KV version 2. All times are nanoseconds since 1970.
-struct SourceSecret: Sendable {
+package struct SourceSecret: Sendable {
     struct Version: Sendable {
         let number: UInt32
         let created: Int64
@@ -18,7 +18,8 @@ struct SourceSecret: Sendable {
     let versions: [Version]
     let settings: KVSettings
 
-    init(_ fields: JSON) throws(SourceError) {
+    package init(_ fields: JSON) throws(SourceError) {
+        guard fields["current_version"] != nil else { throw .malformed("current_version") }
         created = try fields.time("created_time")
         updated = try fields.time("updated_time")
         currentVersion = try fields.count("current_version")
