@@ -227,6 +227,10 @@ def test_the_command_line_puts_gets_and_rolls_back(vault):
     assert [version["state"] for version in history["versions"]] == ["deleted", "readable", "readable"]
     assert (history["settings"]["maxVersions"], history["metadata"]) == (30, {"owner": "shop"})
     assert [row["name"] for row in site.json(f"secret list {vault.scope}/secret/ --recursive")] == [name]
+    site.claviger(f"secret configure {name} --metadata tier=1")
+    assert site.json(f"secret history {name}")["metadata"] == {"owner": "shop", "tier": "1"}
+    site.claviger(f"secret configure {name} --clear-metadata --metadata tier=2")
+    assert site.json(f"secret history {name}")["metadata"] == {"tier": "2"}
 
 
 def test_the_command_line_refuses_mistakes_without_quoting_a_value(vault):

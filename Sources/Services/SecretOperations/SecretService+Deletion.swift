@@ -7,7 +7,7 @@ package import ServiceCore
 /// Deletes, undeletes and destroys. A version or a secret that does not exist is no error.
 extension SecretService {
     /// The most bytes of version numbers in one destruction, so that its audit record and a redo have them all.
-    private static let versionTextBytes = 120
+    private static let versionTextBytes = 88
 
     /// Hides versions until they are undeleted. Nil stands for the current version.
     package func delete(
@@ -96,7 +96,8 @@ extension SecretWriter {
                 call.record.effect = "no such secret"
                 return nil
             }
-            call.record.effect = RepeatedChange.destroySecret(id, secret.id, versions).text
+            let period = secret.writingPeriod(of: versions, now: writer.service.core.wallClock())
+            call.record.effect = RepeatedChange.destroySecret(id, secret.id, versions, writtenIn: period).text
             return .destroy(secret.id, versions)
         }.token
     }

@@ -190,6 +190,68 @@ def test_restores_bring_back_no_destroyed_version(admin, backups):
     assert admin.get("secret/metadata/removed").status == 404
 
 
+def test_restores_after_an_earlier_one_keep_later_versions_and_present_mounts(admin, backups):
+    def mount(path, engine="kv-v2"):
+        wait_for(f"{path} is mounted", lambda: admin.post(f"sys/mounts/{path}", {"type": engine}).status == 204)
+
+    for path in ("reused", "removed", "behind"):
+        put(admin, path, {})
+    early = backups.back_up()
+    for path in ("outer/inner", "retyped", "lost"):
+        mount(path)
+        admin.post(f"{path}/data/x", {"data": {}}).ok()
+        admin.post(f"{path}/config", {"max_versions": 5}).ok()
+    for path in ("reused", "behind", "deleted"):
+        put(admin, path, {})
+    late = backups.back_up()
+    admin.delete("secret/data/deleted").ok()
+    admin.post("secret/destroy/reused", {"versions": [2]}).ok()
+    admin.delete("secret/metadata/removed").ok()
+    backups.create("last")
+    backups.export("createKey")
+    # Whether these entries seem to follow the next history's backup would otherwise depend on elections.
+    records = backups.records()
+    for record in records:
+        if record["action"] in ("destroySecret", "manageMounts") and record.get("change", {}).get("term"):
+            record["change"]["term"] = 1000
+    backups.write_records("ahead.jsonl", records)
+
+    backups.lose_everything()
+    backups.insist(f"{backups.release()} --backup {early} --yes")
+    assert [put(admin, path, {"v": "precious"}) for path in ("reused", "removed")] == [2, 2]
+    mount("outer")
+    mount("retyped", "transit")
+    newest = backups.back_up()
+    backups.lose_everything()
+    result = backups.insist(f"{backups.release()} --backup {newest} --redo --audit ahead.jsonl --yes")
+    said = result.text + result.stderr
+    assert "destroyed versions 2" in said and "mount lost of type kv added" in said and "SHA-256" not in said
+    assert destroyed(admin, "reused") == [False, False]
+    assert destroyed(admin, "removed") == [True, False]
+
+    said = backups.refusal(f"{backups.release()} --backup {late} --tenant acme --redo --audit eu.jsonl --yes")
+    for name, verdict in (
+        ("mount +acme/outer/inner", "no, the mount outer/ overlaps"),
+        ("kv-secret +acme/outer/inner/x", "no, the mount outer/ overlaps"),
+        ("mount +acme/retyped", "no, the mount retyped/ is of type transit"),
+        ("kv-secret +acme/retyped/x", "no, the mount retyped/ is of type transit"),
+        ("kv-config +acme/retyped", "no, the mount retyped/ is of type transit"),
+        ("kv-secret +acme/secret/behind", "no, the placement has this secret without the backup's versions 2"),
+        ("kv-secret +acme/lost/x", "yes"),
+    ):
+        # The rehearsal and the result agree.
+        assert len(re.findall(f"{name} +{verdict}", said)) == 2, said
+    assert re.search(r"NOT REPEATED.*deleteSecret +eu/acme/secret/deleted", said, re.DOTALL), said
+    assert "restored 1 set of mount defaults, 2 secrets, 1 mount from" in said
+    assert "kv-value" not in said and "+additions" not in said
+    admin.get("lost/data/x").ok()
+    assert "outer/inner/" not in admin.get("sys/mounts").data
+    assert admin.get("outer/data/inner/x").status == 404
+    admin.delete("sys/mounts/retyped").ok()
+    mount("retyped")
+    assert admin.get("retyped/data/x").status == 404
+
+
 def test_large_writes_go_on_when_the_leader_dies_and_a_lone_node_does_not_say_not_there(admin):
     federation = admin.site.federation
     leader = wait_for("a leader", lambda: federation.leader("eu"))

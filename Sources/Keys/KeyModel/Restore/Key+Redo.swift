@@ -6,13 +6,16 @@ extension RepeatedChange {
         switch self {
         case .disableKey(let id), .changeVersion(let id, _, _, _), .revokeGrant(let id, _), .recordExport(let id, _, _):
             id
-        case .deleteResource: nil
+        case .deleteResource, .destroySecret: nil
         }
     }
 
     /// The resource that the change is about; nil where it is about a key.
     package var resourceID: ResourceID? {
-        if case .deleteResource(let id, _) = self { id } else { nil }
+        switch self {
+        case .deleteResource(let id, _), .destroySecret(let id, _, _, _): id
+        default: nil
+        }
     }
 
     /// Whether the change deletes this resource.
@@ -24,7 +27,7 @@ extension RepeatedChange {
     /// The version that the change is about. Nil where it is about the key, or about all of its versions.
     package var version: KeyVersionNumber? {
         switch self {
-        case .disableKey, .revokeGrant, .deleteResource: nil
+        case .disableKey, .revokeGrant, .deleteResource, .destroySecret: nil
         case .changeVersion(_, let number, _, _): number
         case .recordExport(_, let number, _): number
         }
@@ -50,7 +53,7 @@ extension Key {
             for place in places {
                 versions[place].redo(change, madeAt: min(max(time, 0), Milliseconds.latest), now: now)
             }
-        case .revokeGrant, .deleteResource: break
+        case .revokeGrant, .deleteResource, .destroySecret: break
         case .recordExport(_, let number, let export): redo(export, of: number)
         }
     }

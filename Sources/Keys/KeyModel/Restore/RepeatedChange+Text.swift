@@ -12,7 +12,8 @@ extension RepeatedChange {
 
     /// As `disable KEYID`, `revoke KEYID GRANT` or `destroyed KEYID VERSION TIME`, where version 0 stands for all.
     /// An export is `exported KEYID VERSION TIME RECIPIENT APPROVAL REQUESTER`, with `-` for an unknown approval.
-    /// The deletion of a resource is `delete KIND PATH GENERATION`, with the number of the kind.
+    /// The deletion of a resource is `delete KIND PATH GENERATION`, with the number of the kind. The destruction of a
+    /// secret is `destroy-secret PATH ID VERSIONS FROM UNTIL`, with `all` for a removal.
     package var text: String {
         switch self {
         case .disableKey(let key): "disable \(key)"
@@ -23,6 +24,8 @@ extension RepeatedChange {
             "exported \(key) \(number) \(export.exportedAt) \(Hexadecimal.encode(export.recipient)) "
                 + "\(export.approval.isEmpty ? "-" : Hexadecimal.encode(export.approval)) \(export.requester)"
         case .deleteResource(let id, let generation): "delete \(id.kind) \(id.path) \(generation)"
+        case .destroySecret(let id, let secret, let versions, let period):
+            "destroy-secret \(id.path) \(secret) \(versions?.text ?? "all") \(period.lowerBound) \(period.upperBound)"
         }
     }
 
@@ -34,6 +37,15 @@ extension RepeatedChange {
                 let generation = UInt64(words[3])
             else { return nil }
             self = .deleteResource(id, generation: generation)
+            return
+        }
+        if words.count == 6, words[0] == "destroy-secret" {
+            let versions = VersionSet(text: words[3])
+            guard let id = ResourceID(kind: .secret, path: words[1]), let secret = SecretID(hexadecimal: words[2]),
+                versions != nil || words[3] == "all", let start = Int64(words[4]), let end = Int64(words[5]),
+                start <= end
+            else { return nil }
+            self = .destroySecret(id, secret, versions, writtenIn: start...end)
             return
         }
         guard words.count >= 2, let key = KeyID(hexadecimal: words[1]) else { return nil }

@@ -24,7 +24,7 @@ package enum RestoreStep: Hashable, Sendable {
     /// A key with a run of its versions, which are wrapped under the tenant's newest key. The grants count only for a
     /// key that is missing.
     case add(Key, grants: [Grant], backup: String)
-    /// Missing resources of the tenant, as parts and as puts that expect no resource.
+    /// Missing resources of the tenant, as parts and as puts that expect no resource, with their conditions.
     case addResources([ResourceChange], backup: String)
     case finishPartial(backup: String)
 }
@@ -49,4 +49,7 @@ package enum RepeatedChange: Hashable, Sendable {
     case recordExport(KeyID, KeyVersionNumber, KeyExport)
     /// Deletes the resource unless it is newer than the generation that was deleted.
     case deleteResource(ResourceID, generation: UInt64)
+    /// Destroys versions of the secret with this id, or for nil removes it. That leaves a new receipt. It spares
+    /// versions that were written outside the period, which is in milliseconds since 1970.
+    case destroySecret(ResourceID, SecretID, VersionSet?, writtenIn: ClosedRange<Int64>)
 }

@@ -86,7 +86,7 @@ package struct Secret: Hashable, Sendable {
 
 /// What a secret knows of one version. Times are nanoseconds since 1970.
 package struct SecretVersion: Hashable, Sendable {
-    fileprivate static let storedBytes = 33
+    fileprivate static let storedBytes = 41
 
     package let number: UInt64
     /// Names the resource that has the value. The high half is equal for all attempts of one write.
@@ -97,7 +97,12 @@ package struct SecretVersion: Hashable, Sendable {
     /// Set by a deletion, so that it also holds at a node whose clock is behind `deletionTime`.
     package var wasDeleted = false
     package var isDestroyed = false
-    package var isImported = false
+    /// When an import has added the version, in milliseconds since 1970. Its other dates are the source's.
+    package var importedAt: Int64?
+
+    package var isImported: Bool { importedAt != nil }
+    /// When the placement has stored the version, in milliseconds since 1970.
+    package var writtenAt: Int64 { importedAt ?? createdAt / 1_000_000 }
 
     package init(number: UInt64, id: SecretID, createdAt: Int64) {
         self.number = number
@@ -135,7 +140,9 @@ package struct SecretVersion: Hashable, Sendable {
         self.deletionTime = deletionTime
         wasDeleted = flags & 1 != 0
         isDestroyed = flags & 2 != 0
-        isImported = flags & 4 != 0
+        guard flags & 4 != 0 else { return }
+        guard let importedAt = reader.integer(Int64.self) else { return nil }
+        self.importedAt = importedAt
     }
 
     fileprivate func write(to bytes: inout [UInt8]) {
@@ -146,6 +153,7 @@ package struct SecretVersion: Hashable, Sendable {
         if isDestroyed { flags |= 2 }
         if isImported { flags |= 4 }
         bytes.append(flags)
+        if let importedAt { bytes.append(bigEndian: importedAt) }
     }
 }
 

@@ -79,8 +79,8 @@ extension Resource {
     /// The resource after the destructions of a secret's versions among these changes. Nil if one removes the secret.
     package func afterDestructions(among changes: [RepeatedChange]) -> Resource? {
         guard id.kind == .secret, var secret = Secret(body: body) else { return self }
-        for case .destroySecret(id, secret.id, let versions) in changes {
-            guard let versions else { return nil }
+        for case .destroySecret(id, secret.id, let numbers, let period) in changes {
+            guard let versions = secret.versions(toRedo: numbers, writtenIn: period) else { return nil }
             secret.destroy(versions)
         }
         var changed = self

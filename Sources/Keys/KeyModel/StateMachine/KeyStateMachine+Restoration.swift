@@ -161,6 +161,10 @@ extension KeyStateMachine {
             guard grants.contains(where: change.revokes) else { return }
             return table.setGrants(grants.filter { !change.revokes($0) }, on: id)
         }
+        if case .destroySecret(let id, let secret, let versions, let period) = change {
+            return try redoDestruction(
+                of: id, secret: secret, versions: versions, writtenIn: period, now: now, in: &table)
+        }
         if case .deleteResource(let id, _) = change {
             guard let kind = table.resourceCatalog.kind(id.kind), let resource = table.resource(id),
                 change.deletes(resource)

@@ -59,8 +59,8 @@ extension ResourceChange {
     fileprivate var onlyAdds: Bool {
         switch self {
         case .put(_, let expected): expected == 0
-        case .putPart: true
-        case .delete, .require: false
+        case .putPart, .require: true
+        case .delete: false
         }
     }
 }

@@ -34,12 +34,14 @@ extension KeyStateMachine {
 
     /// Repeats a lost destruction, unless another secret has the path.
     static func redoDestruction<Table: KeyTable>(
-        of id: ResourceID, secret: SecretID, versions: VersionSet?, now: Int64, in table: inout Table
+        of id: ResourceID, secret: SecretID, versions: VersionSet?, writtenIn period: ClosedRange<Int64>, now: Int64,
+        in table: inout Table
     ) throws(Refusal) {
         guard id.kind == .secret, let tenant = id.tenant,
-            var edit = try? SecretEdit(of: id.name, tenant: tenant, now: now, in: &table), edit.secret?.id == secret
+            var edit = try? SecretEdit(of: id.name, tenant: tenant, now: now, in: &table),
+            let present = edit.secret, present.id == secret
         else { return }
-        try edit.destroy(versions, in: &table)
+        try edit.destroy(present.versions(toRedo: versions, writtenIn: period), in: &table)
         edit.write(to: &table)
     }
 

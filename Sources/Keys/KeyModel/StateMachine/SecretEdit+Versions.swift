@@ -67,6 +67,9 @@ extension SecretEdit {
         guard !keepsFewer || update.rights.contains(.keepFewerVersions) else {
             throw Refusal(.secretVersionsProtected)
         }
+        guard !next.mayDeleteSooner(than: earlier) || update.rights.contains(.deleteSooner) else {
+            throw Refusal(.secretDeletionProtected)
+        }
         return next
     }
 
@@ -85,7 +88,7 @@ extension SecretEdit {
         var version = SecretVersion(number: imported.number, id: new.id, createdAt: createdAt)
         version.deletionTime = imported.deletionTime
         version.isDestroyed = new.value == nil
-        version.isImported = true
+        version.importedAt = now
         return version
     }
 
@@ -99,7 +102,7 @@ extension SecretEdit {
             var skipped = SecretVersion(
                 number: changed.currentVersion + 1, id: SecretID(high: 0, low: 0), createdAt: version.createdAt)
             skipped.isDestroyed = true
-            skipped.isImported = true
+            skipped.importedAt = now
             changed.versions.append(skipped)
         }
         changed.versions.append(version)

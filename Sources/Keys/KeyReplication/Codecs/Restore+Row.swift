@@ -89,6 +89,11 @@ extension RepeatedChange {
             let change = try required(VersionChange(rawValue: proto.change), "the change of a version")
             self = .changeVersion(key, proto.hasVersion ? KeyVersionNumber(proto.version) : nil, change, at: proto.at)
         case 3: self = .revokeGrant(key, id: proto.grant)
+        case 6:
+            let versions = proto.hasSecretVersions ? try VersionSet(stored: proto.secretVersions) : nil
+            guard proto.writtenFrom <= proto.writtenUntil else { throw CodecError("a period ends before it begins") }
+            let period = proto.writtenFrom...proto.writtenUntil
+            self = .destroySecret(try ResourceID(proto.resource), key, versions, writtenIn: period)
         case 4: self = .recordExport(key, KeyVersionNumber(proto.version), KeyExport(proto.export))
         default: throw CodecError("a repeated change is of a kind that is not known here")
         }
@@ -115,6 +120,13 @@ extension RepeatedChange {
             row.key = Data(key.bytes)
             row.version = number.rawValue
             row.export = export.proto
+        case .destroySecret(let id, let secret, let versions, let period):
+            row.kind = 6
+            row.resource = id.proto
+            row.key = Data(secret.bytes)
+            if let versions { row.secretVersions = versions.text }
+            row.writtenFrom = period.lowerBound
+            row.writtenUntil = period.upperBound
         case .deleteResource(let id, let generation):
             row.kind = 5
             row.resource = id.proto

@@ -5,6 +5,9 @@ import KeyModel
 struct LostChange: Encodable {
     private enum CodingKeys: CodingKey { case index, time, action, key, principal, effect, uncertain, repeatable, note }
 
+    private static let doubt = "MAY HAVE BEEN REFUSED "
+    private static let longestRedoText = 80
+
     /// Zero where the record names no log entry.
     let index: UInt64
     let time: String
@@ -23,6 +26,21 @@ struct LostChange: Encodable {
     var revokes: String? { didSet { repeatable = revokes != nil } }
 
     var makesVersion: Bool { ["createKey", "rotateKey", "importKey"].contains(action) }
+    var changesSecret: Bool { ["createSecret", "updateSecret", "deleteSecret", "configureSecret"].contains(action) }
+
+    /// The effect for a table. The digests and ids that only a redo reads would push the note off the screen.
+    private var briefEffect: String {
+        let doubt = effect.hasPrefix(Self.doubt) ? Self.doubt : ""
+        let text = effect.dropFirst(doubt.count)
+        if text.hasPrefix(ResourceChange.effectPrefix) {
+            return doubt + text.dropFirst(ResourceChange.effectPrefix.count).prefix { $0 != ";" }
+        }
+        if text.hasPrefix(RepeatedChange.effectPrefix), text.count > Self.longestRedoText {
+            return doubt + text.prefix(Self.longestRedoText) + "..."
+        }
+        guard action == "destroySecret", case .destroySecret(_, _, let versions, _)? = redo.first else { return effect }
+        return doubt + (versions.map { "destroyed versions \($0)" } ?? "removed the secret")
+    }
 
     init(_ line: AuditLine, isUncertain: Bool) {
         let name = [line.placement, line.tenant, line.keyName]
@@ -31,7 +49,7 @@ struct LostChange: Encodable {
         action = line.action
         key = name.contains("") ? "" : name.joined(separator: "/")
         principal = line.principal
-        effect = (line.outcome == "ok" ? "" : "MAY HAVE BEEN REFUSED ") + line.effect
+        effect = (line.outcome == "ok" ? "" : Self.doubt) + line.effect
         uncertain = isUncertain || line.outcome != "ok"
         _note = Nullable(wrappedValue: nil)
     }
@@ -52,7 +70,7 @@ struct LostChange: Encodable {
     private static let timeColumn = Column<LostChange>("time") { $0.time }
     private static let actionColumn = Column<LostChange>("action") { $0.action }
     private static let keyColumn = Column<LostChange>("key") { $0.key }
-    private static let effectColumn = Column<LostChange>("effect") { $0.effect }
+    private static let effectColumn = Column<LostChange>("effect") { $0.briefEffect }
 }
 
 extension AuditEvidence {
@@ -71,6 +89,7 @@ extension AuditEvidence {
         let nextHistoryStart = restores.first { !isEarlier($0) && $0.time > max(origin.time, historyStart) }?.time
         var lost: [(line: AuditLine, isUncertain: Bool)] = []
         for line in writes where line.time >= historyStart && line.isListed {
+            guard !line.isNegligible(inRecovery: origin.isRecovery) else { continue }
             let isDatedLater = origin.time > 0 && line.time > origin.time
             if line.isBeyond(origin) {
                 // An earlier history that the files do not tell apart may have come as far.
@@ -163,7 +182,8 @@ extension AuditEvidence {
         }
         let keysWithLostVersions = Set(changes.filter(\.makesVersion).map(\.key))
         let table = LostChange.fullTable(changes) { change in
-            let redo = keysWithLostVersions.contains(change.key) ? "is repeated IF the version exists" : "is repeated"
+            var redo = keysWithLostVersions.contains(change.key) ? "is repeated IF the version exists" : "is repeated"
+            if change.action == "destroySecret" { redo = "is repeated, except on later versions" }
             let notes = [change.uncertain ? "uncertain" : nil, redoes && change.repeatable ? redo : nil, change.note]
             return notes.compactMap(\.self).joined(separator: "; ")
         }

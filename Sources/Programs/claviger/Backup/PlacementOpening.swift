@@ -6,7 +6,7 @@ import ProgramSupport
 /// Repeats what a restore or a recovery has undone, while the placement serves nobody.
 struct PlacementOpening {
     struct Outcome: Encodable {
-        /// The changes of keys, versions, grants and aliases that were made.
+        /// The changes that were made.
         var repeated = 0
         /// The lost writes that were not repeated, because the placement lacks their key or version.
         var skipped: [LostChange] = []
@@ -15,8 +15,7 @@ struct PlacementOpening {
         var stage = RestoreStage.open
 
         var text: String {
-            "repeated \(repeated.counted("change")) of keys, grants and aliases, and "
-                + revoked.count.counted("revocation")
+            "repeated \(repeated.counted("change")) in the placement, and \(revoked.count.counted("revocation"))"
         }
     }
 

@@ -12,6 +12,10 @@ enum RedoPlan {
                 let texts = line.effect.dropFirst(RepeatedChange.effectPrefix.count).split(separator: ",")
                 steps[place] = texts.compactMap { RepeatedChange(text: String($0)) }
             }
+            if line.action == "destroySecret" {
+                let change = RepeatedChange(text: String(line.effect.prefix { $0 != ";" }))
+                if let change, case .destroySecret = change { steps[place] = [change] }
+            }
             if line.changesResources {
                 steps[place] = RepeatedChange.deletions(inEffect: line.effect, kinds: .shipped)
                 continue
@@ -27,18 +31,17 @@ enum RedoPlan {
             case "revokeGrant": steps[place] = revokedGrant(in: line.effect, of: key).map { [$0] } ?? []
             case "exportKey" where line.outcome == "ok": steps[place] = export(in: line, of: key).map { [$0] } ?? []
             case "scheduleDestruction":
-                steps[place] = [change(line.keyVersion, .scheduledForDestruction)]
+                steps[place] = scheduledVersions(in: line).map { change($0, .scheduledForDestruction) }
                 schedules[key, default: []].append(place)
             case "cancelDestruction" where line.outcome == "ok":
-                let isCancelled = { (earlier: Int) in
-                    line.keyVersion == 0 || writes[earlier].keyVersion == line.keyVersion
+                for earlier in schedules[key, default: []] {
+                    steps[earlier].removeAll { line.keyVersion == 0 || $0.version?.rawValue == line.keyVersion }
                 }
-                for earlier in schedules[key, default: []] where isCancelled(earlier) { steps[earlier] = [] }
-                schedules[key]?.removeAll(where: isCancelled)
+                schedules[key]?.removeAll { steps[$0].isEmpty }
                 if line.effect.hasPrefix(LifecycleCommand.disablingEffect) { steps[place] = [.disableKey(key)] }
             case "destroyKey":
                 // Without a version the call destroyed what was scheduled, and left the others alone.
-                let scheduled = schedules[key, default: []].map { writes[$0].keyVersion }
+                let scheduled = schedules[key, default: []].flatMap { steps[$0] }.map { $0.version?.rawValue ?? 0 }
                 let named = line.keyVersion != 0 ? [line.keyVersion] : destroyedVersions(in: line.effect)
                 steps[place] = (named ?? (scheduled.isEmpty ? [0] : scheduled)).map { change($0, .destroyed) }
             default: break
@@ -55,12 +58,21 @@ enum RedoPlan {
         case "putPolicy", "setApprovers", "setKeyFloor", "tagKey", "setLimit": "MAY HAVE TIGHTENED ACCESS"
         case "manageEpochs" where line.effect.contains("audit retention "): "MAY HAVE RAISED THE AUDIT RETENTION"
         case "enableKey": "--redo never enables a key"
+        case "createSecret", "updateSecret": "no record has the value: write it again"
+        case "deleteSecret", "configureSecret": "a redo does not repeat this: make this change again"
         default: nil
         }
     }
 
     /// A record has only the digest of what was put, and the end of a long one is cut off.
     private static func note(onResources effect: String) -> String? {
+        let summary = effect.prefix { $0 != ";" }
+        // These are steps of the removal of a mount, which nobody has asked for on their own.
+        if summary.hasSuffix(" closed for its removal") || summary.hasSuffix(" opened again") { return nil }
+        // Closing a mount and opening it again are steps of a removal, which has a record of its own.
+        let summary = effect.prefix { $0 != ";" }
+        let isStepOfRemoval = summary.hasSuffix(" closed for its removal") || summary.hasSuffix(" opened again")
+        if isStepOfRemoval, summary.hasPrefix(ResourceChange.effectPrefix + "mount ") { return nil }
         let notes = effect.split(separator: ";").dropFirst()
         let hasPuts = notes.contains { $0.hasPrefix(" put ") }
         if effect.hasSuffix("]"), !hasPuts { return "MAY HAVE DELETED MORE than this record lists" }
@@ -78,6 +90,14 @@ enum RedoPlan {
         let export = KeyExport(
             exportedAt: line.time, requester: line.principal, recipient: recipient, approval: digest("request") ?? [])
         return RepeatedChange(text: RepeatedChange.recordExport(key, KeyVersionNumber(line.keyVersion), export).text)
+    }
+
+    /// The one version of the record, where 0 stands for all, or the versions that a trim has ended.
+    private static func scheduledVersions(in line: AuditLine) -> [UInt32] {
+        guard line.effect.hasPrefix(TransitCommand.trimmingEffect) else { return [line.keyVersion] }
+        let digits = line.effect.dropFirst(TransitCommand.trimmingEffect.count).prefix(while: \.isNumber)
+        guard let end = UInt32(digits), (1...Key.maximumVersions).contains(Int(end)) else { return [] }
+        return Array(1..<end)
     }
 
     /// Reads `grant:ID revoked`. What follows a semicolon are notes.

@@ -1,21 +1,48 @@
 import ClientAPI
+import KeyModel
 
 /// A resource that a backup has and its placement lacks.
-struct RestoredResourceRow: Encodable {
+struct RestoredResourceRow: Encodable, Hashable {
+    /// What the kinds are called in a sentence, in the singular and the plural.
+    private static let nouns = [
+        "alias": ("alias", "aliases"), "description": ("key description", "key descriptions"),
+        "key-policy": ("key policy", "key policies"), "mount": ("mount", "mounts"), "kv-secret": ("secret", "secrets"),
+        "kv-config": ("set of mount defaults", "sets of mount defaults"),
+    ]
+
     let kind: String
     let name: String
-    /// False if something else has its name now.
+    /// False if something else has its name now, or if there is an obstacle.
     let added: Bool
+    /// Why a mount, a secret or the defaults of a mount are left out.
+    let obstacle: String?
 
+    /// A node reports a secret once for each of its rows, and the result has it once.
     static func sorted(_ resources: [Claviger_V1_RestoredKeys.Resource]) -> [RestoredResourceRow] {
-        resources.map { RestoredResourceRow(kind: $0.kind, name: $0.name, added: $0.added) }
-            .sorted { ($0.kind, $0.name) < ($1.kind, $1.name) }
+        let rows = resources.map {
+            RestoredResourceRow(kind: $0.kind, name: $0.name, added: $0.added, obstacle: $0.obstacle.unlessEmpty)
+        }
+        return Set(rows).sorted { ($0.kind, $0.name) < ($1.kind, $1.name) }
     }
 
-    /// A table that begins on a new line, or nothing.
     static func text(_ resources: [RestoredResourceRow]) -> String {
-        guard !resources.isEmpty else { return "" }
-        let rows = resources.map { [$0.kind, $0.name, $0.added ? "yes" : "no, its name is taken"] }
-        return "\n" + Output.table(["resource", "name", "added"], rows)
+        let rows = resources.map { [$0.kind, $0.name, $0.added ? "yes" : "no, \($0.obstacle ?? "its name is taken")"] }
+        return Output.table(["resource", "name", "added"], rows)
+    }
+
+    /// How many of each kind are added, as `8 secrets`.
+    static func counts(_ resources: [RestoredResourceRow]) -> [String] {
+        Dictionary(grouping: resources.filter(\.added), by: \.kind).sorted { $0.key < $1.key }.map { kind, rows in
+            let (one, many) = nouns[kind] ?? (kind, "\(kind) resources")
+            return rows.count.counted(one, many)
+        }
+    }
+
+    /// The name that audit records give an added secret, or the mount of added defaults. Nil for other rows.
+    func addedSecret(in placement: String) -> String? {
+        guard added, kind == "kv-secret" || kind == "kv-config", let id = ResourceID(kind: .secret, path: name),
+            let tenant = id.tenant
+        else { return nil }
+        return "\(placement)/\(tenant.rawValue)/\(id.name)"
     }
 }

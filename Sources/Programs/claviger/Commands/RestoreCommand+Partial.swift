@@ -23,10 +23,18 @@ extension RestoreCommand {
         var missingApprovals: UInt32
         /// The writes after the backup that `--redo` makes to what is added.
         var later: [LostChange] = []
+        /// The writes after the backup to the added secrets that no redo repeats.
+        var notRepeated: [LostChange] = []
         var restored = false
 
         var isChanged: Bool { keys.contains(where: \.isChanged) || resources.contains(where: \.added) }
-        var table: String { RestoredKeyRow.text(keys) + RestoredResourceRow.text(resources) }
+        var table: String {
+            let tables = [
+                keys.isEmpty ? nil : RestoredKeyRow.text(keys),
+                resources.isEmpty ? nil : RestoredResourceRow.text(resources),
+            ]
+            return tables.compactMap(\.self).joined(separator: "\n")
+        }
     }
 
     private static let noteOnReturnedVersions =
@@ -61,7 +69,8 @@ extension RestoreCommand {
                 var options = Claviger_V1_StartRestoreRequest()
                 options.tenant = part.tenant
                 options.key = part.key
-                let later = records.changes(after: manifest.origin).filter { $0.repeatable && covers($0, part) }
+                let lost = records.changes(after: manifest.origin)
+                let later = lost.filter { $0.repeatable && covers($0, part) }
                 options.changes = later.flatMap(\.redo).map(\.text)
                 options.rehearsal = true
                 let plan = try await transfer.restorePart(file, shares: shares, node: released.node, as: options)
@@ -75,9 +84,12 @@ extension RestoreCommand {
                     missingApprovals: plan.missingApprovals,
                     later: later.filter { affects($0, plan.restored, of: part) })
                 guard result.isChanged else { return result }
+                let secrets = Set(result.resources.compactMap { $0.addedSecret(in: placement.name) })
+                result.notRepeated = lost.filter { !$0.repeatable && $0.changesSecret && secrets.contains($0.key) }
                 let lines = [
                     "backup \(manifest.id) of \(result.time ?? "-") would restore:", result.table,
                     try await text(of: result.later, in: records, after: manifest, by: client),
+                    Self.text(ofNotRepeated: result.notRepeated),
                     result.keys.contains { !$0.returned.isEmpty } ? Self.noteOnReturnedVersions : nil,
                     Self.text(ofMissingApprovals: plan.missingApprovals),
                 ]
@@ -106,7 +118,7 @@ extension RestoreCommand {
                 "\(key) is an alias\(target), and backup \(manifest.id) has no key of that name: --key requires a "
                     + "key's own name")
         }
-        let subject = key.map { "key \($0)" } ?? "key of tenant \(part.tenant)"
+        let subject = key.map { "key \($0)" } ?? "key of tenant \(part.tenant), and no secret or alias to add"
         return CommandFailure("backup \(manifest.id) has no \(subject): choose another with --backup or --at")
     }
 
@@ -149,6 +161,12 @@ extension RestoreCommand {
         }
     }
 
+    private static func text(ofNotRepeated changes: [LostChange]) -> String? {
+        guard !changes.isEmpty else { return nil }
+        return "these later changes of the added secrets are NOT REPEATED, so make them again afterwards:\n"
+            + LostChange.briefTable(changes)
+    }
+
     /// Says in which state the versions are added.
     private func text(
         of later: [LostChange], in records: AuditEvidence, after manifest: BackupManifest, by client: FailoverClient
@@ -166,17 +184,19 @@ extension RestoreCommand {
         return "\(changes)\n\(AuditEvidence.coverageText(reach))"
     }
 
-    /// Fails where the backup brings nothing back although the placement lacks some of its versions.
+    /// Fails where the backup brings nothing back although the placement lacks some of its versions, and where a
+    /// mount or a secret is left out.
     private func report(_ result: PartResult) throws {
         let versions = result.keys.reduce(0) { $0 + $1.added.count + $1.returned.count }
         let lacksVersions = result.keys.contains { !$0.goneForGood.isEmpty || !$0.differing.isEmpty }
         let isInVain = !result.isChanged && (lacksVersions || !result.resources.isEmpty)
         let table = result.table
-        let resources = result.resources.count(where: \.added)
-        let others = resources == 0 ? "" : " and \(resources) resources"
+        let others = RestoredResourceRow.counts(result.resources)
+        let counts = (versions == 0 && !others.isEmpty ? [] : [versions.counted("version")]) + others
+        let leftOut = result.resources.count { $0.obstacle != nil }
         let text =
             if result.restored {
-                "\(table)\nrestored \(versions.counted("version"))\(others) from backup \(result.backup)"
+                "\(table)\nrestored \(counts.joined(separator: ", ")) from backup \(result.backup)"
             } else if result.isChanged {
                 "nothing was changed"
             } else if isInVain {
@@ -186,7 +206,12 @@ extension RestoreCommand {
                 "nothing was changed: the placement already has all of these versions"
             }
         try federation.output.item(result, text: text)
-        if isInVain { throw ExitCode.failure }
+        if leftOut > 0 {
+            Console.complain(
+                "\(leftOut.counted("resource is", "resources are")) left out, for the reason in the column ADDED: "
+                    + "if a mount is in the way, remove it and run this command again")
+        }
+        if isInVain || leftOut > 0 { throw ExitCode.failure }
     }
 }
 

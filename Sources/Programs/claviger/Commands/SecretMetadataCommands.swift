@@ -85,10 +85,10 @@ extension SecretsCommand {
             transform: { $0 == "never" ? PeriodArgument(0) : try PeriodArgument.parse($0) })
         var deleteVersionAfter: PeriodArgument?
 
-        @Option(help: ArgumentHelp("Replaces all custom metadata. Can be repeated.", valueName: "name=value"))
+        @Option(help: ArgumentHelp("Sets one entry of the custom metadata. Can be repeated.", valueName: "name=value"))
         var metadata: [NamedValue] = []
 
-        @Flag(help: "Removes all custom metadata.")
+        @Flag(help: "Removes all custom metadata that --metadata does not set.")
         var clearMetadata = false
 
         private var changesSettings: Bool { maxVersions != nil || casRequired != nil || deleteVersionAfter != nil }
@@ -96,9 +96,6 @@ extension SecretsCommand {
 
         func validate() throws {
             _ = try NamedValue.dictionary(metadata)
-            guard metadata.isEmpty || !clearMetadata else {
-                throw ValidationError("specify either --metadata or --clear-metadata")
-            }
             guard !mount || !changesMetadata else { throw ValidationError("a mount has no custom metadata") }
             guard mount || changesSettings || changesMetadata else {
                 throw ValidationError("specify a setting to change; `claviger secret history` shows the present ones")
@@ -118,7 +115,8 @@ extension SecretsCommand {
             let entries = changesMetadata ? Claviger_V1_SecretMetadata(try NamedValue.dictionary(metadata)) : nil
             try await secret.use { client in
                 if mount { return try await client.setSecretDefaults(settings, ofMount: secret.name) }
-                try await client.configureSecret(secret.name, settings: settings, metadata: entries)
+                try await client.configureSecret(
+                    secret.name, settings: settings, metadata: entries, keepingOtherMetadata: !clearMetadata)
             }
             try output.item(["name": secret.name], text: "\(secret.name) has the new settings")
         }

@@ -108,12 +108,13 @@ extension FailoverClient {
     /// Absent settings stay as they are. `metadata` replaces all custom metadata.
     package func configureSecret(
         _ name: String, settings: Claviger_V1_SecretSettings, metadata: Claviger_V1_SecretMetadata? = nil,
-        timeout: TimeAmount? = nil
+        keepingOtherMetadata: Bool = false, timeout: TimeAmount? = nil
     ) async throws(ClientError) {
         var request = Claviger_V1_ConfigureSecretRequest()
         request.name = name
         request.settings = settings
         if let metadata { request.customMetadata = metadata }
+        request.keepsOtherMetadata = keepingOtherMetadata
         request.idempotencyKey = Data(Self.newIdempotencyKey())
         try await write(.configureSecret, request, about: name, timeout: timeout)
     }

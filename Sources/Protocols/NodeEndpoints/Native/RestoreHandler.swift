@@ -191,6 +191,7 @@ extension RestoredChunk {
             row.kind = resource.kind
             row.name = resource.path
             row.added = resource.isAdded
+            row.obstacle = resource.obstacle ?? ""
             return row
         }
         return reply

@@ -1,7 +1,6 @@
 import ClientAPI
 import Compliance
 import FoundationEssentials
-package import KeyCrypto
 package import KeyModel
 package import NIOCore
 package import SecretOperations
@@ -21,18 +20,13 @@ package struct SecretHandler: NativeHandler {
 
     package let methods = SecretMethod.allCases.map(\.path)
     private let service: SecretService
-    private let signingKey: HybridSigningKey
-    private let clusterName: String
+    private let signer: SecretReceiptSigner
     private let wallClock: @Sendable () -> Int64
 
-    /// `signingKey` signs receipts, and `wallClock` gives milliseconds since 1970.
-    package init(
-        service: SecretService, signingKey: HybridSigningKey, clusterName: String,
-        wallClock: @escaping @Sendable () -> Int64
-    ) {
+    /// `wallClock` gives milliseconds since 1970.
+    package init(service: SecretService, signer: SecretReceiptSigner, wallClock: @escaping @Sendable () -> Int64) {
         self.service = service
-        self.signingKey = signingKey
-        self.clusterName = clusterName
+        self.signer = signer
         self.wallClock = wallClock
     }
 
@@ -133,7 +127,9 @@ package struct SecretHandler: NativeHandler {
     private func configure(
         _ request: Claviger_V1_ConfigureSecretRequest, in context: RequestContext
     ) async throws(KMSError) -> ConsistencyToken {
-        let metadata = request.hasCustomMetadata ? SecretMetadata.Change(setting: request.customMetadata.model) : nil
+        let change = SecretMetadata.Change(
+            setting: request.customMetadata.model, removing: request.keepsOtherMetadata ? [] : nil)
+        let metadata = request.hasCustomMetadata ? change : nil
         return try await service.configure(
             SecretName(parsing: request.name), settings: request.settings.change, metadata: metadata,
             idempotencyKey: Array(request.idempotencyKey), in: context)
@@ -176,10 +172,9 @@ package struct SecretHandler: NativeHandler {
     private func signReceipt(
         _ request: Claviger_V1_SignSecretReceiptRequest, in context: RequestContext
     ) async throws(KMSError) -> Claviger_V1_SignSecretReceiptResponse {
-        let document = try await service.signedReceipt(
+        let document = try await signer.signedReceipt(
             for: SecretName(parsing: request.name), version: request.version,
-            as: ReportHandler.format(named: request.format), signingKey: signingKey, clusterName: clusterName,
-            in: context)
+            as: ReportHandler.format(named: request.format), in: context)
         var reply = Claviger_V1_SignSecretReceiptResponse()
         reply.document = Data(document)
         return reply

@@ -3,6 +3,7 @@ import Backup
 import KeyCrypto
 import KeyModel
 import KeyReplication
+import MountOperations
 import ServiceCore
 
 /// A resource that a backup has and its placement lacks.
@@ -10,8 +11,10 @@ package struct RestoredResource: Sendable {
     package let kind: String
     /// The tenant and the name.
     package let path: String
-    /// False if a key or another resource has its name now.
+    /// False if a key or another resource has its name now, or if there is an obstacle.
     package let isAdded: Bool
+    /// Why a mount, a secret or the defaults of a mount are left out.
+    package var obstacle: String?
 }
 
 /// Adds the missing resources in the restore of a tenant. It changes no resource that the placement has.
@@ -58,24 +61,74 @@ struct PartialResourceRestore: Sendable {
         return whole
     }
 
+    /// Notes the mounts that were not deleted after the backup.
+    func noteMounts(among saved: [Saved], in mounts: inout BackupMounts) {
+        for resource in saved.map(\.resource) where !wasDeleted(resource) { mounts.note(resource) }
+    }
+
     /// Nil if the resource is there, has expired, was deleted after the backup, or is part of a destroyed secret.
     func restore(
-        _ saved: Saved, from source: RestoreSource, under tenant: Tenant?, in context: RequestContext
+        _ saved: Saved, from source: RestoreSource, under tenant: Tenant?, mounts: BackupMounts,
+        in context: RequestContext
     ) async throws -> RestoredResource? {
         guard let resource = saved.resource.afterDestructions(among: deletions[saved.resource.id] ?? []),
             !resource.isObsoletePartOfSecret(in: { runtime.view.resource($0) })
         else { return nil }
         let saved = Saved(resource: resource, parts: saved.parts)
-        let wasDeleted = deletions[resource.id]?.contains { $0.deletes(resource) } ?? false
-        guard runtime.view.resource(resource.id) == nil, !wasDeleted, !resource.isExpired(at: core.wallClock()) else {
-            return nil
+        guard !wasDeleted(resource), !resource.isExpired(at: core.wallClock()) else { return nil }
+        let kind = try runtime.view.kind(restoring: resource.id, atLevel: runtime.view.featureLevel)
+        let conditions: [ResourceChange]
+        switch try mounts.verdict(on: resource, isRehearsal: isRehearsal, at: runtime, of: core) {
+        case .unneeded: return nil
+        case .obstructed(let obstacle): return try leaveOut(resource.id, of: kind, because: obstacle, in: context)
+        case .fits(let required): conditions = required
+        }
+        if let present = runtime.view.resource(resource.id) {
+            guard let lacking = Self.versions(of: resource, lackingIn: present) else { return nil }
+            let obstacle = "the placement has this secret without the backup's versions \(lacking)"
+            return try leaveOut(resource.id, of: kind, because: obstacle, in: context)
         }
         let rules = try authorize(in: context)
-        let kind = try runtime.view.kind(restoring: resource.id, atLevel: runtime.view.featureLevel)
         let isAdded = !isNameTaken(resource.id, of: kind)
         let dataKey = try resource.dataKey == nil ? nil : source.openDataKey(of: resource, under: tenant)
-        if isAdded, !isRehearsal { try await add(saved, dataKey: dataKey, rules: rules, in: context) }
-        return RestoredResource(kind: kind.name, path: resource.id.path, isAdded: isAdded)
+        if isAdded, !isRehearsal {
+            try await add(saved, dataKey: dataKey, if: conditions, rules: rules, in: context)
+        }
+        let reported = secret(owning: resource) ?? resource.id
+        let reportedKind = try runtime.view.kind(restoring: reported, atLevel: runtime.view.featureLevel)
+        return RestoredResource(kind: reportedKind.name, path: reported.path, isAdded: isAdded)
+    }
+
+    private func wasDeleted(_ resource: Resource) -> Bool {
+        deletions[resource.id]?.contains { $0.deletes(resource) } ?? false
+    }
+
+    private func leaveOut(
+        _ id: ResourceID, of kind: ResourceKind, because obstacle: String, in context: RequestContext
+    ) throws(KMSError) -> RestoredResource {
+        // The report tells a name, which requires the same right as an addition.
+        _ = try authorize(in: context)
+        return RestoredResource(kind: kind.name, path: id.path, isAdded: false, obstacle: obstacle)
+    }
+
+    /// Values and metadata are reported as their secret, which is all that a rehearsal can name.
+    private func secret(owning resource: Resource) -> ResourceID? {
+        switch resource.id.kind {
+        case .secretValue: SecretValueRow(body: resource.body).map { ResourceID(secret: $0.path, of: scope.tenant) }
+        case .secretMetadata: ResourceID(secret: resource.id.name, of: scope.tenant)
+        default: nil
+        }
+    }
+
+    /// The versions of a backup's secret that the placement never had. Nil if there are none.
+    private static func versions(of saved: Resource, lackingIn present: Resource) -> VersionSet? {
+        guard saved.id.kind == .secret, let former = Secret(body: saved.body), let own = Secret(body: present.body)
+        else { return nil }
+        let lacking = former.versions.filter { version in
+            let wasDropped = own.id == former.id && version.number < own.versions.first?.number ?? 0
+            return !version.isDestroyed && !wasDropped && own.version(version.number)?.id != version.id
+        }
+        return lacking.isEmpty ? nil : VersionSet(lacking.map(\.number))
     }
 
     /// No statement can name a resource, so the caller must have the right on all of the tenant.
@@ -98,7 +151,10 @@ struct PartialResourceRestore: Sendable {
         return runtime.view.key(named: name) != nil || runtime.view.resource(sharing: name) != nil
     }
 
-    private func add(_ saved: Saved, dataKey: SharedSecret?, rules: [String], in context: RequestContext) async throws {
+    private func add(
+        _ saved: Saved, dataKey: SharedSecret?, if conditions: [ResourceChange], rules: [String],
+        in context: RequestContext
+    ) async throws {
         var remaining = saved.parts
         if remaining.count > 1 {
             // A recovery during the upload may give a tenant key's number to other material, so the wrap comes last.
@@ -106,21 +162,24 @@ struct PartialResourceRestore: Sendable {
             try await core.proposer.proposeRepeatable(all: uploads, at: runtime, in: context)
         }
         let parts = remaining
-        guard let dataKey else { return try await write(saved.resource, parts, rules: rules, in: context) }
+        guard let dataKey else {
+            return try await write(saved.resource, parts, if: conditions, rules: rules, in: context)
+        }
         try await core.tenantKeys.withCurrentKey(of: scope.tenant, at: runtime, in: context) {
             tenantKey throws(KMSError) in
             var resource = saved.resource
             let wrapper = KeyWrapper(core.materials, at: runtime)
             resource.dataKey = try wrapper.wrap(dataKey: dataKey, of: resource.id, under: tenantKey)
-            try await write(resource, parts, rules: rules, in: context)
+            try await write(resource, parts, if: conditions, rules: rules, in: context)
         }
     }
 
     private func write(
-        _ resource: Resource, _ parts: [ResourcePart], rules: [String], in context: RequestContext
+        _ resource: Resource, _ parts: [ResourcePart], if conditions: [ResourceChange], rules: [String],
+        in context: RequestContext
     ) async throws(KMSError) {
         let put = ResourceChange.put(resource, expectedGeneration: 0)
-        let entries = try ResourceChange.entries(of: [put], after: parts, for: runtime.view)
+        let entries = try ResourceChange.entries(of: conditions + [put], after: parts, for: runtime.view)
         for upload in entries.uploads {
             try await core.proposer.proposeRepeatable(command([upload]), at: runtime, in: context)
         }

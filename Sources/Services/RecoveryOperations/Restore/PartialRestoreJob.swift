@@ -3,6 +3,7 @@ import Backup
 import KeyCrypto
 import KeyModel
 import KeyReplication
+import MountOperations
 import ServiceCore
 
 /// What a partial restore has done with the keys and resources that end with one chunk.
@@ -31,6 +32,7 @@ actor PartialRestoreJob {
         var grants: [Grant] = []
         /// The parts of a stored body whose resource is in the next chunk.
         var parts: [ResourcePart] = []
+        var mounts = BackupMounts()
     }
 
     let runtime: PlacementRuntime
@@ -76,6 +78,7 @@ actor PartialRestoreJob {
             && read.tenant?.keys.count ?? 0 <= Self.maximumTenantKeys
         guard isBounded else { throw BackupError("a key or tenant of the backup exceeds the maximum size") }
         let saved = try resources.collect(items, parts: &read.parts)
+        resources.noteMounts(among: saved, in: &read.mounts)
         if reports.number != number { reports = RestoredChunk(number: number) }
         for (key, grants) in whole.dropFirst(reports.keys.count) {
             let later = changes[key.id] ?? []
@@ -86,7 +89,8 @@ actor PartialRestoreJob {
             reports.keys.append(report)
         }
         for resource in saved.dropFirst(reports.handledResources) {
-            let report = try await resources.restore(resource, from: source, under: read.tenant, in: context)
+            let report = try await resources.restore(
+                resource, from: source, under: read.tenant, mounts: read.mounts, in: context)
             if let report { reports.resources.append(report) }
             reports.handledResources += 1
         }
@@ -156,8 +160,7 @@ actor PartialRestoreJob {
         let policies = runtime.view.policies
         let decide = { (tags: [KeyTag]) in
             let target = AccessTarget(saved.name, tags: tags)
-            return self.core.access.decide(
-                AccessRequest(principal: context.principal, action: .restoreBackup, target: target), by: policies)
+            return self.core.access.decide(context.request(.restoreBackup, on: target), by: policies)
         }
         let decision = decide(runtime.view.key(saved.id)?.key.tags ?? saved.tags)
         guard decision.isAllowed, decide(saved.tags).verdict != .forbidden else {

@@ -143,18 +143,28 @@ extension SimulatedFederation {
         checker.require(view.secretReceiptEpochs == expected.receiptEpochs, "I53", "a receipt is missing or wrong")
     }
 
-    /// Destroys the current version of one secret again, and removes another one.
+    /// Destroys the current version of one secret again, and removes another one. The removal of a third one is dated
+    /// before its versions, like one from an earlier history.
     func secretDestructions(toRedoIn view: KeyView) -> [RepeatedChange] {
-        let secrets = view.secrets { $0.dataKey?.inner }.sorted { $0.key < $1.key }.prefix(2)
-        return secrets.enumerated().map { place, secret in
-            .destroySecret(secret.key, secret.value.id, place == 0 ? VersionSet([secret.value.current]) : nil)
+        let secrets = view.secrets { $0.dataKey?.inner }.sorted { $0.key < $1.key }.prefix(3)
+        return secrets.enumerated().compactMap { place, known -> RepeatedChange? in
+            guard let secret = view.resource(known.key).flatMap({ Secret(body: $0.body) }) else { return nil }
+            let numbers = place == 0 ? VersionSet([secret.currentVersion]) : nil
+            let period = place == 2 ? Self.periodBeforeAllWrites : secret.writingPeriod(of: numbers, now: 0)
+            return .destroySecret(known.key, secret.id, numbers, writtenIn: period)
         }
     }
 
-    /// I38: a redo leaves no value of what it has destroyed.
+    private static let periodBeforeAllWrites: ClosedRange<Int64> = (-1)...(-1)
+
+    /// I38: a redo leaves no value of what it has destroyed, and removes no secret that was written afterwards.
     func checkRedoneSecrets(_ changes: [RepeatedChange], in view: KeyView) {
         let secrets = view.secrets { $0.dataKey?.inner }
-        for case .destroySecret(let id, _, let numbers) in changes {
+        for case .destroySecret(let id, _, let numbers, let period) in changes {
+            guard period != Self.periodBeforeAllWrites else {
+                checker.require(secrets[id] != nil, "I38", "a redo has removed a secret that was written afterwards")
+                continue
+            }
             events.note(.secretDestructionRedone)
             let left = secrets[id]?.versions.contains { $0.key != nil && numbers?.contains($0.number) != false }
             checker.require(left != true, "I38", "a redo has left a destroyed version of a secret")

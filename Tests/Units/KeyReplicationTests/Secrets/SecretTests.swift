@@ -89,10 +89,40 @@ struct SecretTests {
         #expect(try group.refusal(of: command(.destroy(other, nil))) == .resourceChanged)
         let restored = try RestoreFixture.restored(from: group.backup(), then: .init(redoes: true))
         let row = ResourceID(secret: Self.path, of: Self.tenant)
-        try restored.take(.redo([.destroySecret(row, other, nil)], attempt: restored.attempt))
+        try restored.take(.redo([.destroySecret(row, other, nil, writtenIn: 0...Int64.max)], attempt: restored.attempt))
         #expect(restored.view.resource(row) != nil)
-        try restored.take(.redo([.destroySecret(row, Self.id, nil)], attempt: restored.attempt))
+        try restored.take(
+            .redo([.destroySecret(row, Self.id, nil, writtenIn: 0...Int64.max)], attempt: restored.attempt))
         #expect(restored.view.image().resources.map(\.id.kind) == [.secretReceipt])
+    }
+
+    @Test(arguments: [VersionSet([1, 2]), nil])
+    func `a redo spares a later version that was imported with an early date`(numbers: VersionSet?) throws {
+        try group.accept(entries(write: 1))
+        guard case .secret(let write) = entries(write: 2)[0], case .update(var update) = write.change else {
+            Issue.record("the entry is no update")
+            return
+        }
+        update.cas = 1
+        update.imported = SecretCommand.Import()
+        update.imported?.number = 2
+        update.imported?.versionCreatedAt = 1
+        try group.accept([command(.update(update))])
+        var later = try #require(secret)
+        let first = later.versions[0].writtenAt
+        #expect(later.versions[1].createdAt == 1 && later.versions[1].writtenAt >= first)
+
+        later.versions[1].importedAt = first + 1
+        let row = Resource(ResourceID(secret: Self.path, of: Self.tenant), body: later.body)
+        let redone = row.afterDestructions(among: [.destroySecret(row.id, Self.id, numbers, writtenIn: 0...first)])
+        #expect(redone.flatMap { Secret(body: $0.body) }?.versions.map(\.isDestroyed) == [true, false])
+    }
+
+    @Test func `the period of a destruction covers dropped versions and those that a replica lacks`() {
+        var known = Secret(id: Self.id, createdAt: 0)
+        known.versions = [2, 3].map { SecretVersion(number: $0, id: Self.id, createdAt: Int64($0) * 10_000_000) }
+        let sets = [VersionSet([2]), VersionSet([2, 3]), VersionSet([1]), VersionSet([4]), nil]
+        #expect(sets.map { known.writingPeriod(of: $0, now: 99) } == [20...20, 20...30, 0...20, 30...99, 0...99])
     }
 
     @Test func `the restore of a tenant adds nothing of a removed secret`() throws {
@@ -150,9 +180,10 @@ struct SecretTests {
         let row = ResourceID(
             secret: String(repeating: "ä", count: 256), of: try TenantName(String(repeating: "t", count: 63)))
         let numbers = VersionSet((0..<1000).map { $0 * 2 })
-        let sets = numbers.split(textBytes: 120)
+        let period = Milliseconds.latest...Milliseconds.latest
+        let sets = numbers.split(textBytes: 88)
         #expect(sets.flatMap(\.runs) == numbers.runs)
-        for change in sets.map({ RepeatedChange.destroySecret(row, Self.id, $0) }) {
+        for change in sets.map({ RepeatedChange.destroySecret(row, Self.id, $0, writtenIn: period) }) {
             #expect(change.text.utf8.count <= RepeatedChange.longestList && RepeatedChange(text: change.text) == change)
         }
     }
