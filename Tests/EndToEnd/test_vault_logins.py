@@ -112,6 +112,13 @@ def test_the_tokens_of_a_removed_role_never_return(vault):
     assert not is_valid(tokens[0])
 
 
+def test_a_put_warns_of_unknown_policies_and_keeps_the_type(vault):
+    said = vault.put_login("apps", approle_method(policies=["admins", "nope"])).stderr
+    assert "policy nope, which does not exist" in said and "admins" not in said
+    other = json.dumps(jwt_method(keys=Signer().pem)).encode()
+    assert "remove the method first" in refusal(vault.site, f"login put {vault.scope} apps -", stdin=other)
+
+
 def test_every_kind_of_key_verifies_only_its_own_algorithm(vault):
     shared = rsa.generate_private_key(65537, 2048)
     signers = [Signer(f"{padding}{bits}", shared) for padding in ("RS", "PS") for bits in (256, 384, 512)]
@@ -261,6 +268,8 @@ def test_sync_does_not_undo_a_put_and_shows_its_token_to_one_server(vault):
         second.pages = {"/keys": {"keys": [current.jwk]}}
         vault.put_login("jwt", jwt_method(jwksURL=f"{first.url}/former"))
         assert "--ca-file" in refusal(site, line)
+        said = refusal(site, f"{line}-itself")
+        assert "--token-file must name" in said and "bearer-itself" not in said
         mistaken = refusal(site, line.replace("bearer", "canary"))
         assert "--token-file: its file cannot be opened" in mistaken and "canary" not in mistaken
         first.before.append(lambda: vault.put_login("jwt", jwt_method({"ttl": "5m"}, discoveryURL=first.url)))

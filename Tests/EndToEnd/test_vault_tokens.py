@@ -65,6 +65,7 @@ def test_renewals_keep_to_the_increment_the_period_and_the_maximum(vault):
 def test_a_token_ends_with_its_ancestors(vault):
     brief = child_of(vault, ttl="1h")
     grandchild = child_of(child_of(brief))
+    assert "ends with its parent" in brief.post("auth/token/create", {"ttl": "2h"}).body["warnings"][0]
     renew(brief, 1).ok()
     parent = child_of(vault)
     child = child_of(parent)
@@ -100,6 +101,15 @@ def test_a_child_never_has_more_than_its_parent(vault):
     powerless = child_of(user, policies=["default"])
     assert rights(powerless) == rights(child_of(powerless)) == rights(child_of(user, policies=["admins"])) == [403, 403]
     assert "does not exist" in user.post("auth/token/create", {"policies": ["typo"]}).body["warnings"][0]
+
+
+def test_a_policy_with_the_users_name_narrows(vault):
+    user = vault.user(f"user-{vault.tenant}", ["readSecret"])
+    name = user.principal.rpartition("/")[2]
+    statement = {"effect": "allow", "principals": [user.principal], "actions": ["describeSecret"]}
+    vault.site.put_policy([statement], name=name)
+    child = child_of(user, policies=[name])
+    assert [child.get(f"secret/{kind}/a").status for kind in ("data", "metadata")] == [403, 404]
 
 
 @pytest.mark.parametrize(

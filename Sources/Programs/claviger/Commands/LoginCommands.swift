@@ -56,6 +56,7 @@ struct LoginCommand: ParsableCommand {
             lines += row.roles.map { "role \($0.name) logs in as \($0.principal)" }
             lines += stored.endedRoles.map { "the former tokens and secret ids of role \($0) have ended" }
             try method.federation.output.item(row, text: lines.joined(separator: "\n"))
+            for warning in stored.warnings { Console.complain("warning: \(warning)") }
             if row.keySource != nil, row.keys.isEmpty {
                 Console.complain(
                     "warning: the method has no keys yet; run `claviger login sync \(method.scope) \(row.name)`")

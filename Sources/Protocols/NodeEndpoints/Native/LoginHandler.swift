@@ -33,6 +33,7 @@ package struct LoginHandler: NativeHandler {
         var reply = Claviger_V1_PutLoginMethodResponse()
         reply.method = try message(stored.method)
         reply.endedRoles = stored.endedRoles
+        reply.warnings = stored.warnings
         return reply
     }
 

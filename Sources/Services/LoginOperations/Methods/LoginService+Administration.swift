@@ -10,10 +10,10 @@ extension LoginService {
     /// `auth/token/` belongs to the tokens themselves.
     private static let reservedName = "token"
 
-    /// Stores a method, or replaces all of it. Returns the method, and the roles whose tokens have ended.
+    /// Stores a method, or replaces all of it. Returns it with the roles whose tokens have ended.
     package func put(
         _ name: String, document: String, in scope: String, idempotencyKey: [UInt8], in context: RequestContext
-    ) async throws(KMSError) -> (method: StoredLoginMethod, endedRoles: [String]) {
+    ) async throws(KMSError) -> (method: StoredLoginMethod, endedRoles: [String], warnings: [String]) {
         try await core.serve(.manageCredentials, in: context) { call in
             let (runtime, tenant) = try await credentials.admit(toTenant: scope, call: &call)
             guard TenantPrincipal.isName(name), name != Self.reservedName else {
@@ -28,7 +28,7 @@ extension LoginService {
                 endedRoles = try replace(
                     name, of: tenant, with: method, document: document, at: runtime, in: &transaction)
             }
-            return (try described(name, of: tenant, at: runtime), endedRoles)
+            return (try described(name, of: tenant, at: runtime), endedRoles, Self.warnings(about: method, at: runtime))
         }
     }
 
@@ -118,9 +118,15 @@ extension LoginService {
         let stored = try transaction.read(LoginMethodRow.self, tenant: tenant, name: name)
         let old = try method(name, of: tenant, at: runtime)?.definition
         if stored == nil { try checkRoom(in: tenant, at: runtime) }
+        // The roles would have to end by a put, and a redo repeats only deletions.
+        guard old == nil || old?.kind == new.kind else {
+            throw KMSError(
+                .invalidRequest,
+                "the type of a login method cannot change: remove the method first, or use another name")
+        }
         let present = try storedRoles(of: name, tenant: tenant, at: runtime)
         let wanted = new.roles.map(\.name)
-        let kept = old?.kind == new.kind ? present.filter(wanted.contains) : []
+        let kept = old == nil ? [] : present.filter(wanted.contains)
         let added = wanted.filter { !kept.contains($0) }
         let dropped = present.filter { !wanted.contains($0) }
         guard added.count + dropped.count <= LoginLimits.rolesOfMethod else {
@@ -144,6 +150,14 @@ extension LoginService {
             try transaction.delete(LoginKeysRow.self, tenant: tenant, name: name)
         }
         return present.filter { !kept.contains($0) }
+    }
+
+    private static func warnings(about method: LoginMethod, at runtime: PlacementRuntime) -> [String] {
+        let stored = Set(runtime.view.policies.policies.map(\.name))
+        return method.roles.flatMap { role -> [String] in
+            let missing = (role.policies ?? []).filter { !stored.contains($0) }
+            return missing.map { "role \(role.name) names the policy \($0), which does not exist" }
+        }
     }
 
     private func checkRoom(in tenant: TenantName, at runtime: PlacementRuntime) throws(KMSError) {

@@ -26,9 +26,10 @@ struct TokenNarrowing {
             policies = names
             return
         }
-        guard !names.contains(ownName) else {
+        // A policy of that name narrows like any other, so that nobody gets more than they have asked for.
+        guard !names.contains(ownName) || exists(ownName) else {
             policies = nil
-            if exists(ownName) || names.count > 1 {
+            if names.count > 1 {
                 warnings = ["\"\(ownName)\" is the name of the token's user or role, so the child is not narrowed"]
             }
             return

@@ -29,9 +29,12 @@ extension TokenService {
         try await core.serve(.useToken, in: context) { call in
             let runtime = try await admit(to: parent.tenant, in: parent.placement, call: &call)
             try core.throttle(tenant: parent.tenant, key: nil, now: monotonicNow(), call: &call)
+            let ownName = parent.row.origin.principal.name
+            // A replica that has not heard of a policy of this name would leave the child with all rights.
+            if request.policies.contains(ownName) { try await core.quorumRead(of: runtime, in: context) }
             let stored = runtime.view.policies.policies
             let narrowing = try TokenNarrowing(
-                asked: request.policies, parent: parent.narrowing, ownName: parent.row.origin.principal.name,
+                asked: request.policies, parent: parent.narrowing, ownName: ownName,
                 exists: { name in stored.contains { $0.name == name } })
             var row = try childRow(of: parent, request)
             row.narrowing = narrowing.policies
@@ -44,6 +47,10 @@ extension TokenService {
             let seconds = issued.lease.seconds
             let isCapped = seconds < (request.period == 0 ? request.ttl : request.period)
             issued.lease.warnings = narrowing.warnings + (isCapped ? [TokenLifetime.warning(cappedTo: seconds)] : [])
+            let secondsOfParent = parent.secondsLeft(at: row.createdAt)
+            if parent.expiresAt != nil, secondsOfParent < seconds {
+                issued.lease.warnings.append("the token ends with its parent, which has \(secondsOfParent)s left")
+            }
             return issued
         }
     }
