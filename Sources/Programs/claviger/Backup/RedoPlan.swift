@@ -69,10 +69,6 @@ enum RedoPlan {
         let summary = effect.prefix { $0 != ";" }
         // These are steps of the removal of a mount, which nobody has asked for on their own.
         if summary.hasSuffix(" closed for its removal") || summary.hasSuffix(" opened again") { return nil }
-        // Closing a mount and opening it again are steps of a removal, which has a record of its own.
-        let summary = effect.prefix { $0 != ";" }
-        let isStepOfRemoval = summary.hasSuffix(" closed for its removal") || summary.hasSuffix(" opened again")
-        if isStepOfRemoval, summary.hasPrefix(ResourceChange.effectPrefix + "mount ") { return nil }
         let notes = effect.split(separator: ";").dropFirst()
         let hasPuts = notes.contains { $0.hasPrefix(" put ") }
         if effect.hasSuffix("]"), !hasPuts { return "MAY HAVE DELETED MORE than this record lists" }
