@@ -45,11 +45,21 @@ package struct Mount: Hashable, Sendable {
         return .require(stored.id, expectedGeneration: stored.generation)
     }
 
-    /// Throws while the mount is being removed.
+    /// What a person is told while the mount is being removed; nil for an open mount.
+    package var removalNotice: String? {
+        guard isClosed else { return nil }
+        return "the mount \(path)/ is being removed and accepts no writes: if the removal was interrupted, finish it "
+            + "with `vault secrets disable \(path)`"
+    }
+
+    /// Throws while the mount is being removed. No other node would answer differently, so the refusal is final.
     package func requireOpen() throws(KMSError) {
-        guard isClosed else { return }
-        throw KMSError(
-            .stale, "the mount \(path)/ is being removed and accepts no writes; if that has stopped, remove it again")
+        if let removalNotice { throw KMSError(.invalidKeyState, removalNotice) }
+    }
+
+    /// Whether one of the two paths is the other, or its beginning.
+    package func overlaps(_ other: String) -> Bool {
+        (other + "/").hasPrefix(path + "/") || path.hasPrefix(other + "/")
     }
 
     /// 16 bytes that are the same at every holder, and differ for a later mount of this name.

@@ -13,7 +13,8 @@ extension MountService {
         try await core.serve(.manageMounts, in: context) { call in
             let runtime = try await core.admit(to: .tenant(placement, tenant), reading: .quorum, call: &call)
             let path = try MountPath(parsing: text).text
-            guard var found = try mount(holding: path, of: tenant, at: runtime), found.path == path else {
+            // The list decides, so that the call never succeeds for a mount that stays in it.
+            guard var found = try mounts(of: tenant, at: runtime).first(where: { $0.path == path }) else {
                 call.record.effect = "no mount \(path) to remove"
                 return runtime.appliedToken
             }
@@ -27,6 +28,8 @@ extension MountService {
                 throw Self.notEmpty(found)
             }
             try await contents.destroyRest(of: found, tenant: tenant, at: runtime, in: context)
+            // Lists of writes are in the order of time, and the removal follows the destructions.
+            call.record.time = core.wallClock() * 1_000_000
             let table = ResourceTable(of: runtime, at: core)
             return try await table.write(request: "remove mount", idempotencyKey: [], call: &call) { transaction, _ in
                 try requireRemoval(of: found, tenant: tenant, in: &transaction)

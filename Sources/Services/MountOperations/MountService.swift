@@ -116,8 +116,7 @@ package struct MountService: Sendable {
     }
 
     private static func requireRoom(for path: String, among mounts: [Mount]) throws(KMSError) {
-        let folder = path + "/"
-        if let other = mounts.first(where: { folder.hasPrefix($0.path + "/") || $0.path.hasPrefix(folder) }) {
+        if let other = mounts.first(where: { $0.overlaps(path) }) {
             // Scripts take the refusal below for success, which a mount without writes is not.
             try other.requireOpen()
             throw KMSError(.alreadyExists, "path is already in use at \(other.path)/")

@@ -57,7 +57,22 @@ extension PolicyStatement {
                     "has no effect on \(Self.list(withoutContext)): it has conditions, and such calls have no "
                         + "encryption context"))
         }
-        return found + idleGroups + defectsOfPath
+        return found + idleGroups + defectsOfPath + defectsOfPrincipals
+    }
+
+    /// A certificate can have any name, so this is no reason for a refusal.
+    private var defectsOfPrincipals: [StatementDefect] {
+        let idle = principals.filter { principal in
+            let segments = Array(principal.text.split(separator: "/").dropFirst(2))
+            guard segments.first == "tenant" else { return false }
+            return segments.count != 4 || !["user", "role", "*"].contains(segments[2])
+        }
+        return idle.map {
+            defect(
+                "names \($0), which matches no user and no role: their names end in tenant/TENANT/user/NAME or "
+                    + "tenant/TENANT/role/NAME, and '*' stands for one segment",
+                isOfNamedAction: false)
+        }
     }
 
     /// Habits from Vault's policies. A secret can have such a path, so none of these is a reason for a refusal.
@@ -68,14 +83,22 @@ extension PolicyStatement {
             return [defect("selects a path below \(segments[0])/, where no secret can be: it never applies to one")]
         }
         var found: [StatementDefect] = []
-        if segments.count > 2, ["data", "metadata", "delete", "undelete", "destroy"].contains(segments[1]) {
-            let predicate = "selects a folder named \(segments[1]): unlike in Vault's policies, a path omits that part"
-            found.append(defect(predicate + " of the URL", isOfNamedAction: false))
+        if segments.count > 2, let habit = defect(ofFolderBelowMount: segments[1]) { found.append(habit) }
+        if path.text.contains("{{") {
+            let predicate = "selects a name with '{{': unlike Vault's policies, a path has no templates"
+            found.append(defect(predicate, isOfNamedAction: false))
         }
         if segments.contains("+") {
             found.append(defect("selects a name that is '+': the only wildcard is '*'", isOfNamedAction: false))
         }
         return found
+    }
+
+    /// The defect of a path whose first folder is one of the words that follow the mount in Vault's URLs.
+    package func defect(ofFolderBelowMount name: String) -> StatementDefect? {
+        guard ["data", "metadata", "subkeys", "delete", "undelete", "destroy"].contains(name) else { return nil }
+        let predicate = "selects a folder named \(name): unlike in Vault's policies, a path omits that part of the URL"
+        return defect(predicate, isOfNamedAction: false)
     }
 
     private static func subject(of word: ActionSelector) -> String {

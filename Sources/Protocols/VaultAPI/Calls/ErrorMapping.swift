@@ -18,7 +18,17 @@ extension VaultError {
     /// One answer for a token that is missing, unknown, expired or revoked.
     static let invalidToken = VaultError.denied("invalid token")
 
-    static func noRoute(_ path: String) -> VaultError { VaultError(.notFound, "no handler for route \"\(path)\"") }
+    /// Vault's tokens have at least this many characters, and so have secret ids.
+    private static let shortestCredential = 24
+
+    /// Older clients put tokens and secret ids into paths below `auth/` and `sys/`, so long segments there are left out.
+    static func noRoute(_ path: String) -> VaultError {
+        var segments = path.split(separator: "/", omittingEmptySubsequences: false)
+        if segments.first == "auth" || segments.first == "sys" {
+            segments = segments.map { $0.count < shortestCredential ? $0 : "[omitted]" }
+        }
+        return VaultError(.notFound, "no handler for route \"\(segments.joined(separator: "/"))\"")
+    }
 
     /// The answer to an error of a service, as far as it does not depend on the route.
     package init(_ error: KMSError, answering method: VaultMethod) {

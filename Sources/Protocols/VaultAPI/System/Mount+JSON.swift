@@ -24,13 +24,14 @@ extension Mount {
             "max_lease_ttl": .integer(settings.maximumLeaseSeconds), "force_no_cache": .bool(false),
             "listing_visibility": visibility,
         ])
-        return [
+        let members: [(key: String, value: JSON)] = [
             ("type", .string(engine.rawValue)), ("description", .string(description)),
             ("accessor", .string("\(engine.rawValue)_\(uuid.prefix(8))")), ("uuid", .string(uuid)),
             ("local", .bool(settings.isLocal)), ("seal_wrap", .bool(settings.isSealWrapped)),
             ("external_entropy_access", .bool(false)), ("plugin_version", .string("")), ("config", config),
             ("options", options),
         ]
+        return isClosed ? members + [("removal_pending", .bool(true))] : members
     }
 
     /// The answer of `sys/mounts/M/tune`, which has the default in place of a lease time of zero.

@@ -12,7 +12,8 @@ extension VaultCall {
     func listMounts() async throws -> VaultReply {
         let caller = try caller()
         let mounts = try await services.mounts.list(of: caller.tenant, in: caller.placement, context: context)
-        return VaultReply(.repeatedData(try Mount.listing(of: mounts, for: caller)))
+        let listing = try Mount.listing(of: mounts, for: caller)
+        return VaultReply(.repeatedData(listing), warnings: mounts.compactMap(\.removalNotice))
     }
 
     func listVisibleMounts() async throws -> VaultReply {
@@ -27,7 +28,8 @@ extension VaultCall {
         let found = try await services.mounts.describe(
             holding: path, of: caller.tenant, in: caller.placement, context: context)
         guard let found, found.path == path else { throw VaultError.invalid("No secret engine mount at \(path)/") }
-        return VaultReply(.repeatedData(isTuning ? found.tuning : .object(try found.fields(for: caller))))
+        let data = isTuning ? found.tuning : .object(try found.fields(for: caller))
+        return VaultReply(.repeatedData(data), warnings: [found].compactMap(\.removalNotice))
     }
 
     /// At status 404 clients would take the mount for KV version 1, so an unknown mount is 403 too.

@@ -2,6 +2,7 @@ import Audit
 import Cluster
 package import KeyModel
 import KeyReplication
+import MountOperations
 import Raft
 package import ServiceCore
 
@@ -153,6 +154,17 @@ package struct PolicyService: Sendable {
                 throw KMSError(reason: .notFound(.policy), Self.absence(of: name, placement))
             }
             return policy
+        }
+    }
+
+    /// What is doubtful about a policy that the caller has put or read. The placement is empty for the federation.
+    package func warnings(about policy: Policy, of placement: String) -> [String] {
+        let ofText = PolicyDocument.warnings(about: policy, of: placement)
+        guard let name = try? PlacementName(placement) else { return ofText }
+        do throws(KMSError) {
+            return ofText + (try MountService(core: core).warnings(about: policy, in: name))
+        } catch {
+            return ofText + ["its paths were not compared with the mounts: \(error.message)"]
         }
     }
 

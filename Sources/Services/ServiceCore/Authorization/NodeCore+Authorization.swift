@@ -60,8 +60,19 @@ extension NodeCore {
         call.record.rules = decision.statements
         call.record.decision = decision.isAllowed ? .allow : .deny
         guard decision.isAllowed else {
-            throw KMSError.denied(request.action, on: call.asSent(request.target), to: request.principal)
+            throw KMSError.denied(
+                request.action, on: call.asSent(request.target), to: request.principal,
+                detail: Self.upgradeAdvice(for: request.action, at: call.placement))
         }
+    }
+
+    /// Empty unless the feature level is too low for a policy with this action.
+    private static func upgradeAdvice(for action: Action, at runtime: PlacementRuntime?) -> String {
+        guard action.scope == .secret || action.scope == .tenant, let runtime,
+            runtime.view.featureLevel < action.featureLevel
+        else { return "" }
+        return "no policy can allow that yet, so finish the upgrade first: when every node runs the new program, run "
+            + "`claviger federation upgrade`"
     }
 
     /// Allows a caller who has the role for `action` in the placement, and asks the policies about everybody else.
