@@ -269,7 +269,7 @@ def test_sync_does_not_undo_a_put_and_shows_its_token_to_one_server(vault):
         vault.put_login("jwt", jwt_method(jwksURL=f"{first.url}/former"))
         assert "--ca-file" in refusal(site, line)
         said = refusal(site, f"{line}-itself")
-        assert "--token-file must name" in said and "bearer-itself" not in said
+        assert "--token-file" in said and "bearer-itself" not in said
         mistaken = refusal(site, line.replace("bearer", "canary"))
         assert "--token-file: its file cannot be opened" in mistaken and "canary" not in mistaken
         first.before.append(lambda: vault.put_login("jwt", jwt_method({"ttl": "5m"}, discoveryURL=first.url)))

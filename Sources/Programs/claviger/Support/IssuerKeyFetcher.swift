@@ -88,13 +88,10 @@ struct IssuerKeyFetcher {
     private func bearerToken() throws -> String? {
         guard let tokenFile else { return nil }
         try SecretFileOption.require(tokenFile, of: "--token-file")
-        // No error names the file, because the token itself may have been given in its place.
-        guard let text = try? TextFile.read(tokenFile, limit: 64 << 10, droppingMark: true) else {
-            throw CommandFailure("--token-file must name a readable text file of at most 64 KiB")
-        }
-        let words = text.split(whereSeparator: \.isWhitespace)
+        let words = try TextFile.read(tokenFile, limit: 64 << 10, droppingMark: true).split(
+            whereSeparator: \.isWhitespace)
         guard words.count == 1, words[0].utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
-            throw CommandFailure("the file of --token-file must contain one token, and nothing else")
+            throw CommandFailure("\(tokenFile) must contain one token, and nothing else")
         }
         return String(words[0])
     }
