@@ -22,8 +22,8 @@ struct VaultVolleys: Sendable {
         let paths = [
             "secret/data/../../sys/mounts", "secret/data/%2e%2e/a", "secret/data/%", "secret/data/%zz",
             "secret/data/%00", "secret/data/%ff%fe", "secret/data/", "secret/data/a?version=x", "secret/a", "",
-            "secret/data/a?version=99999999999999999999", "secret/metadata?list=perhaps", "nowhere/data/a", "sys/",
-            "secret/data/" + String(repeating: "a/", count: 1500), "transit/keys/%2f", "auth/a/b/c/d/login",
+            "secret/data/a?version=99999999999999999999", "secret/data/a?list=perhaps", "nowhere/data/a", "sys/",
+            "secret/data/" + String(repeating: "a/", count: 1500), "transit/keys/a%2fb", "auth/a/b/c/d/login",
         ]
         let valid = [
             "secret/data/a/b?version=1", "secret/metadata/a/?list=true", "transit/keys/vault",

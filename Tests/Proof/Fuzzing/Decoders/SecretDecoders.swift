@@ -13,7 +13,10 @@ enum SecretDecoders {
     private static let name = FuzzedDecoder(
         "secret-name", from: "a caller", shape: .text, isCanonical: true,
         seeds: { VaultDecoders.seeds("eu/acme/secret/shop/d\u{e9}") },
-        decode: { Array(try SecretName(parsing: VaultDecoders.text($0)).description.utf8) }, encode: { $0 })
+        decode: { input -> [UInt8]? in
+            guard let text = String(validating: input, as: UTF8.self) else { return nil }
+            return Array(try SecretName(parsing: text).description.utf8)
+        }, encode: { $0 })
 
     private static let versions = FuzzedDecoder(
         "secret-versions", from: "an audit record", shape: .text, isCanonical: true,
