@@ -85,6 +85,8 @@ def test_a_ciphertext_must_name_its_own_version(vault):
         vault.post("transit/decrypt/orders", {"ciphertext": changed}).refused(400, "could not be decoded")
     vault.post("transit/encrypt/orders", {"plaintext": "", "key_version": 1}).refused(400, "less than the minimum")
     vault.post("transit/encrypt/orders", {"plaintext": "", "key_version": 3}).refused(400, "higher than the latest")
+    batch = {"batch_input": [{"ciphertext": first}], "key_version": 1}
+    assert "less than the minimum" in vault.post("transit/rewrap/orders", batch).data["batch_results"][0]["error"]
 
 
 def test_other_mounts_and_spellings_are_other_keys(vault):
@@ -97,6 +99,9 @@ def test_other_mounts_and_spellings_are_other_keys(vault):
     assert vault.request("LIST", "team/Pay/keys").data["keys"] == ["orders"]
     digits = hashlib.sha256(b"team/Pay/orders").hexdigest()[:12]
     assert f"team-pay-orders-{digits}" in key_names(vault)
+    vault.get(f"transit/keys/team-pay-orders-{digits}").refused(400, "another path")
+    vault.post(f"transit/keys/team-pay-new-{hashlib.sha256(b'team/Pay/new').hexdigest()[:12]}").ok()
+    vault.post("team/Pay/keys/new").refused(400, "another path")
     vault.delete("sys/mounts/team/Pay").refused(400)
     delete(vault, "orders", "team/Pay")
     vault.delete("sys/mounts/team/Pay").ok()

@@ -1,3 +1,4 @@
+import KeyCrypto
 import KeyModel
 package import KeyOperations
 import KeyReplication
@@ -20,6 +21,14 @@ package struct TransitService: Sendable {
     func key(_ name: TransitKeyName, at runtime: PlacementRuntime) -> Key? {
         runtime.view.key(named: name.key)?.key
             ?? keys.finder.key(.alias(name.key.key, of: name.key.tenant), at: runtime)
+    }
+
+    /// Gives the call a minute in all if it has to find primes.
+    static func context(_ context: RequestContext, toGenerate algorithm: Algorithm?) -> RequestContext {
+        guard case .rsa = algorithm?.keyType else { return context }
+        var extended = context
+        extended.deadline += .seconds(50)
+        return extended
     }
 
     /// The deleted keys that had this name.

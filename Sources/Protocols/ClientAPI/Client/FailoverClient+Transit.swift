@@ -49,8 +49,9 @@ extension FailoverClient {
         var request = request
         request.idempotencyKey = Data(Self.newIdempotencyKey())
         // The node tests the primes of each RSA key, and the concurrent calls of a migration may share one worker.
-        let checkingTime = TimeAmount.seconds(
-            request.algorithm.hasPrefix("rsa") ? 15 * Int64(request.versions.count) : 0)
+        // It also unwraps each version and waits for the activation. An attempt that ends sooner loses its answer.
+        let secondsPerVersion: Int64 = request.algorithm.hasPrefix("rsa") ? 15 : 1
+        let checkingTime = TimeAmount.seconds(2 + secondsPerVersion * Int64(request.versions.count))
         let response: Claviger_V1_ImportTransitKeyResponse = try await send(
             TransitMethod.importTransitKey.path, request, toKey: "\(request.name.tenant)/\(request.name.name)",
             isWrite: true, timeout: defaultTimeout + checkingTime, extraTime: checkingTime)

@@ -8,9 +8,11 @@ extension VaultCall {
         let items = try TransitItems(of: parameters)
         let status = try TransitItems.FailureStatus.requested(in: parameters)
         let newKey = parameters.keyOfEncryption(isDerived: try items.haveContext())
+        let shared = try parameters.version("key_version") ?? 0
         let plaintexts = items.read { item throws(VaultError) in
             guard let bytes = try item.bytes("plaintext") else { throw .invalid("missing plaintext to encrypt") }
-            return TransitPlaintext(bytes, binding: try item.binding(), version: try item.version("key_version") ?? 0)
+            return TransitPlaintext(
+                bytes, binding: try item.binding(), version: try item.version("key_version") ?? shared)
         }
         let results = try await transit.encrypt(
             plaintexts, with: transitKeyName(), in: mount(), newKey: newKey, context: context)
@@ -20,13 +22,13 @@ extension VaultCall {
     func decrypt() async throws -> VaultReply {
         let items = try TransitItems(of: parameters)
         let status = try TransitItems.FailureStatus.requested(in: parameters)
-        let results = try await transit.decrypt(Self.ciphertexts(in: items), with: transitKeyName(), in: context)
+        let results = try await transit.decrypt(ciphertexts(in: items), with: transitKeyName(), in: context)
         return try items.reply(results, status: status) { ["plaintext": .base64($0)] }
     }
 
     func rewrap() async throws -> VaultReply {
         let items = try TransitItems(of: parameters)
-        let results = try await transit.rewrap(Self.ciphertexts(in: items), with: transitKeyName(), in: context)
+        let results = try await transit.rewrap(ciphertexts(in: items), with: transitKeyName(), in: context)
         return try items.reply(results, fields: Self.fields(ofCiphertext:))
     }
 
@@ -49,15 +51,16 @@ extension VaultCall {
             ]))
     }
 
-    private static func ciphertexts(in items: TransitItems) throws(VaultError) -> TransitBatch<TransitCiphertext> {
+    private func ciphertexts(in items: TransitItems) throws(VaultError) -> TransitBatch<TransitCiphertext> {
         _ = try items.haveContext()
+        let shared = try parameters.version("key_version") ?? 0
         return items.read { item throws(VaultError) in
             guard let text = try item.text("ciphertext"), !text.isEmpty else {
                 throw .invalid("missing ciphertext to decrypt")
             }
             return TransitCiphertext(
                 try VersionedText.parse(text, as: "ciphertext"), binding: try item.binding(),
-                newVersion: try item.version("key_version") ?? 0)
+                newVersion: try item.version("key_version") ?? shared)
         }
     }
 

@@ -140,6 +140,11 @@ package struct LifecycleService: Sendable {
         // A version that a restore has brought back is gone from nowhere.
         let void = DestructionReceipt(Destruction(unusableSince: 0), epoch: nil, holders: [], formerHolders: [])
         guard let progress = runtime.view.receipt(for: version) ?? (version.returned == nil ? nil : void) else {
+            guard version.state != .destroyed || !version.isFromVault else {
+                throw KMSError(
+                    reason: .notDestroyed,
+                    "Vault did not give out version \(number), so Claviger never had it and has no receipt for it")
+            }
             let status = key.status(of: version, at: core.wallClock())
             throw KMSError(
                 reason: .notDestroyed, "version \(number) is \(status.text), so it has no destruction receipt")

@@ -41,8 +41,9 @@ package struct TransitKeyName: Hashable, Sendable {
 
     /// Why the key that has this name cannot be used through it, or nil.
     func mismatch(with found: Key) -> KMSError? {
-        if !spelling.isEmpty, !found.transit.spelling.isEmpty, !NameRules.same(found.transit.spelling, spelling) {
-            return KMSError(reason: .differentKeyExists, "\(key) belongs to another transit key: choose another name")
+        // A key has one path, or the removal of a mount would overlook it. An alias is not the key's own name.
+        if found.name == key, !NameRules.same(found.transit.spelling, spelling) {
+            return KMSError(reason: .differentKeyExists, "\(key) belongs to another path: choose another name")
         }
         guard TransitKeyType(of: found.specification) == nil else { return nil }
         let kind = "\(found.algorithm.rawValue) with purpose \(found.purpose.rawValue)"

@@ -50,7 +50,8 @@ extension TransitService {
     package func rotate(_ name: TransitKeyName, idempotencyKey: [UInt8], in context: RequestContext)
         async throws(KMSError) -> TransitKey
     {
-        try await core.serve(.rotateKey, in: context) { call in
+        let algorithm = core.placements[name.key.placement].flatMap { key(name, at: $0) }?.algorithm
+        return try await core.serve(.rotateKey, in: Self.context(context, toGenerate: algorithm)) { call in
             let (runtime, key) = try await admit(to: name, reading: .quorum, absence: "key not found", call: &call)
             let number = KeyVersionNumber(UInt32(key.versions.count) + 1)
             call.record.keyVersion = number.rawValue

@@ -38,7 +38,8 @@ extension TransitService {
     package func create(
         _ name: TransitKeyName, in mount: Mount, as request: Result<NewTransitKey, KMSError>, context: RequestContext
     ) async throws(KMSError) -> (key: TransitKey?, isNew: Bool) {
-        try await core.serve(.createKey, in: context) { call in
+        let context = Self.context(context, toGenerate: try? request.get().specification.algorithm)
+        return try await core.serve(.createKey, in: context) { call in
             let runtime = try await core.enter(.key(.name(name.key)), reading: .quorumIfAvailable, call: &call)
             let (key, isNew) = try await findOrCreate(name, in: mount, as: request, at: runtime, call: &call)
             let target = AccessTarget(key.name, tags: key.tags)

@@ -14,14 +14,15 @@ extension SimulatedFederation {
         schedule(at: now + UInt64(20 + random.draw(below: 200)) * 1_000_000) { self.operateKeys() }
         // A tenant key in the empty placement would keep every backup out.
         guard checker.groups[placement.group]?.mayLoseItsRows == false else { return }
+        operateTransit(in: placement.group)
         guard !target.isUpgrading, let node = anyNode(in: placement.group),
             let wrapper = wrapper(at: node, placement.group),
-            let body = nextRequest(in: placement.name, placement.group, by: wrapper)
+            let body = nextRequest(in: placement.name, by: wrapper)
         else { return }
         request(body, of: placement.group, at: node)
     }
 
-    private func nextRequest(in placement: String, _ group: GroupID, by wrapper: SymbolicWrapper) -> KeyCommand.Body? {
+    private func nextRequest(in placement: String, by wrapper: SymbolicWrapper) -> KeyCommand.Body? {
         let view = wrapper.view
         if view.featureLevel < FeatureLevel.keyLifecycle { return .raiseFeatureLevel(FeatureLevel.keyLifecycle) }
         switch random.draw(below: 60) {
@@ -34,8 +35,6 @@ extension SimulatedFederation {
             return view.epochStatus.current.flatMap { try? wrapper.makeTenantKey(.first, of: tenant, under: $0) }
                 .map { .putTenantKey(.init(tenant: tenant, number: .first, wrapped: $0)) }
         }
-        let usesTransit = view.featureLevel >= FeatureLevel.transitKeys && tenant.rawValue != Self.tenants.last
-        if usesTransit, random.draw(below: 3) == 0 { return nextTransitRequest(of: tenant, in: group, by: wrapper) }
         let prefix = "\(placement)/\(tenant)/d"
         let keys = view.keys(withPrefix: prefix, limit: 1000).map(\.key)
         if let key = keys.first(where: { $0.versions.contains { $0.state != .destroyed } }) {

@@ -7,8 +7,18 @@ extension SimulatedFederation {
     /// The third part of that name.
     static let transitName = "t"
 
+    /// Perhaps makes one request, in addition to those about other keys.
+    func operateTransit(in group: GroupID) {
+        guard !target.isUpgrading, random.draw(below: 2) == 0, let node = anyNode(in: group),
+            let wrapper = wrapper(at: node, group), wrapper.view.featureLevel >= FeatureLevel.transitKeys,
+            let tenant = try? TenantName(random.draw(below: 3) == 0 ? "beta" : "acme"),
+            let body = nextTransitRequest(of: tenant, in: group, by: wrapper)
+        else { return }
+        request(body, of: group, at: node)
+    }
+
     /// Nil where the node's rows allow no request.
-    func nextTransitRequest(
+    private func nextTransitRequest(
         of tenant: TenantName, in group: GroupID, by wrapper: SymbolicWrapper
     ) -> KeyCommand.Body? {
         let view = wrapper.view

@@ -127,7 +127,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case resourceWriteRepeated, resourcesRestored, resourceDeletionRedone
     case attachmentRemoved, creationRepeated, tagsMerged, cancelledAndDisabled, rotatedAutomatically, grantReplaced
     case credentialRevoked, credentialRewrapped, credentialRestored, revocationRedone
-    case secretCASLost, secretWriteRepeated, secretVersionDropped, secretDestroyed, secretDestructionRedone
+    case secretConflict, secretWriteRepeated, secretVersionDropped, secretDestroyed, secretDestructionRedone
     case droppedByLoss, duplicated, delivered, digestsCompared
     case refusalStoredAsSentence, refusalStoredAsCode
     case placementRecovered, directoryRecovered, groupFounded, crashInHistoryStart, claimRefused
