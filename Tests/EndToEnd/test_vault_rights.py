@@ -144,9 +144,53 @@ def test_a_statement_that_misleads_is_refused(vault_site, actions, selectors, te
     assert result.code != 0 and text in result.stderr
 
 
-def test_a_path_in_the_manner_of_vault_gets_a_warning(vault):
-    name = vault.allow(["secrets"], secrets={"tenant": vault.tenant, "path": "secret/data/shop/*"})
-    assert "a path omits that part" in vault.site.claviger(f"policy get eu {name}").stderr
+def test_a_statement_that_matches_nothing_gets_a_warning(vault):
+    vault.post("sys/mounts/teams/billing", KV).ok()
+    vault.post("sys/mounts/crypto", {"type": "transit"}).ok()
+    paths = dict.fromkeys(["secret/data/shop/*", "teams/billing/data/db"], "a path omits that part")
+    for path in (f"{vault.scope}/secret/db", "v1/secret/shop", "no-such-mount/*", "teams/billing", "crypto/*"):
+        paths[path] = "is in no mount for secrets"
+    paths["secret/{{identity.entity.id}}/*"] = "a path has no templates"
+    paths |= dict.fromkeys(["*", "*/db", "teams/*", "teams/billing/*", "teams/billing/data", "secret/shop/db"])
+    nobody = principal(vault.tenant, "nobody")
+    cases = [(nobody, {"tenant": vault.tenant, "path": path}, warning) for path, warning in paths.items()]
+    cases += [(nobody, {"path": path}, paths[path]) for path in ("teams/billing/*", "no-such-mount/*")]
+    tenant = nobody.removesuffix("/user/nobody")
+    for ending in ("", "/*", "/users/a", "/user/a/b", "/*/*", "/role/*"):
+        warning = None if ending in ("/*/*", "/role/*") else "matches no user and no role"
+        cases.append((tenant + ending, {"tenant": vault.tenant}, warning))
+    statements = [
+        {"id": f"s{number}", **statement("forbid", who, ["readSecret"], secrets=selector)}
+        for number, (who, selector, _) in enumerate(cases)
+    ]
+    file = vault.site.folder / f"{vault.tenant}.json"
+    file.write_text(json.dumps({"statements": statements}))
+    lines = vault.site.claviger(f"policy put eu {vault.tenant} {file}").stderr.splitlines()
+    vault.site.claviger(f"policy delete eu {vault.tenant}")
+    for number, case in enumerate(cases):
+        told = [line for line in lines if f"statement s{number} " in line]
+        assert (len(told) == 1 and case[2] in told[0]) if case[2] else not told, (case, told)
+
+
+@pytest.mark.parametrize("settings", ["secret/metadata/kept", "secret/config"])
+def test_a_forbid_of_deleting_also_stops_a_deletion_after_a_time(vault, settings):
+    user = vault.user("keeper", ["secrets"])
+    vault.site.put_policy([statement("forbid", user.principal, ["deleteSecret"], secrets={"path": "secret/kept"})])
+    settled(user).post(settings, {"delete_version_after": "1s"}).refused(403, "delete_version_after")
+    vault.post(settings, {"delete_version_after": "2h"}).ok()
+    user.post(settings, {"delete_version_after": "1h"}).refused(403, "deleteSecret")
+    assert user.get(settings).data["delete_version_after"] == "2h0m0s"
+    for harmless in ("2h", "3h", "0s"):
+        user.post(settings, {"delete_version_after": harmless}).ok()
+    user.post("secret/metadata/other", {"delete_version_after": "1s"}).ok()
+
+
+def test_no_error_quotes_a_credential_from_the_path(vault):
+    for path in ("auth/token/lookup/{}", "sys/policy/{}", "sys/mounts/{}", "sys/internal/ui/mounts/{}", "none/{}/a"):
+        answer = vault.get(path.format(vault.token))
+        assert answer.status >= 400 and vault.token[-16:].encode() not in answer.content, path
+    foreign = "hvs." + secrets.token_hex(12)
+    assert foreign not in vault.post(f"auth/token/revoke/{foreign}").refused(404, '"auth/token/revoke/')
 
 
 def test_a_mount_reads_back_as_it_was_written_at_every_holder(vault):
