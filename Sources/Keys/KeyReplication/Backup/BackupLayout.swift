@@ -102,7 +102,13 @@ struct BackupLayout {
         var runs: [BackupRuns.Run] = []
         var run: [Resource] = []
         var totals = ResourceTotals.zero
-        for row in rows.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
+        let sorted = rows.sorted { $0.key.lexicographicallyPrecedes($1.key) }
+        // The restore of a tenant adds a secret only under its mount, and a value only to a secret that lists it.
+        let mountKind = ResourceCatalog.shipped.kind(named: "mount")?.number
+        let mounts = sorted.filter { $0.resource.id.kind == mountKind }
+        let secrets = sorted.filter { $0.resource.id.kind == .secret }
+        let others = sorted.filter { $0.resource.id.kind != mountKind && $0.resource.id.kind != .secret }
+        for row in mounts + secrets + others {
             run.append(row.resource)
             totals += ResourceTotals(of: row.resource)
             let isBoundary = row.key[31] == 0 && row.key[32] < 64
