@@ -18,6 +18,7 @@ let protobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swif
 let crypto: Target.Dependency = .product(name: "Crypto", package: "swift-crypto")
 let x509: Target.Dependency = .product(name: "X509", package: "swift-certificates")
 let asn1: Target.Dependency = .product(name: "SwiftASN1", package: "swift-asn1")
+let jwt: Target.Dependency = .product(name: "JWTKit", package: "jwt-kit")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let lifecycle: Target.Dependency = .product(name: "ServiceLifecycle", package: "swift-service-lifecycle")
 let signals: Target.Dependency = .product(name: "UnixSignals", package: "swift-service-lifecycle")
@@ -41,6 +42,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-crypto.git", from: "4.5.2"),
         .package(url: "https://github.com/apple/swift-certificates.git", from: "1.21.1"),
         .package(url: "https://github.com/apple/swift-asn1.git", from: "1.7.4"),
+        .package(url: "https://github.com/vapor/jwt-kit.git", from: "5.7.1"),
         .package(url: "https://github.com/apple/swift-log.git", from: "1.16.2"),
         .package(url: "https://github.com/apple/swift-argument-parser.git", from: "1.8.2"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle.git", from: "2.13.0"),
@@ -173,7 +175,28 @@ let package = Package(
             name: "AccessOperations",
             dependencies: [
                 "Audit", "Bytes", "Cluster", "KeyModel", "KeyReplication", "Raft", "ServiceCore", "Sovereignty",
-                "YAMLGuard", "KeyCrypto",
+                "YAMLGuard", "KeyCrypto", "MountOperations",
+            ]),
+        .target(
+            name: "LoginOperations",
+            dependencies: [
+                "AccessOperations", "Addressing", "Audit", "Bytes", "Cluster", "KeyCrypto", "KeyFormats", "KeyModel",
+                "KeyReplication", "ServiceCore", "Sovereignty", "StrictJSON", "TimeFormats", "YAMLGuard", crypto, jwt,
+            ]),
+        .target(
+            name: "MountOperations",
+            dependencies: ["Audit", "Bytes", "KeyCrypto", "KeyModel", "KeyReplication", "ServiceCore", "Sovereignty"]),
+        .target(
+            name: "SecretOperations",
+            dependencies: [
+                "Audit", "Bytes", "Compliance", "KeyCrypto", "KeyModel", "KeyReplication", "MountOperations",
+                "ServiceCore", "Sovereignty", "StrictJSON",
+            ]),
+        .target(
+            name: "TransitOperations",
+            dependencies: [
+                "Audit", "Bytes", "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication", "MountOperations",
+                "ServiceCore", "Sovereignty",
             ]),
         .target(
             name: "FederationOperations",
@@ -192,13 +215,13 @@ let package = Package(
             dependencies: [
                 "AccessOperations",
                 "Audit", "Bytes", "Cluster", "Compliance", "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication",
-                "Peering", "Raft", "ServiceCore", "YAMLGuard",
+                "LoginOperations", "Peering", "Raft", "ServiceCore", "YAMLGuard",
             ]),
         .target(
             name: "RecoveryOperations",
             dependencies: [
                 "Addressing", "Audit", "Backup", "Bytes", "Cluster", "FederationOperations", "KeyCrypto", "KeyModel",
-                "KeyReplication", "Peering", "Raft", "ServiceCore", "Storage", "Topology",
+                "KeyReplication", "MountOperations", "Peering", "Raft", "ServiceCore", "Storage", "Topology",
             ]),
         .target(
             name: "Simulation",
@@ -218,9 +241,10 @@ let package = Package(
             name: "NodeEndpoints",
             dependencies: [
                 "Bytes", "Addressing", "UnaryGRPC", "KeyModel", "ClientAPI", "Telemetry", "Files", "Identity",
-                "KeyOperations", "AuditFormats", "Compliance", "Raft", "Verification", "AccessOperations",
+                "KeyOperations", "AuditFormats", "Compliance", "StrictJSON", "Raft", "Verification", "AccessOperations",
                 "AuditOperations", "ComplianceOperations", "EpochOperations", "FederationOperations",
-                "RecoveryOperations", "ServiceCore", "Serving", "HTTPServer", nio, nioHTTP1, protobuf, deque,
+                "RecoveryOperations", "ServiceCore", "Serving", "HTTPServer", "LoginOperations", "MountOperations",
+                "SecretOperations", "TransitOperations", nio, nioHTTP1, protobuf, deque,
             ]),
         .target(
             name: "HTTPFormats", dependencies: ["HTTPServer", "StrictJSON", "TimeFormats", "Transport", nio, nioHTTP1]),
@@ -237,10 +261,25 @@ let package = Package(
                 "StrictJSON", "TimeFormats", nio, nioHTTP1,
             ]),
         .target(
+            name: "VaultAPI",
+            dependencies: [
+                "AccessOperations", "Audit", "Bytes", "HTTPEndpoints", "HTTPFormats", "HTTPServer", "Identity",
+                "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication", "LoginOperations", "MountOperations",
+                "SecretOperations",
+                "ServiceCore", "Serving", "Sovereignty", "StrictJSON", "TimeFormats", "TransitOperations", "Transport",
+                nio, nioHTTP1,
+            ]),
+        .target(
             name: "FailoverProxy",
             dependencies: [
-                "Addressing", "HTTPClient", "HTTPFormats", "HTTPServer", "RequestSigning", "Telemetry", "Transport",
-                logging, nio, nioHTTP1, nioSSL,
+                "Addressing", "Bytes", "HTTPClient", "HTTPFormats", "HTTPServer", "RequestSigning", "Telemetry",
+                "Transport", logging, nio, nioHTTP1, nioSSL,
+            ]),
+        .target(
+            name: "VaultMigration",
+            dependencies: [
+                "Addressing", "Bytes", "ClientAPI", "Files", "HTTPClient", "KeyCrypto", "KeyFormats", "KeyModel",
+                "StrictJSON", "TimeFormats", "Transport", nio, nioHTTP1, nioPosix, nioSSL,
             ]),
         .target(
             name: "KubernetesKMS",
@@ -282,7 +321,7 @@ let package = Package(
             dependencies: [
                 "Files", "Transport", "UnaryGRPC", "Raft", "ClientAPI", "Wire", "Topology", "Identity", "Authority",
                 "LocalDeployment", "KubernetesKMS", "FederationHarness", "TestSupport", nio, nioPosix, nioSSL, nioTLS,
-                protobuf, "StrictJSON", "Audit",
+                protobuf, "StrictJSON", "Audit", "Bytes",
             ]),
 
         .target(
@@ -293,7 +332,9 @@ let package = Package(
                 "KeyReplication", "KubernetesKMS", "Addressing", "Enrollment", "Sealing", "Adversary",
                 "InMemoryTables", "Backup", "Compliance", "KeyFormats", "StreamEncryption", "AccessOperations",
                 "FederationOperations", "ServiceCore", "Transport", nio, nioHPACK, nioSSL, protobuf, "RequestSigning",
-                "StrictJSON", "AWSKMS", "HTTPFormats", "Serving", "KeyOperations", nioHTTP1,
+                "StrictJSON", "AWSKMS", "HTTPFormats", "Serving", "KeyOperations", nioHTTP1, "HTTPServer", "VaultAPI",
+                "LoginOperations", "MountOperations", "SecretOperations", "TransitOperations", "Sovereignty",
+                "VaultMigration", nioEmbedded,
             ]),
 
         .target(
@@ -302,7 +343,7 @@ let package = Package(
                 "CChaos", "CFaultPage", "Sovereignty", "Files", "UnaryGRPC", "KeyModel", "KeyCrypto", "Raft",
                 "ClientAPI", "EtcdClient", "YAMLGuard", "Audit", "Topology", "Identity", "LocalDeployment",
                 "Storage", "Verification", "Simulation", "FederationHarness", "TestSupport", nio, nioPosix, protobuf,
-                "Authority",
+                "Authority", "StrictJSON",
             ]),
 
         // 8: programs
@@ -314,8 +355,8 @@ let package = Package(
                 "Cluster", "KeyReplication", "KeyOperations", "NodeEndpoints", "Enrollment", "Sealing", "SealControl",
                 "Compliance", "Verification", "AccessOperations", "AuditOperations", "ComplianceOperations",
                 "EpochOperations", "FederationOperations", "RecoveryOperations", "ServiceCore", "Serving", "Transport",
-                "AWSKMS", "HTTPEndpoints", "HTTPServer", nio, nioPosix, protobuf, logging, lifecycle, signals,
-                arguments,
+                "AWSKMS", "HTTPEndpoints", "HTTPServer", "LoginOperations", "MountOperations", "SecretOperations",
+                "TransitOperations", "VaultAPI", nio, nioPosix, protobuf, logging, lifecycle, signals, arguments,
             ]),
         .executableTarget(
             name: "claviger",
@@ -324,8 +365,8 @@ let package = Package(
                 "Identity", "Authority", "LocalDeployment", "Verification", "Sovereignty", "Telemetry", "Enrollment",
                 "Signer", "KeyCrypto", "SealControl", "AuditFormats", "Backup", "Compliance", "KeyModel",
                 "ObjectStorage", "HTTPClient", "YAMLGuard", "KeyFormats", "ClientSigning", "StreamEncryption",
-                "FailoverProxy", "HTTPServer", "TimeFormats", nio, protobuf, logging, arguments, asn1, nioPosix, nioSSL,
-                nioHTTP1,
+                "FailoverProxy", "HTTPServer", "StrictJSON", "TimeFormats", "CPlatform", "VaultMigration", nio,
+                protobuf, logging, arguments, asn1, nioPosix, nioSSL, nioHTTP1,
             ]),
         .executableTarget(
             name: "claviger-kms-plugin",
@@ -406,7 +447,9 @@ let package = Package(
             dependencies: ["Addressing", "Transport", "TestSupport", nio, nioPosix, nioEmbedded]),
         .testTarget(
             name: "HTTPServerTests",
-            dependencies: ["Addressing", "Transport", "HTTPServer", "TestSupport", nio, nioPosix, nioHTTP1, nioSSL]),
+            dependencies: [
+                "Addressing", "Transport", "HTTPServer", "TestSupport", nio, nioPosix, nioEmbedded, nioHTTP1, nioSSL,
+            ]),
         .testTarget(
             name: "UnaryGRPCTests",
             dependencies: [
@@ -427,7 +470,8 @@ let package = Package(
                 "Addressing", "Raft", "KeyModel", "Wire", "KeyCrypto", "Audit", "Topology", "Storage", "Peering",
                 "Cluster", "KeyReplication", "KeyOperations", "TestSupport", "Identity", "Compliance", "SQLite",
                 "Backup", "AccessOperations", "AuditOperations", "ComplianceOperations", "EpochOperations",
-                "FederationOperations", "RecoveryOperations", "ServiceCore", "InMemoryTables", logging,
+                "FederationOperations", "LoginOperations", "RecoveryOperations", "ServiceCore", "InMemoryTables",
+                logging,
             ]),
         .testTarget(
             name: "NodeEndpointsTests",
@@ -472,6 +516,7 @@ let package = Package(
                 "AWSKMS", "FailoverProxy", "HTTPEndpoints", "HTTPFormats", "KeyModel", "Serving", "StrictJSON",
                 nioHTTP1,
             ]),
+        .testTarget(name: "VaultAPITests", dependencies: ["HTTPFormats", "KeyModel", "VaultAPI", nioHTTP1]),
         .testTarget(name: "YAMLGuardTests", dependencies: ["YAMLGuard"]),
         // Whether the reference pages of the documentation are true.
         .testTarget(
@@ -503,11 +548,13 @@ let rooms: KeyValuePairs = [
     ],
     "Sources/Services": [
         "AccessOperations", "AuditOperations", "ComplianceOperations", "EpochOperations", "FederationOperations",
-        "KeyOperations", "RecoveryOperations", "ServiceCore",
+        "KeyOperations", "LoginOperations", "MountOperations", "RecoveryOperations", "SecretOperations", "ServiceCore",
+        "TransitOperations",
     ],
     "Sources/Protocols": [
         "ClavigerClient", "ClientAPI", "Enrollment", "KubernetesKMS", "NodeEndpoints", "SealControl", "Signer",
-        "ClientSigning", "Serving", "AWSKMS", "FailoverProxy", "HTTPEndpoints", "HTTPFormats",
+        "ClientSigning", "Serving", "AWSKMS", "FailoverProxy", "HTTPEndpoints", "HTTPFormats", "VaultAPI",
+        "VaultMigration",
     ],
     "Sources/Programs": ["claviger", "claviger-kms-plugin", "clavigerd"],
     "Tests/Harness": ["EtcdClient", "FederationHarness", "InMemoryTables", "TestSupport"],
@@ -546,7 +593,7 @@ let waiting = [
     "AdversaryTests", "FederationHarnessTests", "IntegrationTests", "KeyOperationsTests", "KubernetesKMSTests",
     "LocalDeploymentTests", "NodeEndpointsTests", "ObjectStorageTests", "AuditTests", "BackupTests", "ComplianceTests",
     "ChaosTests", "ReferenceTests", "PeeringTests", "SealingTests", "UnaryGRPCTests", "TransportTests",
-    "HTTPServerTests", "AWSKMSTests",
+    "HTTPServerTests", "AWSKMSTests", "VaultAPITests",
 ]
 for target in package.targets where waiting.contains(target.name) {
     target.swiftSettings?.append(.unsafeFlags(["-Onone"]))

@@ -126,6 +126,10 @@ def _alias_to_remove(scene: Scene) -> Fields:
     return {"name": scene.new_name()}
 
 
+def _transit_key(scene: Scene) -> Fields:
+    return {"name": {"tenant": f"{scene.placement}/{TENANT}", "mount": "transit", "name": scene.word}}
+
+
 def _user(scene: Scene) -> Fields:
     return {"scope": f"{scene.placement}/{TENANT}", "user": "shop"}
 
@@ -249,6 +253,8 @@ _ACCESS = {
     "SetAlias": Sample(Names.KEY, _alias, {"key": "no name"}),
     "ListAliases": Sample(Names.PLACEMENT, lambda s: {"prefix": f"{s.placement}/{TENANT}/"}, {"key": "no name"}),
     "RemoveAlias": Sample(Names.NEW_KEY, _alias_to_remove, {"name": "no name"}),
+    "DescribeTransitKey": Sample(Names.PLACEMENT, _transit_key, {"name": {"mount": "sys"}}),
+    "ImportTransitKey": Sample(Names.PLACEMENT, _transit_key, {"algorithm": "rot13"}),
     "CreateCredential": Sample(Names.PLACEMENT, _user, {"user": "no name"}),
     "ListCredentials": Sample(Names.PLACEMENT, _user, {"user": "no name"}),
     "RevokeCredentials": Sample(Names.PLACEMENT, _user, {"user": "no name"}),

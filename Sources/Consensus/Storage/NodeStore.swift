@@ -113,6 +113,8 @@ package protocol NodeStore: AnyObject {
 
     /// Rows of the group as of the last `apply`.
     func table(of group: GroupID) throws(StorageError) -> any TableReader
+    /// Reads the same rows on any thread; nil where the store cannot be shared.
+    func concurrentReader(of group: GroupID) throws(StorageError) -> (any ConcurrentRowReader)?
     /// Order-independent digest of all rows of the group: equal rows give equal digests on every replica.
     func digest(of group: GroupID) throws(StorageError) -> [UInt8]
 
@@ -152,4 +154,5 @@ extension NodeStore {
     package func takeSyncTime() -> UInt64? { nil }
     /// A store is for one thread unless it says otherwise.
     package func makeHandle() -> (any NodeStore)? { nil }
+    package func concurrentReader(of group: GroupID) throws(StorageError) -> (any ConcurrentRowReader)? { nil }
 }

@@ -15,9 +15,9 @@ struct Claviger: AsyncParsableCommand {
         version: ProgramVersion.line(of: "claviger"),
         subcommands: [
             AuthorityCommand.self, LocalCommand.self, TopologyCommand.self, FederationCommand.self,
-            PlacementCommand.self, KeyCommand.self, AliasCommand.self,
+            PlacementCommand.self, KeyCommand.self, AliasCommand.self, SecretsCommand.self,
         ] + CryptoCommands.all + [PolicyCommand.self] + AccessCommands.all + [
-            CredentialCommand.self, ProxyCommand.self,
+            CredentialCommand.self, LoginCommand.self, ProxyCommand.self, MigrateCommand.self,
             NodeCommand.self, SealCommand.self, LeadershipCommand.self, DoctorCommand.self, DrillCommand.self,
             BackupCommand.self, CustodianCommand.self, RestoreCommand.self,
             AuditCommand.self, ReportCommand.self,

@@ -32,6 +32,7 @@ struct DescriptorPlan: Sendable {
             min(share, Self.allTables) + Self.files + Self.strangers + 4 * nodes + MetricsServer.maximumConnections
             + 3 * (loops - 1)
         var server = UnaryServerConfiguration()
+        server.largerMessageBytes = SecretHandler.largerMessageBytes
         let standard = server.maximumConnections
         var http = HTTPServerConfiguration()
         http.fit(sockets: (limit - reserve) / 3)

@@ -2,10 +2,13 @@ import AccessOperations
 import EpochOperations
 import FederationOperations
 import KeyOperations
+import LoginOperations
+import MountOperations
 import NodeEndpoints
 import ServiceCore
 import Serving
 import Topology
+import TransitOperations
 import UnaryGRPC
 
 /// The gRPC services of the API port.
@@ -22,6 +25,8 @@ extension Node {
             OperationsHandler(service: keys.crypto, imports: keys.imports, exports: keys.exports),
             LifecycleHandler(service: keys.lifecycle, turnover: TurnoverService(core: core)),
             AliasHandler(service: keys.aliases),
+            TransitHandler(service: TransitService(core: core, keys: keys)),
+            MountHandler(service: MountService(core: core)),
             AccessHandler(
                 approvals: ApprovalService(core: core), grants: GrantService(core: core),
                 limits: LimitService(core: core)),
@@ -34,6 +39,10 @@ extension Node {
         return CredentialHandler(
             service: CredentialService(core: core, trustDomain: settings.topology.trustDomain), core: core,
             httpEndpoints: endpoints)
+    }
+
+    static func loginHandler(_ settings: NodeSettings, core: NodeCore) -> any NativeHandler {
+        LoginHandler(service: LoginService(core: core, trustDomain: settings.topology.trustDomain))
     }
 
     static func federationHandler(

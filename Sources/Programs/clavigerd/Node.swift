@@ -96,6 +96,7 @@ final class Node: Sendable {
         var handlers = Self.keyHandlers(keys, core: core) + backups.handlers + auditing.handlers + compliance.handlers
         handlers.append(CertificateHandler(federation: federation, admission: admission))
         handlers.append(Self.credentialHandler(settings, core: core))
+        handlers.append(Self.loginHandler(settings, core: core))
         handlers.append(
             Self.federationHandler(
                 settings, federation: federation, runner: runner, certificateEnd: certificateEnd, reporter: reporter))

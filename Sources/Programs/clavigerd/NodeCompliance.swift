@@ -8,6 +8,7 @@ import Logging
 import NodeEndpoints
 import ProgramSupport
 import Raft
+import SecretOperations
 import ServiceCore
 import Telemetry
 import Topology
@@ -31,6 +32,8 @@ struct NodeCompliance: Sendable {
 
     private let reports: ReportService
     private let receipts: ReceiptService
+    /// It is here because it signs receipts with the keys of reports.
+    private let secrets: SecretHandler
     private let monitor: ComplianceMonitor
     private let anomalies: AnomalyDetector
     /// Between two passes of the checks. A window of the scorer has several, since they bring it the usage rows.
@@ -47,6 +50,10 @@ struct NodeCompliance: Sendable {
         reports = ReportService(core: core, signingKey: signingKey, clusterName: settings.topology.clusterName)
         receipts = ReceiptService(
             core: core, lifecycle: lifecycle, signingKey: signingKey, clusterName: settings.topology.clusterName)
+        let secretService = SecretService(core: core)
+        let signer = SecretReceiptSigner(
+            service: secretService, signingKey: signingKey, clusterName: settings.topology.clusterName)
+        secrets = SecretHandler(service: secretService, signer: signer, wallClock: core.wallClock)
         let counters = AnomalyScorer.Signal.allCases.map { signal in
             let help = "Behaviour that was new for a principal."
             return (signal, metrics.counter(MetricName.anomalySignals, help: help, labels: ["signal": signal.rawValue]))
@@ -59,7 +66,7 @@ struct NodeCompliance: Sendable {
         register(in: metrics, for: core.placements)
     }
 
-    var handlers: [any NativeHandler] { [ReportHandler(reports: reports, receipts: receipts)] }
+    var handlers: [any NativeHandler] { [ReportHandler(reports: reports, receipts: receipts), secrets] }
 
     func run() async {
         await withDiscardingTaskGroup { group in

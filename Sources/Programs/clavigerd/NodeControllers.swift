@@ -4,6 +4,7 @@ import KeyCrypto
 import KeyModel
 import KeyOperations
 import Logging
+import LoginOperations
 import Peering
 import ServiceCore
 import Storage
@@ -18,6 +19,7 @@ struct NodeControllers: Sendable {
     let epochs: EpochKeyDistributor
     let rotations: RotationController
     let lifecycle: LifecycleController
+    let tokens: TokenSweeper
     let hints: LeaderHints
     /// Runs apart from the others: a node needs it to join.
     let addresses: AddressBook
@@ -37,6 +39,9 @@ struct NodeControllers: Sendable {
             rotations: service, observe: Self.reporter("lifecycle controller", to: logger, core.failures))
         rotations = RotationController(
             rotations: service, observe: Self.reporter("rotation keeper", to: logger, core.failures))
+        tokens = TokenSweeper(
+            core: core, trustDomain: settings.topology.trustDomain,
+            observe: Self.reporter("token sweeper", to: logger, core.failures))
         placements = PlacementController(core: core) { placement in
             logger.notice("replica and epoch keys wiped", metadata: [LogKey.placement: "\(placement)"])
         } observe: { problem in
@@ -100,6 +105,7 @@ struct NodeControllers: Sendable {
             group.addTask { await epochs.run() }
             group.addTask { await rotations.run() }
             group.addTask { await lifecycle.run() }
+            group.addTask { await tokens.run() }
             group.addTask { await hints.run() }
             group.addTask { await core.recorder.recordRepeats() }
             group.addTask { await changes.run(on: core.cluster) }

@@ -14,6 +14,7 @@ import Synchronization
 import Telemetry
 import Topology
 import Transport
+import VaultAPI
 
 /// The HTTP port of a node. Anybody can keep it busy, so it has event loops and descriptors of its own.
 final class NodeHTTP: Sendable {
@@ -53,11 +54,15 @@ final class NodeHTTP: Sendable {
             identity: identity, foreign: try settings.httpCertificate.map(ServerCertificate.init(directory:)))
         failures = FailedAuthentications(core: core, metrics: metrics)
         let credentials = CredentialService(core: core, trustDomain: settings.topology.trustDomain)
-        let api = AWSEndpoint(core: core, keys: keys, credentials: credentials, runner: runner, failures: failures)
+        let aws = AWSEndpoint(core: core, keys: keys, credentials: credentials, runner: runner, failures: failures)
+        let description = VaultEndpoint.NodeDescription(
+            trustDomain: settings.topology.trustDomain, version: Node.version, serves: { reporter.serves($0) })
+        let vault = VaultEndpoint(core: core, keys: keys, node: description, runner: runner, failures: failures)
         let refusals = RefusalLog(logger: logger)
         loops = MultiThreadedEventLoopGroup(numberOfThreads: settings.threads.eventLoops)
         server = try HTTP1Server(
-            service: HTTPPort(core: core, api: api) { reporter.serves($0) }, configuration: settings.descriptors.http,
+            service: HTTPPort(core: core, aws: aws, vault: vault) { reporter.serves($0) },
+            configuration: settings.descriptors.http,
             group: loops, credentials: first.credentials, onRefusal: { refusals.tell($0) })
         certificates = Mutex(first)
     }

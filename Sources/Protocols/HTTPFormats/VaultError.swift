@@ -58,8 +58,23 @@ package struct VaultError: Error, Hashable, Sendable {
     package static func unavailable(_ message: String) -> VaultError { VaultError(.serviceUnavailable, message) }
 
     package func response() -> HTTPResponse {
-        var response = VaultWire.response(JSON(["errors": .array(messages.map(JSON.string))]), status: status)
+        let errors = messages.map { JSON.string(Self.withoutTokens($0)) }
+        var response = VaultWire.response(JSON(["errors": .array(errors)]), status: status)
         if let retryAfter { response.headers.add(name: "Retry-After", value: "\(retryAfter)") }
         return response
+    }
+
+    /// Messages quote names from the path, where a client may have put a token. Clients write messages to their logs.
+    private static func withoutTokens(_ message: String) -> String {
+        let prefix = "clv."
+        let longestHarmlessRest = 32
+        guard message.contains(prefix) else { return message }
+        let pieces = message.split(separator: prefix, omittingEmptySubsequences: false)
+        var text = String(pieces[0])
+        for piece in pieces.dropFirst() {
+            let word = piece.prefix { $0.isLetter || $0.isNumber || $0 == "-" || $0 == "." }
+            text += word.count > longestHarmlessRest ? "[omitted]\(piece[word.endIndex...])" : "\(prefix)\(piece)"
+        }
+        return text
     }
 }

@@ -50,7 +50,7 @@ extension GrantService {
             // A revocation that another node has just acknowledged must show.
             await core.tryQuorumRead(of: GroupID.directory, in: context)
             page = self.page(of: target.tenant, filter: filter, after: after, at: runtime, in: context)
-            page.isPartial = core.access.isPartial(.listGrants, on: target, at: runtime, for: context.principal)
+            page.isPartial = core.access.isPartial(.listGrants, on: target, at: runtime, in: context)
             return page
         }
     }
@@ -60,7 +60,7 @@ extension GrantService {
         of tenant: TenantName?, filter: (Grant) -> Bool, after: KeyID?, at runtime: PlacementRuntime,
         in context: RequestContext
     ) -> GrantPage {
-        let visibility = core.access.visibility(of: runtime, by: .listGrants, to: context.principal)
+        let visibility = core.access.visibility(of: runtime, by: .listGrants, in: context)
         let ids = runtime.view.grantsByKey.compactMap { id, grants -> KeyID? in
             let isAhead = after.map { id > $0 } ?? true
             return isAhead && grants.contains(where: filter) ? id : nil

@@ -21,8 +21,7 @@ package struct GrantService: Sendable {
         try await core.serve(.createGrant, in: context) { call in
             let (runtime, key) = try await core.admitToKey(text, reading: .quorumIfAvailable, call: &call)
             let policies = runtime.view.policies
-            var request = AccessRequest(
-                principal: context.principal, action: .putPolicy, target: AccessTarget(placement: runtime.name))
+            var request = context.request(.putPolicy, on: AccessTarget(placement: runtime.name))
             var grant = asked
             grant.actions = Action.allCases.filter(asked.actions.contains)
             grant.context.sort { NameRules.precedes($0.key, $1.key) }
@@ -74,7 +73,7 @@ package struct GrantService: Sendable {
             let runtime = try await core.enter(.key(.name(name)), reading: .quorumIfAvailable, call: &call)
             let grant = runtime.view.grants(on: name).first { $0.id == id }
             let isParty = [grant?.principal, grant?.label?.retiringPrincipal].contains(context.principal)
-            guard isParty, let grant, let key = runtime.view.key(named: name)?.key else {
+            guard isParty, context.narrowing == nil, let grant, let key = runtime.view.key(named: name)?.key else {
                 let key = try core.authorizedKey(.name(name), call: &call)
                 return try await end(id, on: key, at: runtime, idempotencyKey: idempotencyKey, call: &call)
             }

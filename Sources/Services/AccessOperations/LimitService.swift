@@ -44,7 +44,7 @@ package struct LimitService: Sendable {
     ) async throws(KMSError) -> (limits: [RateLimit], isPartial: Bool) {
         try await core.serve(.listLimits, in: context) { call in
             let runtime = try await core.admitToPlacement(placement, call: &call)
-            let visibility = core.access.visibility(of: runtime, by: .listLimits, to: context.principal)
+            let visibility = core.access.visibility(of: runtime, by: .listLimits, in: context)
             let shown = runtime.view.limits.all.filter { visibility.shows($0, in: runtime.view) }
             let sorted = shown.sorted { ($0.scope.rawValue, $0.subject) < ($1.scope.rawValue, $1.subject) }
             return (sorted, !visibility.isComplete)

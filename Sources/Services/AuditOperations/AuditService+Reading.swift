@@ -88,10 +88,10 @@ extension AuditService {
             let allowed = placement.allowedJurisdictions.joined(separator: ", ")
             throw KMSError(.sovereigntyViolation, "records of placement \(name) must stay under \(allowed)")
         }
-        let visibility = core.access.visibility(of: runtime, by: .readAudit, to: context.principal)
+        let visibility = core.access.visibility(of: runtime, by: .readAudit, in: context)
         if visibility.isComplete { return (nil, false) }
         let isPartial = targets.contains {
-            core.access.isPartial(.readAudit, on: $0, at: runtime, for: context.principal)
+            core.access.isPartial(.readAudit, on: $0, at: runtime, in: context)
         }
         return (AuditVisibility(visibility: visibility, view: runtime.view), isPartial)
     }

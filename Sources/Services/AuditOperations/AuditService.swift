@@ -74,7 +74,7 @@ package final class AuditService: Sendable {
     package func heads(
         of placement: String, fresh: Bool, in context: RequestContext
     ) async throws(KMSError) -> [(anchor: AuditAnchor, isHolder: Bool)] {
-        guard core.access.allowsInFederation(.readCluster, to: context.principal) else {
+        guard core.access.allowsInFederation(.readCluster, in: context) else {
             throw KMSError.denied(.readCluster, on: .cluster, to: context.principal)
         }
         let runtime = try core.runtime(of: try PlacementName(placement))

@@ -20,7 +20,12 @@ struct AuditVisibility: Sendable {
         }
         guard record.tenant.isEmpty else {
             guard let tenant = try? TenantName(record.tenant) else { return false }
-            guard record.keyName.isEmpty else {
+            // No statement about the audit log selects single secrets, so their records count as the tenant's.
+            guard record.keyName.isEmpty || record.keyName.utf8.contains(UInt8(ascii: "/")) else {
+                // The name of a deleted key may belong to a key with other tags by now.
+                if let entry = KeyID(record.keyID).flatMap({ view.key($0) }), entry.key.isDeleted {
+                    return visibility.shows(entry.target)
+                }
                 let name = try? KeyName(placement: placement, tenant: tenant, key: record.keyName)
                 return name.map { visibility.shows(view.target($0)) } ?? false
             }

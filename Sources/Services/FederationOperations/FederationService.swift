@@ -135,7 +135,7 @@ package final class FederationService: Sendable {
 
     /// Whether no policy of the directory keeps the caller from what nodes and groups are doing.
     package func mayReadCluster(_ context: RequestContext) -> Bool {
-        core.access.allowsInFederation(.readCluster, to: context.principal)
+        core.access.allowsInFederation(.readCluster, in: context)
     }
 
     // MARK: Leading, leaving, coming back

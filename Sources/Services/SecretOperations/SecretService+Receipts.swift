@@ -1,7 +1,6 @@
 import Audit
 import Bytes
 package import Compliance
-package import KeyCrypto
 package import KeyModel
 import KeyReplication
 package import ServiceCore
@@ -20,28 +19,6 @@ extension SecretService {
         }
     }
 
-    /// The latest of these receipts as a document, signed with the keys that sign this node's reports.
-    package func signedReceipt(
-        for name: SecretName, version: UInt64, as format: ReportFormat, signingKey: HybridSigningKey,
-        clusterName: String, in context: RequestContext
-    ) async throws(KMSError) -> [UInt8] {
-        try await core.serve(.describeSecret, in: context) { call in
-            guard let receipt = try await receipts(for: name, version: version, call: &call).last else {
-                let subject = version == 0 ? "\(name)" : "version \(version) of \(name)"
-                throw KMSError(
-                    reason: .notDestroyed, "there is no receipt for \(subject): only a destruction leaves one")
-            }
-            let report = receipt.report(
-                cluster: Hexadecimal.encode(core.clusterID), clusterName: clusterName, holder: core.node,
-                requester: context.principal, now: core.wallClock())
-            var bytes = try report.document(as: format)
-            let digest = try ReportSignature.sign(&bytes, with: signingKey)
-            call.record.effect = "signed receipt, SHA-256 \(Hexadecimal.encode(digest))"
-            call.record.bytesOut = UInt64(bytes.count)
-            return bytes
-        }
-    }
-
     /// The receipts of one tenant, or for nil of all, oldest first. It checks no right.
     package func receipts(of tenant: TenantName?, at runtime: PlacementRuntime) throws(KMSError) -> [SecretReceipt] {
         let query: ResourceQuery =
@@ -49,7 +26,7 @@ extension SecretService {
         return try receipts(from: rows(query, in: runtime.view), at: runtime)
     }
 
-    private func receipts(for name: SecretName, version: UInt64, call: inout Call) async throws(KMSError)
+    func receipts(for name: SecretName, version: UInt64, call: inout Call) async throws(KMSError)
         -> [SecretReceipt]
     {
         let runtime = try await core.enter(.tenant(name.placement, name.tenant), reading: .quorum, call: &call)

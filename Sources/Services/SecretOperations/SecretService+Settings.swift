@@ -23,7 +23,7 @@ extension SecretService {
             update.settings = settings
             update.metadata = metadata
             update.requiresSecret = requiresSecret
-            update.rights = rightToKeepFewerVersions(of: name.target, at: runtime, in: context)
+            update.rights = rightsToSettings(of: name.target, at: runtime, in: context)
             try Self.validate(update)
             return try await writer.propose(call: &call) { _, _ in .update(update) }.token
         }
@@ -47,7 +47,7 @@ extension SecretService {
             let runtime = try core.runtime(of: mount.placement)
             do throws(Refusal) { try change.validate() } catch { throw KMSError(error) }
             let summary = (["defaults of the mount"] + change.words).joined(separator: ", ")
-            let rights = rightToKeepFewerVersions(of: mount.folderTarget, at: runtime, in: context)
+            let rights = rightsToSettings(of: mount.folderTarget, at: runtime, in: context)
             let written = try await table.write(
                 request: "\(mount)\0\(summary)", idempotencyKey: idempotencyKey, call: &call
             ) { transaction, _ in
@@ -59,6 +59,9 @@ extension SecretService {
                 guard !next.mayKeepFewerVersions(than: present) || rights.contains(.keepFewerVersions) else {
                     throw KMSError(Refusal(.secretVersionsProtected))
                 }
+                guard !next.mayDeleteSooner(than: present) || rights.contains(.deleteSooner) else {
+                    throw KMSError(Refusal(.secretDeletionProtected))
+                }
                 try transaction.put(next, tenant: mount.tenant, name: mount.path)
                 transaction.summary = summary
             }
@@ -66,11 +69,14 @@ extension SecretService {
         }
     }
 
-    /// Fewer versions would let the next write drop what the caller may not destroy.
-    func rightToKeepFewerVersions(
+    /// Settings must not bring about a destruction or a deletion that the caller is forbidden.
+    func rightsToSettings(
         of target: AccessTarget, at runtime: PlacementRuntime, in context: RequestContext
     ) -> SecretCommand.Rights {
-        core.forbids(.destroySecret, on: target, at: runtime, in: context) ? [] : .keepFewerVersions
+        var rights: SecretCommand.Rights = []
+        if !core.forbids(.destroySecret, on: target, at: runtime, in: context) { rights.insert(.keepFewerVersions) }
+        if !core.forbids(.deleteSecret, on: target, at: runtime, in: context) { rights.insert(.deleteSooner) }
+        return rights
     }
 
     private func admit(toWhole mount: SecretName, call: inout Call) async throws(KMSError) -> ResourceTable {

@@ -95,7 +95,7 @@ extension SecretService {
             update.settings = source.settings
             update.metadata = source.metadata.map { SecretMetadata.Change(setting: $0) }
             update.imported = source.facts
-            update.rights = rights.union(rightToKeepFewerVersions(of: name.target, at: runtime, in: context))
+            update.rights = rights.union(rightsToSettings(of: name.target, at: runtime, in: context))
             call.record.effect = "imported settings"
             var sealed: SealedValue?
             switch source.version {

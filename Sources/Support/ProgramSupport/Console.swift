@@ -35,6 +35,9 @@ package enum Console {
         if isWatched { complain(text) }
     }
 
+    /// Whether standard output is a terminal.
+    package static var isOutputWatched: Bool { isatty(STDOUT_FILENO) == 1 }
+
     /// Whether standard error is a terminal.
     package static var isWatched: Bool { isatty(STDERR_FILENO) == 1 }
 

@@ -35,6 +35,10 @@ package enum JSON: Sendable {
     /// A whole number.
     package static func integer(_ value: some BinaryInteger) -> JSON { .number(String(value)) }
 
+    /// Stands in an answer for bytes that `bytes` has made, so that they need not be parsed. Like a number, they are
+    /// written as they are.
+    package static func encoded(_ bytes: [UInt8]) -> JSON { .number(String(decoding: bytes, as: UTF8.self)) }
+
     /// The value in UTF-8, without white space.
     package var bytes: [UInt8] {
         var output: [UInt8] = []

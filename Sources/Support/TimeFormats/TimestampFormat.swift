@@ -13,6 +13,15 @@ package enum TimestampFormat {
         return "\(whole).\(padded(milliseconds, to: 3))Z"
     }
 
+    /// With as many digits of a fraction as it takes, up to nine. A time before 1970 counts as 1970.
+    package static func text(nanoseconds: Int64) -> String {
+        let (seconds, fraction) = max(nanoseconds, 0).quotientAndRemainder(dividingBy: 1_000_000_000)
+        var digits = padded(fraction, to: 9)
+        while digits.utf8.last == UInt8(ascii: "0") { digits.removeLast() }
+        let whole = dateAndTime(seconds: seconds, dateSeparator: "-", timeSeparator: ":")
+        return digits.isEmpty ? "\(whole)Z" : "\(whole).\(digits)Z"
+    }
+
     /// Whole seconds without separators, as `20261123T213300Z`.
     package static func basicText(seconds: Int64) -> String {
         dateAndTime(seconds: seconds, dateSeparator: "", timeSeparator: "") + "Z"

@@ -43,6 +43,7 @@ final class RocksDatabase: @unchecked Sendable {
     let handle: OpaquePointer
     private let families: [OpaquePointer]
     private let reads: OpaquePointer
+    private let uncachedReads: OpaquePointer
     private let synced: OpaquePointer
     private let unsynced: OpaquePointer
     private let options: OpaquePointer
@@ -77,6 +78,9 @@ final class RocksDatabase: @unchecked Sendable {
         families = handles.compactMap { $0 }
         reads = rocksdb_readoptions_create()
         rocksdb_readoptions_set_verify_checksums(reads, 1)
+        uncachedReads = rocksdb_readoptions_create()
+        rocksdb_readoptions_set_verify_checksums(uncachedReads, 1)
+        rocksdb_readoptions_set_fill_cache(uncachedReads, 0)
         synced = rocksdb_writeoptions_create()
         rocksdb_writeoptions_set_sync(synced, 1)
         unsynced = rocksdb_writeoptions_create()
@@ -86,6 +90,7 @@ final class RocksDatabase: @unchecked Sendable {
         for family in families { rocksdb_column_family_handle_destroy(family) }
         rocksdb_close(handle)
         rocksdb_readoptions_destroy(reads)
+        rocksdb_readoptions_destroy(uncachedReads)
         rocksdb_writeoptions_destroy(synced)
         rocksdb_writeoptions_destroy(unsynced)
         rocksdb_options_destroy(options)
@@ -93,7 +98,8 @@ final class RocksDatabase: @unchecked Sendable {
 
     func family(_ column: Column) -> OpaquePointer { families[column.rawValue] }
 
-    func value(_ column: Column, _ key: [UInt8]) throws(StorageError) -> [UInt8]? {
+    func value(_ column: Column, _ key: [UInt8], fillsCache: Bool = true) throws(StorageError) -> [UInt8]? {
+        let reads = fillsCache ? reads : uncachedReads
         var error: UnsafeMutablePointer<CChar>?
         let slice = key.withUnsafeBytes {
             rocksdb_get_pinned_cf(handle, reads, family(column), $0.characters, $0.count, &error)

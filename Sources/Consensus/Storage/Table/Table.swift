@@ -7,6 +7,13 @@ package protocol TableReader {
     func rows(withPrefix prefix: [UInt8], after: [UInt8]?, limit: Int) throws(StorageError) -> [TableRow]
 }
 
+/// Reads single rows of one group on any thread, without waiting for the thread that writes them. After a snapshot has
+/// replaced the rows it may find none, or former ones, so it suits rows whose key determines their value.
+package protocol ConcurrentRowReader: Sendable {
+    /// Without `fillsCache` the row takes no room in the store's cache.
+    func value(for key: [UInt8], fillsCache: Bool) throws(StorageError) -> [UInt8]?
+}
+
 /// One row of a group's table.
 package struct TableRow: Hashable, Sendable {
     package var key: [UInt8]

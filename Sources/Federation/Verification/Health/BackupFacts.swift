@@ -109,7 +109,7 @@ extension Diagnosis {
         }
         guard backups.hasCustodians || isScheduled || backups.lastBackupAt > 0 else {
             return report(
-                .note, "no backups are configured: if all holders are lost, the placement's keys are lost",
+                .note, "no backups are configured: if all holders are lost, the placement's keys and secrets are lost",
                 advice: "run 'claviger backup init \(name)'; if the placement was created again after a loss, run "
                     + "'claviger restore \(name)' first")
         }

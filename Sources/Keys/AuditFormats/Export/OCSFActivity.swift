@@ -37,7 +37,7 @@ enum OCSFActivity: Int {
         case "create", "import", "add", "restore": self = .create
         case "describe", "list", "get", "read", "explain", "export": self = .read
         case "rotate", "disable", "enable", "tag", "put", "set", "apply", "manage", "deactivate", "compromise",
-            "schedule", "cancel", "transfer", "approve", "recover":
+            "schedule", "cancel", "transfer", "approve", "recover", "update", "configure", "delete":
             self = .update
         case "destroy", "revoke", "prune", "remove": self = .delete
         default: self = .other
@@ -62,6 +62,8 @@ enum OCSFActivity: Int {
         case "scheduleDestruction", "audit.prune": return true
         // "policy deleted" is the effect of storing a policy of that name.
         case "putPolicy": return words.last == "deleted" && words.dropLast(2).last == "policy"
+        // The same action undeletes, which is an update.
+        case "deleteSecret": return words.first != "undeleted"
         case "setLimit": return words.last == "removed"
         case "manageEpochs": return words.last == "wiped"
         case "manageNodes": return words.first == "revoke" || effect == "replica and epoch keys wiped"
@@ -78,6 +80,7 @@ enum OCSFActivity: Int {
         switch record.action {
         case "applyTopology", "manageNodes": record.effect == "rehearsal"
         case "setKeyFloor": record.effect.hasSuffix(", dry run")
+        case "manageMounts": record.effect == "mounts listed"
         case "createReport": record.effect == "public keys"
         default: false
         }

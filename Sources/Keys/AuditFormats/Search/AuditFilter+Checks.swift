@@ -55,6 +55,8 @@ extension AuditFilter.Field {
         case .principal: return Self.problem(withPrincipal: value)
         case .tenant:
             return Self.problem(withName: value, rule: NameRules.isName, "1 to 63 characters of a-z, 0-9 and '-'")
+        case .key where value.contains("/"):
+            return (try? PathPattern(parsing: value)) == nil ? "is not the path of a secret with its mount" : nil
         case .key:
             return Self.problem(withName: value, rule: NameRules.isKeyPart, "1 to 128 characters of a-z, 0-9 and '-._'")
         case .requestID: return Self.problem(withRequestID: value)

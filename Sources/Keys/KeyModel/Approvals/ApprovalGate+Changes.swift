@@ -33,7 +33,9 @@ extension ApprovalGate {
             try KeyStateMachine.check(change, self, in: &table)
             return try describe(change, in: &table)
         case .backup(let change): return try describe(change, in: &table)
+        case .transit(let change): return try describe(change, in: &table)
         case .resources(let changes): return try describe(changes, in: &table)
+        case .secret: return nil
         case .initialize, .admitHolder, .removeHolder, .updatePlacement, .beginEpoch, .recordReceipt, .activateEpoch,
             .retireEpoch, .putTenantKey, .createKey, .rotateKey, .activateVersion, .disableKey, .enableKey,
             .raiseFeatureLevel, .assignReplicas, .close, .maintenance:
@@ -86,7 +88,7 @@ extension ApprovalGate {
         }
     }
 
-    private static func describe<Table: KeyTable>(
+    static func describe<Table: KeyTable>(
         _ change: LifecycleCommand, in table: inout Table
     ) throws(Refusal) -> [String] {
         switch change {
@@ -203,7 +205,14 @@ extension ApprovalGate {
             keys.tenant.map { "tenant \($0)" }, keys.name.map { "name \($0)" },
             keys.tags.isEmpty ? nil : "tags \(describe(keys.tags))",
         ].compactMap(\.self)
-        text += selectors.isEmpty ? " in the whole placement" : " on keys with \(selectors.joined(separator: ", "))"
+        var places = selectors.isEmpty ? [] : ["on keys with \(selectors.joined(separator: ", "))"]
+        let secretSelectors = [
+            statement.tenant.map { "tenant \($0)" }, statement.secrets?.path.map { "path \(quoted($0.text))" },
+        ].compactMap(\.self)
+        if statement.isAboutSecrets || statement.secrets != nil, !secretSelectors.isEmpty {
+            places.append("on secrets with \(secretSelectors.joined(separator: ", "))")
+        }
+        text += places.isEmpty ? " in the whole placement" : " \(places.joined(separator: " and "))"
         let conditions = statement.conditions.map { condition in
             switch condition.test {
             case .present: "\(quoted(condition.key)) is present"

@@ -25,6 +25,7 @@ struct ApprovalGate {
         timeless.header.proposedAt = 0
         timeless.header.idempotency = nil
         timeless.header.auditRecord = []
+        timeless.header.expectedKey = nil
         let digest = try verifier.digest(
             verifier.digest(verifier.encode(timeless)) + change.joined(separator: "\n").utf8)
         let request: ApprovalRequest

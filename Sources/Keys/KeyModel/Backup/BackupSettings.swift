@@ -115,11 +115,14 @@ package struct EpochEscrow: Hashable, Sendable {
 
     /// Whether these shares may open a backup that has the version.
     package func mayOpen(_ version: KeyVersion) -> Bool {
+        mayOpen(createdAt: version.createdAt, destruction: version.destruction)
+    }
+
+    /// As above for anything that was created at this time, in milliseconds since 1970.
+    func mayOpen(createdAt: Int64, destruction: Destruction?) -> Bool {
         // Dates are by the clocks of different proposers.
-        guard lastBackupAt >= version.createdAt - min(max(version.createdAt, 0), Milliseconds.minute) else {
-            return false
-        }
-        guard let destruction = version.destruction, destruction.destroyedAt != nil else { return true }
+        guard lastBackupAt >= createdAt - min(max(createdAt, 0), Milliseconds.minute) else { return false }
+        guard let destruction, destruction.destroyedAt != nil else { return true }
         return isRestored || epoch <= destruction.lastEpoch
     }
 }

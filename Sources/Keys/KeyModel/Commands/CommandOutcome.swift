@@ -8,6 +8,8 @@ package indirect enum CommandOutcome: Hashable, Sendable {
     case epoch(Epoch)
     /// Changes to resources were applied. All puts of an entry get one generation; it is zero without a put.
     case resources(generation: UInt64)
+    /// The version of a secret that was written, or deleted as the current one.
+    case secretVersion(SecretVersion)
     case rejected(Rejection)
 
     /// The error for the caller, or nil.
@@ -19,7 +21,12 @@ package indirect enum CommandOutcome: Hashable, Sendable {
     package var key: Key? {
         switch self {
         case .created(let key), .updated(let key): key
-        case .accepted, .epoch, .resources, .rejected: nil
+        case .accepted, .epoch, .resources, .secretVersion, .rejected: nil
         }
+    }
+
+    /// The version of a secret that the command has written or deleted, or nil.
+    package var secretVersion: SecretVersion? {
+        if case .secretVersion(let version) = self { version } else { nil }
     }
 }

@@ -33,6 +33,7 @@ extension KeyCommand {
             version.wrapped = WrappedKeyMaterial(bytes: [], wrapping: .tenantKey(.first))
             command.body = .importVersion(version)
         case .resources(let changes): command.body = .resources(changes.map(\.withoutWrap))
+        case .transit(let transit): command.body = .transit(transit.withoutWraps)
         default: return self
         }
         command.header.expectedGeneration = 0

@@ -54,8 +54,12 @@ package struct KeyCommand: Hashable, Sendable {
         case importVersion(ImportVersion)
         /// Applies all of the changes or none. From feature level `resources` on.
         case resources([ResourceChange])
+        /// From feature level `resources` on.
+        indirect case secret(SecretCommand)
         /// From feature level `partialKeyChanges` on.
         case changeTags(KeyName, TagChange)
+        /// From feature level `transitKeys` on.
+        case transit(TransitCommand)
     }
 
     /// A tenant's key, wrapped under an epoch.

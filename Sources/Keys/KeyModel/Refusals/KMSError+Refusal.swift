@@ -53,7 +53,7 @@ extension KMSError.Reason {
 
     private static func missing(namedBy refusal: Refusal) -> KMSError.Missing? {
         switch refusal.reason {
-        case .noSuchKey: .key
+        case .noSuchKey, .transitKeyDeleted: .key
         case .noSuchVersion: .version
         case .noSuchEpoch: .epoch
         case .noSuchFormerHolder: .formerHolder
@@ -67,6 +67,7 @@ extension KMSError.Reason {
         case .noSuchNode: .node
         case .noSuchPlacement: .placement
         case .noSuchGroup: .group
+        case .noSuchSecret: .resource(kind: "kv-secret")
         default: nil
         }
     }

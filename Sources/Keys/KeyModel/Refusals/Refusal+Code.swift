@@ -4,13 +4,30 @@ extension Refusal.Reason {
     package var code: KMSError.Code {
         switch self {
         case .malformedFingerprint: .invalidRequest
+        case .ambiguousSelectors: .invalidRequest
         case .keyNotImported, .versionStillPending: .invalidKeyState
+        case .keyReplaced: .generationConflict
+        case .transitKeyDeleted: .keyNotFound
+        case .rotationUnderWay: .stale
+        case .malformedTransitSettings, .malformedTransitVersions, .minimumAboveLatest, .floorBelowAvailable,
+            .encryptionBelowDecryption, .trimBelowAvailable, .trimAboveMinimumVersions:
+            .invalidRequest
+        case .deletionNotAllowed, .nameTakenSinceDeletion, .latestVersionNotFromVault, .keyFromVault,
+            .rotationLooserThanTenant:
+            .invalidKeyState
         case .unknownResourceKind: .unsupported
         case .malformedResourceName, .malformedResource, .resourceBodyTooLarge, .resourceEntrySize,
             .resourceChangedTwice:
             .invalidRequest
         case .resourceChanged: .generationConflict
         case .resourcePartsMissing: .stale
+        case .malformedSecretPath, .malformedSecretMetadata, .malformedSecretImport, .secretSettingsOutOfRange,
+            .secretCASRequired:
+            .invalidRequest
+        case .noSuchSecret: .keyNotFound
+        case .secretDeletionProtected: .permissionDenied
+        case .secretCASMismatch, .secretChanged: .generationConflict
+        case .secretCreationDenied, .secretUpdateDenied, .secretVersionsProtected: .permissionDenied
         case .tooManyResources, .resourceQuotaExceeded, .tooManyUploads: .quotaExceeded
         case .nameTakenByResource: .alreadyExists
         case .placementHasResources: .invalidKeyState

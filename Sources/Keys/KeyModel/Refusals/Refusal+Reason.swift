@@ -192,6 +192,7 @@ extension Refusal {
         case actionCount = 1114
         case tooManyTagsOrConditions = 1115
         case malformedTagOrCondition = 1116
+        case ambiguousSelectors = 1117
 
         // Grants, limits and exports
         case tooManyGrants = 1200
@@ -345,5 +346,36 @@ extension Refusal {
         case nameTakenByResource = 2011
         case placementHasResources = 2012
         case restoredResourceInvalid = 2013
+
+        // Secrets
+        case malformedSecretPath = 2050
+        case malformedSecretMetadata = 2051
+        case malformedSecretImport = 2052
+        case secretSettingsOutOfRange = 2053
+        case noSuchSecret = 2054
+        case secretCASRequired = 2055
+        case secretCASMismatch = 2056
+        case secretChanged = 2057
+        case secretCreationDenied = 2058
+        case secretUpdateDenied = 2059
+        case secretVersionsProtected = 2060
+        case secretDeletionProtected = 2061
+
+        // Transit keys
+        case keyReplaced = 2500
+        case transitKeyDeleted = 2501
+        case rotationUnderWay = 2502
+        case malformedTransitSettings = 2503
+        case malformedTransitVersions = 2504
+        case deletionNotAllowed = 2505
+        case minimumAboveLatest = 2506
+        case floorBelowAvailable = 2507
+        case encryptionBelowDecryption = 2508
+        case trimBelowAvailable = 2509
+        case trimAboveMinimumVersions = 2510
+        case nameTakenSinceDeletion = 2511
+        case latestVersionNotFromVault = 2512
+        case keyFromVault = 2513
+        case rotationLooserThanTenant = 2514
     }
 }

@@ -4,6 +4,29 @@ enum RefusalWording {
     /// The sentences of reasons that have no released one, and those that replace a released one. `{0}` stands for the
     /// first argument.
     static let templates: [Refusal.Reason: String] = [
+        .malformedSecretPath: """
+        the path of a secret, with its mount, has 1 to {0} bytes, no control character, and no segment that is empty, \
+        a dot or two dots
+        """,
+        .malformedSecretMetadata: """
+        custom_metadata validation failed: it has at most {0} entries, with different names of 1 to {1} bytes, values \
+        of at most {2} bytes, and no control character
+        """,
+        .malformedSecretImport: """
+        an import requires a version number above the current one and at most 2^53, no date before 1970, and an \
+        origin of at most {0} bytes
+        """,
+        .secretSettingsOutOfRange:
+            "max_versions must be from 0 to {0}, and delete_version_after must be from 0 to 100 years",
+        .noSuchSecret: "there is no such secret",
+        .secretCASRequired: "check-and-set parameter required for this call",
+        .secretCASMismatch: "check-and-set parameter did not match the current version",
+        .secretChanged: "the secret has changed meanwhile: read it again",
+        .secretCreationDenied: "the secret has no version, so this write requires the action createSecret",
+        .secretUpdateDenied: "the secret has a version, so this write requires the action updateSecret",
+        .secretVersionsProtected: "a policy forbids destroySecret here, and so also forbids lowering max_versions",
+        .secretDeletionProtected:
+            "a policy forbids deleteSecret here, and so also forbids setting or shortening delete_version_after",
         .importedKeyCannotRotate: "the key {0} is imported",
         .versionRecentlyUsed: "version {0} was used in the last 7 days",
         .approvalPending: "request {0} has {1} of {2} approvals",
@@ -12,6 +35,26 @@ enum RefusalWording {
         .versionStillPending:
             "version {0} of the key {1} is still waiting for a holder: retry when `claviger key show {1}` shows "
             + "it as active",
+        .keyReplaced: "the name {0} has passed to another key meanwhile: retry if you mean that key",
+        .transitKeyDeleted: "encryption key not found: it was deleted",
+        .rotationUnderWay: "another rotation of the key {0} is under way, and this call has changed nothing: retry",
+        .malformedTransitSettings: "the settings do not fit the key's type, or are too long",
+        .malformedTransitVersions:
+            "an import takes 1 to {0} versions with dates, in ascending order behind the last one",
+        .deletionNotAllowed: "deletion is not allowed for the key {0}: set deletion_allowed in its config first",
+        .minimumAboveLatest: "cannot set min encryption/decryption version {0}: the latest key version is {1}",
+        .floorBelowAvailable: "cannot set min decryption version below the min available version {0}",
+        .encryptionBelowDecryption: "cannot set min encryption version {0} below the min decryption version {1}",
+        .trimBelowAvailable: "minimum available version cannot be decremented: it is {0}",
+        .trimAboveMinimumVersions:
+            "the minimum encryption and decryption versions must both be set to {0} or higher first",
+        .nameTakenSinceDeletion:
+            "the name {0} now belongs to another key or an alias: delete that one, then cancel again",
+        .latestVersionNotFromVault:
+            "the latest version of the key {0} was made here, so it takes no more versions from Vault",
+        .keyFromVault: "the key {0} was moved in from Vault: rotate it, or run `claviger migrate vault` again",
+        .rotationLooserThanTenant:
+            "a period above the default of tenant {0} needs approval: create the key, then configure it",
         .malformedFingerprint: "the fingerprint of imported material has 32 bytes",
         .placementHasApprovers: "placement {0} has approvers, who must agree to its removal",
         .pruneWithoutApprovers:
@@ -67,6 +110,7 @@ enum RefusalWording {
         .grantExpired: "a grant requires an expiry date in the future",
         .wrongGrantIssuer: "the issuer of a grant must be the caller",
         .policyOutsidePlacement: "a policy of placement {0} cannot select another placement",
+        .ambiguousSelectors: "its selectors or conditions do not fit its actions: write a statement for each kind",
         .limitOutsidePlacement: "the key does not belong to placement {0}",
         .approversOfAnotherGroup: "the approvers are for another federation or group",
         .malformedApproverKey: "the key of {0} is not an uncompressed P-256 point",

@@ -4,12 +4,14 @@
 extension KeyName {
     /// Throws `invalidRequest` unless `key` may be the third part of a name.
     package init(placement: PlacementName, tenant: TenantName, key: String) throws(KMSError) {
-        do { self = try Self(placement: placement, tenant: tenant, validating: key) } catch { throw KMSError(error) }
+        self = try Self.orDeleted(key) { key throws(Refusal) in
+            try KeyName(placement: placement, tenant: tenant, validating: key)
+        }
     }
 
     /// Reads `placement/tenant/key`. Throws `invalidRequest` that says which part is wrong.
     package init(parsing text: String) throws(KMSError) {
-        do { self = try Self(validating: text) } catch { throw KMSError(error) }
+        self = try Self.orDeleted(text) { text throws(Refusal) in try KeyName(validating: text) }
     }
 }
 

@@ -18,6 +18,21 @@ package struct ResourceKind: Hashable, Sendable {
         ResourceKind(
             4, "credential", level: 5, [.needsApproval, .backedUp, .inMemory, .deletedAtExpiry, .erasedWithNextEpoch]),
         ResourceKind(5, "access-key", level: 5, [.backedUp, .inMemory, .deletedAtExpiry]),
+        ResourceKind(6, "mount", level: 5, [.backedUp, .restoredWithTenant, .inMemory]),
+        ResourceKind(10, "login-method", level: 5, [.needsApproval, .backedUp, .inMemory]),
+        ResourceKind(11, "login-role", level: 5, [.needsApproval, .backedUp, .inMemory]),
+        ResourceKind(12, "login-keys", level: 5, [.needsApproval, .backedUp, .inMemory]),
+        ResourceKind(13, "secret-id", level: 5, [.backedUp, .inMemory, .deletedAtExpiry]),
+        ResourceKind(14, "counted-secret-id", level: 5, [.inMemory, .deletedAtExpiry]),
+        ResourceKind(15, "user-token", level: 5, [.backedUp, .inMemory, .deletedAtExpiry]),
+        ResourceKind(16, "token", level: 5, [.inMemory, .deletedAtExpiry]),
+        ResourceKind(17, "token-tenant", level: 5, [.inMemory, .deletedAtExpiry]),
+        ResourceKind(18, "wrapped-answer", level: 5, [.deletedAtExpiry]),
+        ResourceKind(20, "kv-secret", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .blocksRemoval]),
+        ResourceKind(21, "kv-value", level: 5, [.backedUp, .restoredWithTenant, .blocksRemoval, .erasedWithNextEpoch]),
+        ResourceKind(22, "kv-metadata", level: 5, [.backedUp, .restoredWithTenant, .inMemory]),
+        ResourceKind(23, "kv-config", level: 5, [.backedUp, .restoredWithTenant, .inMemory]),
+        ResourceKind(24, "kv-receipt", level: 5, [.backedUp, .inMemory, .deletedAtExpiry]),
     ]
 
     /// How replication treats the resources of a kind.

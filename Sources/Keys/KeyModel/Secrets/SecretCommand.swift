@@ -36,7 +36,8 @@ package struct SecretCommand: Hashable, Sendable {
         package static let create = Rights(rawValue: 1 << 0)
         package static let update = Rights(rawValue: 1 << 1)
         package static let keepFewerVersions = Rights(rawValue: 1 << 2)
-        package static let all: Rights = [.create, .update, .keepFewerVersions]
+        package static let deleteSooner = Rights(rawValue: 1 << 3)
+        package static let all: Rights = [.create, .update, .keepFewerVersions, .deleteSooner]
 
         package let rawValue: UInt32
         package init(rawValue: UInt32) { self.rawValue = rawValue }

@@ -62,6 +62,11 @@ package struct SecretSettings: Hashable, Sendable {
         keptVersions < earlier.keptVersions || maximumVersions < earlier.maximumVersions
     }
 
+    /// Whether these settings can delete a version sooner than `earlier`, whatever they are combined with.
+    package func mayDeleteSooner(than earlier: SecretSettings) -> Bool {
+        deletionDelay != 0 && (earlier.deletionDelay == 0 || deletionDelay < earlier.deletionDelay)
+    }
+
     /// The deletion time of a version that is written or undeleted now, in nanoseconds; zero for none.
     func deletionTime(from now: Int64) -> Int64 {
         deletionDelay == 0 ? 0 : Milliseconds.nanoseconds(now + deletionDelay)

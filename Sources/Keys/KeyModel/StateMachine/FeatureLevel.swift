@@ -27,6 +27,10 @@ package enum FeatureLevel {
     package static let partialKeyChanges = codedRefusals
     /// Encryption contexts whose names and values are bounded only in their sum.
     package static let longContexts = codedRefusals
+    /// Actions on secrets, mounts and secret ids, and the selector of secrets in policies.
+    package static let secretRights = codedRefusals
+    /// Settings of transit keys, deleted keys that give up their names, and versions from Vault.
+    package static let transitKeys = codedRefusals
     /// The newest behaviour which this program knows.
     package static let highest = codedRefusals
 

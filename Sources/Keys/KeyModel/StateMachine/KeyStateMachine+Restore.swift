@@ -23,6 +23,7 @@ extension KeyStateMachine {
     static func noteNewKeys<Table: KeyTable>(of body: KeyCommand.Body, in table: inout Table) {
         switch body {
         case .createKey, .rotateKey, .importVersion: noteNewData(in: &table)
+        case .transit(let command) where command.addsMaterial: noteNewData(in: &table)
         default: break
         }
     }
@@ -161,7 +162,7 @@ extension KeyStateMachine {
         _ part: Key, under epoch: EpochNumber, in table: inout Table
     ) throws(Refusal) {
         let present = table.key(part.id)
-        guard present?.id == table.key(named: part.name)?.id else {
+        guard present?.id == table.key(named: part.name)?.id, part.name.deletedKey ?? part.id == part.id else {
             throw Refusal(.restoredKeysCollide)
         }
         try checkNameIsFree(part.name, in: &table)

@@ -63,6 +63,7 @@ package enum KeyStateMachine {
     ) -> CommandOutcome {
         do {
             try checkNotRestoring(command, in: &table)
+            try checkExpectedKey(of: command, in: &table)
             try checkGeneration(command, in: &table)
             let date = date(of: command.header, clock: gate.now, in: &table)
             let approval = try gate.admit(in: &table)
@@ -119,6 +120,7 @@ package enum KeyStateMachine {
         case .setTags(let name, let tags): return try setTags(name, tags, in: &table)
         case .changeTags(let name, let change):
             return try setTags(name, tags(of: name, after: change, in: &table), in: &table)
+        case .transit(let command): return try apply(command, now: now, in: &table)
         case .putPolicy(let policy): return try putPolicy(policy, now: now, in: &table)
         case .deletePolicy(let name): return try deletePolicy(name, in: &table)
         case .raiseFeatureLevel(let level): return try raiseFeatureLevel(level, in: &table)
@@ -129,6 +131,7 @@ package enum KeyStateMachine {
         case .backup(let command): return try apply(command, gate, now: now, in: &table)
         case .access(let command): return try apply(command, gate, in: &table)
         case .resources(let changes): return try apply(changes, now: now, in: &table)
+        case .secret(let command): return try apply(command, now: now, in: &table)
         }
     }
 
@@ -179,7 +182,7 @@ package enum KeyStateMachine {
             }
         case .deletePolicy(let name):
             try PolicyRows.check(expected, of: name, present: table.policy(named: name))
-        case .createKey, .rotateKey, .importVersion, .resources, .maintenance(.rewrap):
+        case .createKey, .rotateKey, .importVersion, .transit, .resources, .maintenance(.rewrap):
             guard table.featureLevel() >= FeatureLevel.safeRestores else { throw Refusal(.unexpectedGeneration) }
             guard try placement(of: &table).generation &+ 1 == expected else { throw Refusal(.restoreTakenOver) }
         default: throw Refusal(.unexpectedGeneration)

@@ -33,7 +33,7 @@ package protocol KeyTable: AccessTable, ResourceRows {
     mutating func key(_ id: KeyID) -> Key?
     mutating func key(named name: KeyName) -> Key?
     mutating func hasKeys() -> Bool
-    /// Name and id of a key never change.
+    /// The id of a key never changes. If its name does, the former name leads to no key any more.
     mutating func put(_ key: Key)
     /// How many versions are wrapped under a tenant's key.
     mutating func versionCount(under number: TenantKeyNumber, of tenant: TenantName) -> Int

@@ -21,6 +21,7 @@ extension CommandHeader {
                 ? Idempotency(key: [UInt8](proto.idempotencyKey), requestDigest: [UInt8](proto.requestDigest)) : nil,
             expectedGeneration: proto.expectedGeneration)
         auditRecord = [UInt8](proto.auditRecord)
+        expectedKey = KeyID(proto.expectedKey)
     }
 
     var proto: ProtoHeaderRow {
@@ -33,6 +34,7 @@ extension CommandHeader {
         }
         row.expectedGeneration = expectedGeneration
         if !auditRecord.isEmpty { row.auditRecord = .init(auditRecord) }
+        if let expectedKey { row.expectedKey = Data(expectedKey.bytes) }
         return row
     }
 }
@@ -88,11 +90,13 @@ extension KeyCommand.Body {
         case .assignReplicas(let row):
             self = .assignReplicas(ReplicaAssignment(row.assignment), regions: try row.regions.map(Region.init(_:)))
         case .close: self = .close
+        case .transit(let row): self = .transit(try TransitCommand(row))
         case .backup(let row): self = .backup(try BackupCommand(row))
         case .access(let row): self = .access(try AccessCommand(row))
         case .lifecycle(let row): self = .lifecycle(try LifecycleCommand(row))
         case .maintenance(let row): self = .maintenance(try MaintenanceCommand(row))
         case .resources(let row): self = .resources(try row.changes.map(ResourceChange.init(_:)))
+        case .secret(let row): self = .secret(try SecretCommand(row))
         }
     }
 
@@ -165,11 +169,13 @@ extension KeyCommand.Body {
                     $0.regions = regions.map(\.proto)
                 })
         case .close: return .close(true)
+        case .transit(let command): return .transit(command.proto)
         case .backup(let command): return .backup(command.proto)
         case .access(let command): return .access(command.proto)
         case .lifecycle(let command): return .lifecycle(command.proto)
         case .maintenance(let command): return .maintenance(command.proto)
         case .resources(let changes): return .resources(.with { $0.changes = changes.map(\.proto) })
+        case .secret(let command): return .secret(command.proto)
         }
     }
 }

@@ -33,6 +33,7 @@ extension CommandOutcome {
             self = .rejected(.worded(refusal.code, refusal.message))
         case 6: self = .rejected(.coded(try Refusal(bytes: subject)))
         case 7: self = .resources(generation: UInt64(truncatingIfNeeded: try Counter(bytes: subject).value))
+        case 8: self = .secretVersion(try required(SecretVersion(outcome: subject), "the version of a secret"))
         default: throw CodecError("an outcome is of a kind that is not known here")
         }
     }
@@ -46,6 +47,7 @@ extension CommandOutcome {
         case .rejected(.worded): 5
         case .rejected(.coded): 6
         case .resources: 7
+        case .secretVersion: 8
         }
     }
 
@@ -53,6 +55,7 @@ extension CommandOutcome {
         switch self {
         case .created(let key), .updated(let key): key.bytes
         case .accepted: []
+        case .secretVersion(let version): version.outcomeBytes
         case .epoch(let epoch): epoch.bytes
         case .rejected(.worded(let code, let message)): WordedRefusal(code: code, message: message).bytes
         case .rejected(.coded(let refusal)): refusal.bytes

@@ -578,6 +578,16 @@ package nonisolated struct ProtoKeyVersionRow: @unchecked Sendable {
     set {_uniqueStorage()._automatic = newValue}
   }
 
+  /// from feature level 5 on
+  package var createdInVaultAt: Int64 {
+    get {_storage._createdInVaultAt ?? 0}
+    set {_uniqueStorage()._createdInVaultAt = newValue}
+  }
+  /// Returns true if `createdInVaultAt` has been explicitly set.
+  package var hasCreatedInVaultAt: Bool {_storage._createdInVaultAt != nil}
+  /// Clears the value of `createdInVaultAt`. Subsequent reads from it will return its default value.
+  package mutating func clearCreatedInVaultAt() {_uniqueStorage()._createdInVaultAt = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -737,11 +747,43 @@ package nonisolated struct ProtoKeyRow: @unchecked Sendable {
   /// Clears the value of `rotation`. Subsequent reads from it will return its default value.
   package mutating func clearRotation() {_uniqueStorage()._rotation = nil}
 
+  /// from feature level 5 on; absent for the defaults
+  package var transit: ProtoTransitSettingsRow {
+    get {_storage._transit ?? ProtoTransitSettingsRow()}
+    set {_uniqueStorage()._transit = newValue}
+  }
+  /// Returns true if `transit` has been explicitly set.
+  package var hasTransit: Bool {_storage._transit != nil}
+  /// Clears the value of `transit`. Subsequent reads from it will return its default value.
+  package mutating func clearTransit() {_uniqueStorage()._transit = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct ProtoTransitSettingsRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var spelling: String = String()
+
+  package var derived: Bool = false
+
+  package var macKeySize: UInt32 = 0
+
+  package var deletionAllowed: Bool = false
+
+  package var minimumEncryptionVersion: UInt32 = 0
+
+  package var origin: Data = Data()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct ProtoKeyNameRow: Sendable {
@@ -850,6 +892,37 @@ package nonisolated struct ProtoSelectorRow: Sendable {
   fileprivate var _name: String? = nil
 }
 
+package nonisolated struct ProtoSecretSelectorRow: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var tenant: String {
+    get {_tenant ?? String()}
+    set {_tenant = newValue}
+  }
+  /// Returns true if `tenant` has been explicitly set.
+  package var hasTenant: Bool {self._tenant != nil}
+  /// Clears the value of `tenant`. Subsequent reads from it will return its default value.
+  package mutating func clearTenant() {self._tenant = nil}
+
+  package var path: String {
+    get {_path ?? String()}
+    set {_path = newValue}
+  }
+  /// Returns true if `path` has been explicitly set.
+  package var hasPath: Bool {self._path != nil}
+  /// Clears the value of `path`. Subsequent reads from it will return its default value.
+  package mutating func clearPath() {self._path = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _tenant: String? = nil
+  fileprivate var _path: String? = nil
+}
+
 package nonisolated struct ProtoStatementRow: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -875,11 +948,22 @@ package nonisolated struct ProtoStatementRow: Sendable {
 
   package var conditions: [ProtoConditionRow] = []
 
+  /// From feature level 5 on.
+  package var secrets: ProtoSecretSelectorRow {
+    get {_secrets ?? ProtoSecretSelectorRow()}
+    set {_secrets = newValue}
+  }
+  /// Returns true if `secrets` has been explicitly set.
+  package var hasSecrets: Bool {self._secrets != nil}
+  /// Clears the value of `secrets`. Subsequent reads from it will return its default value.
+  package mutating func clearSecrets() {self._secrets = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _keys: ProtoSelectorRow? = nil
+  fileprivate var _secrets: ProtoSecretSelectorRow? = nil
 }
 
 package nonisolated struct ProtoPolicyRow: Sendable {
@@ -930,7 +1014,7 @@ package nonisolated struct ProtoIdempotencyRow: Sendable {
 
   package var requestDigest: Data = Data()
 
-  /// 1 created, 2 updated, 3 accepted, 4 epoch, 5 rejected, 6 rejected from feature level 5 on, 7 resources
+  /// Outcome 8 is a version of a secret, whose subject is `SecretVersion.outcomeBytes`.
   package var outcome: UInt32 = 0
 
   /// a KeyRow, KeyRow, nothing, an EpochRow, a RejectedRow, a RefusalRow, a CounterRow
@@ -1107,6 +1191,9 @@ package nonisolated struct ProtoHeaderRow: Sendable {
 
   /// from feature level 4 on
   package var auditRecord: Data = Data()
+
+  /// from feature level 5 on
+  package var expectedKey: Data = Data()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1345,12 +1432,28 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     set {_uniqueStorage()._body = .resources(newValue)}
   }
 
+  package var secret: ProtoSecretCommandRow {
+    get {
+      if case .secret(let v)? = _storage._body {return v}
+      return ProtoSecretCommandRow()
+    }
+    set {_uniqueStorage()._body = .secret(newValue)}
+  }
+
   package var changeTags: ProtoKeyCommandRow.ChangeTags {
     get {
       if case .changeTags(let v)? = _storage._body {return v}
       return ProtoKeyCommandRow.ChangeTags()
     }
     set {_uniqueStorage()._body = .changeTags(newValue)}
+  }
+
+  package var transit: ProtoTransitCommandRow {
+    get {
+      if case .transit(let v)? = _storage._body {return v}
+      return ProtoTransitCommandRow()
+    }
+    set {_uniqueStorage()._body = .transit(newValue)}
   }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1385,7 +1488,9 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     /// From feature level 5 on.
     case importVersion(ProtoKeyCommandRow.ImportVersion)
     case resources(ProtoKeyCommandRow.Resources)
+    case secret(ProtoSecretCommandRow)
     case changeTags(ProtoKeyCommandRow.ChangeTags)
+    case transit(ProtoTransitCommandRow)
 
   }
 
@@ -1737,6 +1842,205 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
     package init() {}
+  }
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// From feature level 5 on. Each kind sets the fields that it needs.
+package nonisolated struct ProtoTransitCommandRow: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// 1 create, 2 configure, 3 rotate, 4 add versions, 5 trim, 6 delete
+  package var kind: UInt32 {
+    get {_storage._kind}
+    set {_uniqueStorage()._kind = newValue}
+  }
+
+  package var key: Data {
+    get {_storage._key}
+    set {_uniqueStorage()._key = newValue}
+  }
+
+  package var name: ProtoKeyNameRow {
+    get {_storage._name ?? ProtoKeyNameRow()}
+    set {_uniqueStorage()._name = newValue}
+  }
+  /// Returns true if `name` has been explicitly set.
+  package var hasName: Bool {_storage._name != nil}
+  /// Clears the value of `name`. Subsequent reads from it will return its default value.
+  package mutating func clearName() {_uniqueStorage()._name = nil}
+
+  package var algorithm: UInt32 {
+    get {_storage._algorithm}
+    set {_uniqueStorage()._algorithm = newValue}
+  }
+
+  package var specification: ProtoSpecificationRow {
+    get {_storage._specification ?? ProtoSpecificationRow()}
+    set {_uniqueStorage()._specification = newValue}
+  }
+  /// Returns true if `specification` has been explicitly set.
+  package var hasSpecification: Bool {_storage._specification != nil}
+  /// Clears the value of `specification`. Subsequent reads from it will return its default value.
+  package mutating func clearSpecification() {_uniqueStorage()._specification = nil}
+
+  package var settings: ProtoTransitSettingsRow {
+    get {_storage._settings ?? ProtoTransitSettingsRow()}
+    set {_uniqueStorage()._settings = newValue}
+  }
+  /// Returns true if `settings` has been explicitly set.
+  package var hasSettings: Bool {_storage._settings != nil}
+  /// Clears the value of `settings`. Subsequent reads from it will return its default value.
+  package mutating func clearSettings() {_uniqueStorage()._settings = nil}
+
+  package var versions: [ProtoTransitCommandRow.Version] {
+    get {_storage._versions}
+    set {_uniqueStorage()._versions = newValue}
+  }
+
+  package var change: ProtoTransitCommandRow.Change {
+    get {_storage._change ?? ProtoTransitCommandRow.Change()}
+    set {_uniqueStorage()._change = newValue}
+  }
+  /// Returns true if `change` has been explicitly set.
+  package var hasChange: Bool {_storage._change != nil}
+  /// Clears the value of `change`. Subsequent reads from it will return its default value.
+  package mutating func clearChange() {_uniqueStorage()._change = nil}
+
+  package var requirement: ProtoResourceChangeRow {
+    get {_storage._requirement ?? ProtoResourceChangeRow()}
+    set {_uniqueStorage()._requirement = newValue}
+  }
+  /// Returns true if `requirement` has been explicitly set.
+  package var hasRequirement: Bool {_storage._requirement != nil}
+  /// Clears the value of `requirement`. Subsequent reads from it will return its default value.
+  package mutating func clearRequirement() {_uniqueStorage()._requirement = nil}
+
+  package var number: UInt32 {
+    get {_storage._number}
+    set {_uniqueStorage()._number = newValue}
+  }
+
+  package var wrapped: ProtoWrappedRow {
+    get {_storage._wrapped ?? ProtoWrappedRow()}
+    set {_uniqueStorage()._wrapped = newValue}
+  }
+  /// Returns true if `wrapped` has been explicitly set.
+  package var hasWrapped: Bool {_storage._wrapped != nil}
+  /// Clears the value of `wrapped`. Subsequent reads from it will return its default value.
+  package mutating func clearWrapped() {_uniqueStorage()._wrapped = nil}
+
+  package var expectedGeneration: UInt64 {
+    get {_storage._expectedGeneration}
+    set {_uniqueStorage()._expectedGeneration = newValue}
+  }
+
+  package var wait: Int64 {
+    get {_storage._wait}
+    set {_uniqueStorage()._wait = newValue}
+  }
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated struct Version: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var number: UInt32 = 0
+
+    package var wrapped: ProtoWrappedRow {
+      get {_wrapped ?? ProtoWrappedRow()}
+      set {_wrapped = newValue}
+    }
+    /// Returns true if `wrapped` has been explicitly set.
+    package var hasWrapped: Bool {self._wrapped != nil}
+    /// Clears the value of `wrapped`. Subsequent reads from it will return its default value.
+    package mutating func clearWrapped() {self._wrapped = nil}
+
+    package var createdInVaultAt: Int64 {
+      get {_createdInVaultAt ?? 0}
+      set {_createdInVaultAt = newValue}
+    }
+    /// Returns true if `createdInVaultAt` has been explicitly set.
+    package var hasCreatedInVaultAt: Bool {self._createdInVaultAt != nil}
+    /// Clears the value of `createdInVaultAt`. Subsequent reads from it will return its default value.
+    package mutating func clearCreatedInVaultAt() {self._createdInVaultAt = nil}
+
+    package var fingerprint: Data = Data()
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _wrapped: ProtoWrappedRow? = nil
+    fileprivate var _createdInVaultAt: Int64? = nil
+  }
+
+  package nonisolated struct Change: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var floor: UInt32 {
+      get {_floor ?? 0}
+      set {_floor = newValue}
+    }
+    /// Returns true if `floor` has been explicitly set.
+    package var hasFloor: Bool {self._floor != nil}
+    /// Clears the value of `floor`. Subsequent reads from it will return its default value.
+    package mutating func clearFloor() {self._floor = nil}
+
+    package var minimumEncryptionVersion: UInt32 {
+      get {_minimumEncryptionVersion ?? 0}
+      set {_minimumEncryptionVersion = newValue}
+    }
+    /// Returns true if `minimumEncryptionVersion` has been explicitly set.
+    package var hasMinimumEncryptionVersion: Bool {self._minimumEncryptionVersion != nil}
+    /// Clears the value of `minimumEncryptionVersion`. Subsequent reads from it will return its default value.
+    package mutating func clearMinimumEncryptionVersion() {self._minimumEncryptionVersion = nil}
+
+    package var deletionAllowed: Bool {
+      get {_deletionAllowed ?? false}
+      set {_deletionAllowed = newValue}
+    }
+    /// Returns true if `deletionAllowed` has been explicitly set.
+    package var hasDeletionAllowed: Bool {self._deletionAllowed != nil}
+    /// Clears the value of `deletionAllowed`. Subsequent reads from it will return its default value.
+    package mutating func clearDeletionAllowed() {self._deletionAllowed = nil}
+
+    package var rotationAge: UInt64 {
+      get {_rotationAge ?? 0}
+      set {_rotationAge = newValue}
+    }
+    /// Returns true if `rotationAge` has been explicitly set.
+    package var hasRotationAge: Bool {self._rotationAge != nil}
+    /// Clears the value of `rotationAge`. Subsequent reads from it will return its default value.
+    package mutating func clearRotationAge() {self._rotationAge = nil}
+
+    package var origin: Data {
+      get {_origin ?? Data()}
+      set {_origin = newValue}
+    }
+    /// Returns true if `origin` has been explicitly set.
+    package var hasOrigin: Bool {self._origin != nil}
+    /// Clears the value of `origin`. Subsequent reads from it will return its default value.
+    package mutating func clearOrigin() {self._origin = nil}
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _floor: UInt32? = nil
+    fileprivate var _minimumEncryptionVersion: UInt32? = nil
+    fileprivate var _deletionAllowed: Bool? = nil
+    fileprivate var _rotationAge: UInt64? = nil
+    fileprivate var _origin: Data? = nil
   }
 
   package init() {}
@@ -2169,59 +2473,96 @@ package nonisolated struct ProtoBackupCommandRow: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-package nonisolated struct ProtoRepeatedChangeRow: Sendable {
+package nonisolated struct ProtoRepeatedChangeRow: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// 1 disable a key, 2 change versions, 3 revoke a grant, 4 record an export, 5 delete a resource
-  package var kind: UInt32 = 0
+  package var kind: UInt32 {
+    get {_storage._kind}
+    set {_uniqueStorage()._kind = newValue}
+  }
 
-  package var key: Data = Data()
+  package var key: Data {
+    get {_storage._key}
+    set {_uniqueStorage()._key = newValue}
+  }
 
   package var version: UInt32 {
-    get {_version ?? 0}
-    set {_version = newValue}
+    get {_storage._version ?? 0}
+    set {_uniqueStorage()._version = newValue}
   }
   /// Returns true if `version` has been explicitly set.
-  package var hasVersion: Bool {self._version != nil}
+  package var hasVersion: Bool {_storage._version != nil}
   /// Clears the value of `version`. Subsequent reads from it will return its default value.
-  package mutating func clearVersion() {self._version = nil}
+  package mutating func clearVersion() {_uniqueStorage()._version = nil}
 
   /// 1 deactivated, 2 compromised, 3 scheduled for destruction, 4 destroyed
-  package var change: UInt32 = 0
+  package var change: UInt32 {
+    get {_storage._change}
+    set {_uniqueStorage()._change = newValue}
+  }
 
-  package var at: Int64 = 0
+  package var at: Int64 {
+    get {_storage._at}
+    set {_uniqueStorage()._at = newValue}
+  }
 
-  package var grant: String = String()
+  package var grant: String {
+    get {_storage._grant}
+    set {_uniqueStorage()._grant = newValue}
+  }
 
   package var export: ProtoExportRow {
-    get {_export ?? ProtoExportRow()}
-    set {_export = newValue}
+    get {_storage._export ?? ProtoExportRow()}
+    set {_uniqueStorage()._export = newValue}
   }
   /// Returns true if `export` has been explicitly set.
-  package var hasExport: Bool {self._export != nil}
+  package var hasExport: Bool {_storage._export != nil}
   /// Clears the value of `export`. Subsequent reads from it will return its default value.
-  package mutating func clearExport() {self._export = nil}
+  package mutating func clearExport() {_uniqueStorage()._export = nil}
 
   package var resource: ProtoResourceIDRow {
-    get {_resource ?? ProtoResourceIDRow()}
-    set {_resource = newValue}
+    get {_storage._resource ?? ProtoResourceIDRow()}
+    set {_uniqueStorage()._resource = newValue}
   }
   /// Returns true if `resource` has been explicitly set.
-  package var hasResource: Bool {self._resource != nil}
+  package var hasResource: Bool {_storage._resource != nil}
   /// Clears the value of `resource`. Subsequent reads from it will return its default value.
-  package mutating func clearResource() {self._resource = nil}
+  package mutating func clearResource() {_uniqueStorage()._resource = nil}
 
-  package var generation: UInt64 = 0
+  package var generation: UInt64 {
+    get {_storage._generation}
+    set {_uniqueStorage()._generation = newValue}
+  }
+
+  /// Kind 6 destroys these versions of a secret, or all of it. The secret's id is in `key`.
+  package var secretVersions: String {
+    get {_storage._secretVersions ?? String()}
+    set {_uniqueStorage()._secretVersions = newValue}
+  }
+  /// Returns true if `secretVersions` has been explicitly set.
+  package var hasSecretVersions: Bool {_storage._secretVersions != nil}
+  /// Clears the value of `secretVersions`. Subsequent reads from it will return its default value.
+  package mutating func clearSecretVersions() {_uniqueStorage()._secretVersions = nil}
+
+  /// Kind 6 spares versions that were written outside this period, in milliseconds since 1970.
+  package var writtenFrom: Int64 {
+    get {_storage._writtenFrom}
+    set {_uniqueStorage()._writtenFrom = newValue}
+  }
+
+  package var writtenUntil: Int64 {
+    get {_storage._writtenUntil}
+    set {_uniqueStorage()._writtenUntil = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _version: UInt32? = nil
-  fileprivate var _export: ProtoExportRow? = nil
-  fileprivate var _resource: ProtoResourceIDRow? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// Each kind sets the fields that it needs.
@@ -3896,7 +4237,7 @@ nonisolated extension ProtoKeyStateRow: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyVersionRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}state\0\u{1}wrapped\0\u{3}created_at\0\u{3}activated_at\0\u{3}deactivated_at\0\u{3}compromised_at\0\u{1}expiry\0\u{1}destruction\0\u{1}returned\0\u{1}exports\0\u{1}automatic\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}state\0\u{1}wrapped\0\u{3}created_at\0\u{3}activated_at\0\u{3}deactivated_at\0\u{3}compromised_at\0\u{1}expiry\0\u{1}destruction\0\u{1}returned\0\u{1}exports\0\u{1}automatic\0\u{3}created_in_vault_at\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -3911,6 +4252,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
     var _returned: ProtoReturnRow? = nil
     var _exports: ProtoExportHistoryRow? = nil
     var _automatic: Bool = false
+    var _createdInVaultAt: Int64? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -3933,6 +4275,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
       _returned = source._returned
       _exports = source._exports
       _automatic = source._automatic
+      _createdInVaultAt = source._createdInVaultAt
     }
   }
 
@@ -3963,6 +4306,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
         case 10: try { try decoder.decodeSingularMessageField(value: &_storage._returned) }()
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._exports) }()
         case 12: try { try decoder.decodeSingularBoolField(value: &_storage._automatic) }()
+        case 13: try { try decoder.decodeSingularInt64Field(value: &_storage._createdInVaultAt) }()
         default: break
         }
       }
@@ -4011,6 +4355,9 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
       if _storage._automatic != false {
         try visitor.visitSingularBoolField(value: _storage._automatic, fieldNumber: 12)
       }
+      try { if let v = _storage._createdInVaultAt {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 13)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -4032,6 +4379,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._returned != rhs_storage._returned {return false}
         if _storage._exports != rhs_storage._exports {return false}
         if _storage._automatic != rhs_storage._automatic {return false}
+        if _storage._createdInVaultAt != rhs_storage._createdInVaultAt {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -4208,7 +4556,7 @@ nonisolated extension ProtoTagRow: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}tenant\0\u{1}name\0\u{1}algorithm\0\u{3}created_at\0\u{1}generation\0\u{1}primary\0\u{1}versions\0\u{1}tags\0\u{1}enabled\0\u{1}specification\0\u{1}floor\0\u{1}rotation\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}tenant\0\u{1}name\0\u{1}algorithm\0\u{3}created_at\0\u{1}generation\0\u{1}primary\0\u{1}versions\0\u{1}tags\0\u{1}enabled\0\u{1}specification\0\u{1}floor\0\u{1}rotation\0\u{1}transit\0")
 
   fileprivate class _StorageClass {
     var _id: Data = Data()
@@ -4225,6 +4573,7 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
     var _specification: ProtoSpecificationRow? = nil
     var _floor: UInt32 = 0
     var _rotation: ProtoRotationRow? = nil
+    var _transit: ProtoTransitSettingsRow? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -4249,6 +4598,7 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
       _specification = source._specification
       _floor = source._floor
       _rotation = source._rotation
+      _transit = source._transit
     }
   }
 
@@ -4281,6 +4631,7 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
         case 12: try { try decoder.decodeSingularMessageField(value: &_storage._specification) }()
         case 13: try { try decoder.decodeSingularUInt32Field(value: &_storage._floor) }()
         case 14: try { try decoder.decodeSingularMessageField(value: &_storage._rotation) }()
+        case 15: try { try decoder.decodeSingularMessageField(value: &_storage._transit) }()
         default: break
         }
       }
@@ -4335,6 +4686,9 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
       try { if let v = _storage._rotation {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
       } }()
+      try { if let v = _storage._transit {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -4358,10 +4712,66 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
         if _storage._specification != rhs_storage._specification {return false}
         if _storage._floor != rhs_storage._floor {return false}
         if _storage._rotation != rhs_storage._rotation {return false}
+        if _storage._transit != rhs_storage._transit {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoTransitSettingsRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".TransitSettingsRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spelling\0\u{1}derived\0\u{3}mac_key_size\0\u{3}deletion_allowed\0\u{3}minimum_encryption_version\0\u{1}origin\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.spelling) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.derived) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.macKeySize) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.deletionAllowed) }()
+      case 5: try { try decoder.decodeSingularUInt32Field(value: &self.minimumEncryptionVersion) }()
+      case 6: try { try decoder.decodeSingularBytesField(value: &self.origin) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.spelling.isEmpty {
+      try visitor.visitSingularStringField(value: self.spelling, fieldNumber: 1)
+    }
+    if self.derived != false {
+      try visitor.visitSingularBoolField(value: self.derived, fieldNumber: 2)
+    }
+    if self.macKeySize != 0 {
+      try visitor.visitSingularUInt32Field(value: self.macKeySize, fieldNumber: 3)
+    }
+    if self.deletionAllowed != false {
+      try visitor.visitSingularBoolField(value: self.deletionAllowed, fieldNumber: 4)
+    }
+    if self.minimumEncryptionVersion != 0 {
+      try visitor.visitSingularUInt32Field(value: self.minimumEncryptionVersion, fieldNumber: 5)
+    }
+    if !self.origin.isEmpty {
+      try visitor.visitSingularBytesField(value: self.origin, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoTransitSettingsRow, rhs: ProtoTransitSettingsRow) -> Bool {
+    if lhs.spelling != rhs.spelling {return false}
+    if lhs.derived != rhs.derived {return false}
+    if lhs.macKeySize != rhs.macKeySize {return false}
+    if lhs.deletionAllowed != rhs.deletionAllowed {return false}
+    if lhs.minimumEncryptionVersion != rhs.minimumEncryptionVersion {return false}
+    if lhs.origin != rhs.origin {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4535,9 +4945,48 @@ nonisolated extension ProtoSelectorRow: SwiftProtobuf.Message, SwiftProtobuf._Me
   }
 }
 
+nonisolated extension ProtoSecretSelectorRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SecretSelectorRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tenant\0\u{1}path\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self._tenant) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self._path) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._tenant {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._path {
+      try visitor.visitSingularStringField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoSecretSelectorRow, rhs: ProtoSecretSelectorRow) -> Bool {
+    if lhs._tenant != rhs._tenant {return false}
+    if lhs._path != rhs._path {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension ProtoStatementRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".StatementRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}effect\0\u{1}principals\0\u{1}actions\0\u{1}keys\0\u{1}conditions\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}effect\0\u{1}principals\0\u{1}actions\0\u{1}keys\0\u{1}conditions\0\u{1}secrets\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4551,6 +5000,7 @@ nonisolated extension ProtoStatementRow: SwiftProtobuf.Message, SwiftProtobuf._M
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.actions) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._keys) }()
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.conditions) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._secrets) }()
       default: break
       }
     }
@@ -4579,6 +5029,9 @@ nonisolated extension ProtoStatementRow: SwiftProtobuf.Message, SwiftProtobuf._M
     if !self.conditions.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.conditions, fieldNumber: 6)
     }
+    try { if let v = self._secrets {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4589,6 +5042,7 @@ nonisolated extension ProtoStatementRow: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.actions != rhs.actions {return false}
     if lhs._keys != rhs._keys {return false}
     if lhs.conditions != rhs.conditions {return false}
+    if lhs._secrets != rhs._secrets {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4971,7 +5425,7 @@ nonisolated extension ProtoResourceChangeRow: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".HeaderRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}proposed_at\0\u{1}principal\0\u{3}idempotency_key\0\u{3}request_digest\0\u{3}expected_generation\0\u{3}audit_record\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}proposed_at\0\u{1}principal\0\u{3}idempotency_key\0\u{3}request_digest\0\u{3}expected_generation\0\u{3}audit_record\0\u{3}expected_key\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4985,6 +5439,7 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 4: try { try decoder.decodeSingularBytesField(value: &self.requestDigest) }()
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self.expectedGeneration) }()
       case 6: try { try decoder.decodeSingularBytesField(value: &self.auditRecord) }()
+      case 7: try { try decoder.decodeSingularBytesField(value: &self.expectedKey) }()
       default: break
       }
     }
@@ -5013,6 +5468,9 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if !self.auditRecord.isEmpty {
       try visitor.visitSingularBytesField(value: self.auditRecord, fieldNumber: 6)
     }
+    if !self.expectedKey.isEmpty {
+      try visitor.visitSingularBytesField(value: self.expectedKey, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -5023,6 +5481,7 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.requestDigest != rhs.requestDigest {return false}
     if lhs.expectedGeneration != rhs.expectedGeneration {return false}
     if lhs.auditRecord != rhs.auditRecord {return false}
+    if lhs.expectedKey != rhs.expectedKey {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -5030,7 +5489,7 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}initialize\0\u{3}admit_holder\0\u{3}remove_holder\0\u{3}update_placement\0\u{3}begin_epoch\0\u{3}record_receipt\0\u{3}activate_epoch\0\u{3}retire_epoch\0\u{3}put_tenant_key\0\u{3}create_key\0\u{3}rotate_key\0\u{3}activate_version\0\u{3}disable_key\0\u{3}enable_key\0\u{3}set_tags\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}raise_feature_level\0\u{3}assign_replicas\0\u{1}close\0\u{1}lifecycle\0\u{1}maintenance\0\u{1}backup\0\u{2}\u{10}access\0\u{4}\u{19}import_version\0\u{1}resources\0\u{3}change_tags\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}initialize\0\u{3}admit_holder\0\u{3}remove_holder\0\u{3}update_placement\0\u{3}begin_epoch\0\u{3}record_receipt\0\u{3}activate_epoch\0\u{3}retire_epoch\0\u{3}put_tenant_key\0\u{3}create_key\0\u{3}rotate_key\0\u{3}activate_version\0\u{3}disable_key\0\u{3}enable_key\0\u{3}set_tags\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}raise_feature_level\0\u{3}assign_replicas\0\u{1}close\0\u{1}lifecycle\0\u{1}maintenance\0\u{1}backup\0\u{2}\u{10}access\0\u{4}\u{19}import_version\0\u{1}resources\0\u{3}change_tags\0\u{2}\u{3}transit\0\u{2}\u{a}secret\0")
 
   fileprivate class _StorageClass {
     var _header: ProtoHeaderRow? = nil
@@ -5387,6 +5846,32 @@ nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._
             _storage._body = .changeTags(v)
           }
         }()
+        case 70: try {
+          var v: ProtoTransitCommandRow?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .transit(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .transit(v)
+          }
+        }()
+        case 80: try {
+          var v: ProtoSecretCommandRow?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .secret(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .secret(v)
+          }
+        }()
         default: break
         }
       }
@@ -5510,6 +5995,14 @@ nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._
       case .changeTags?: try {
         guard case .changeTags(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 67)
+      }()
+      case .transit?: try {
+        guard case .transit(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
+      }()
+      case .secret?: try {
+        guard case .secret(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 80)
       }()
       case nil: break
       }
@@ -6089,6 +6582,263 @@ nonisolated extension ProtoKeyCommandRow.Resources: SwiftProtobuf.Message, Swift
 
   package static func ==(lhs: ProtoKeyCommandRow.Resources, rhs: ProtoKeyCommandRow.Resources) -> Bool {
     if lhs.changes != rhs.changes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoTransitCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".TransitCommandRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}key\0\u{1}name\0\u{1}algorithm\0\u{1}specification\0\u{1}settings\0\u{1}versions\0\u{1}change\0\u{1}requirement\0\u{1}number\0\u{1}wrapped\0\u{3}expected_generation\0\u{1}wait\0")
+
+  fileprivate class _StorageClass {
+    var _kind: UInt32 = 0
+    var _key: Data = Data()
+    var _name: ProtoKeyNameRow? = nil
+    var _algorithm: UInt32 = 0
+    var _specification: ProtoSpecificationRow? = nil
+    var _settings: ProtoTransitSettingsRow? = nil
+    var _versions: [ProtoTransitCommandRow.Version] = []
+    var _change: ProtoTransitCommandRow.Change? = nil
+    var _requirement: ProtoResourceChangeRow? = nil
+    var _number: UInt32 = 0
+    var _wrapped: ProtoWrappedRow? = nil
+    var _expectedGeneration: UInt64 = 0
+    var _wait: Int64 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _kind = source._kind
+      _key = source._key
+      _name = source._name
+      _algorithm = source._algorithm
+      _specification = source._specification
+      _settings = source._settings
+      _versions = source._versions
+      _change = source._change
+      _requirement = source._requirement
+      _number = source._number
+      _wrapped = source._wrapped
+      _expectedGeneration = source._expectedGeneration
+      _wait = source._wait
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt32Field(value: &_storage._kind) }()
+        case 2: try { try decoder.decodeSingularBytesField(value: &_storage._key) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._name) }()
+        case 4: try { try decoder.decodeSingularUInt32Field(value: &_storage._algorithm) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._specification) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._settings) }()
+        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._versions) }()
+        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._change) }()
+        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._requirement) }()
+        case 10: try { try decoder.decodeSingularUInt32Field(value: &_storage._number) }()
+        case 11: try { try decoder.decodeSingularMessageField(value: &_storage._wrapped) }()
+        case 12: try { try decoder.decodeSingularUInt64Field(value: &_storage._expectedGeneration) }()
+        case 13: try { try decoder.decodeSingularInt64Field(value: &_storage._wait) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._kind != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._kind, fieldNumber: 1)
+      }
+      if !_storage._key.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._key, fieldNumber: 2)
+      }
+      try { if let v = _storage._name {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      if _storage._algorithm != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._algorithm, fieldNumber: 4)
+      }
+      try { if let v = _storage._specification {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      try { if let v = _storage._settings {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+      if !_storage._versions.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._versions, fieldNumber: 7)
+      }
+      try { if let v = _storage._change {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      } }()
+      try { if let v = _storage._requirement {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      } }()
+      if _storage._number != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._number, fieldNumber: 10)
+      }
+      try { if let v = _storage._wrapped {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      } }()
+      if _storage._expectedGeneration != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._expectedGeneration, fieldNumber: 12)
+      }
+      if _storage._wait != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._wait, fieldNumber: 13)
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoTransitCommandRow, rhs: ProtoTransitCommandRow) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._kind != rhs_storage._kind {return false}
+        if _storage._key != rhs_storage._key {return false}
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._algorithm != rhs_storage._algorithm {return false}
+        if _storage._specification != rhs_storage._specification {return false}
+        if _storage._settings != rhs_storage._settings {return false}
+        if _storage._versions != rhs_storage._versions {return false}
+        if _storage._change != rhs_storage._change {return false}
+        if _storage._requirement != rhs_storage._requirement {return false}
+        if _storage._number != rhs_storage._number {return false}
+        if _storage._wrapped != rhs_storage._wrapped {return false}
+        if _storage._expectedGeneration != rhs_storage._expectedGeneration {return false}
+        if _storage._wait != rhs_storage._wait {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoTransitCommandRow.Version: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoTransitCommandRow.protoMessageName + ".Version"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}wrapped\0\u{3}created_in_vault_at\0\u{1}fingerprint\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.number) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._wrapped) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self._createdInVaultAt) }()
+      case 4: try { try decoder.decodeSingularBytesField(value: &self.fingerprint) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.number != 0 {
+      try visitor.visitSingularUInt32Field(value: self.number, fieldNumber: 1)
+    }
+    try { if let v = self._wrapped {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._createdInVaultAt {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 3)
+    } }()
+    if !self.fingerprint.isEmpty {
+      try visitor.visitSingularBytesField(value: self.fingerprint, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoTransitCommandRow.Version, rhs: ProtoTransitCommandRow.Version) -> Bool {
+    if lhs.number != rhs.number {return false}
+    if lhs._wrapped != rhs._wrapped {return false}
+    if lhs._createdInVaultAt != rhs._createdInVaultAt {return false}
+    if lhs.fingerprint != rhs.fingerprint {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoTransitCommandRow.Change: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoTransitCommandRow.protoMessageName + ".Change"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}floor\0\u{3}minimum_encryption_version\0\u{3}deletion_allowed\0\u{3}rotation_age\0\u{1}origin\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self._floor) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self._minimumEncryptionVersion) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self._deletionAllowed) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self._rotationAge) }()
+      case 5: try { try decoder.decodeSingularBytesField(value: &self._origin) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._floor {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._minimumEncryptionVersion {
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._deletionAllowed {
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._rotationAge {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._origin {
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 5)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoTransitCommandRow.Change, rhs: ProtoTransitCommandRow.Change) -> Bool {
+    if lhs._floor != rhs._floor {return false}
+    if lhs._minimumEncryptionVersion != rhs._minimumEncryptionVersion {return false}
+    if lhs._deletionAllowed != rhs._deletionAllowed {return false}
+    if lhs._rotationAge != rhs._rotationAge {return false}
+    if lhs._origin != rhs._origin {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6854,73 +7604,146 @@ nonisolated extension ProtoBackupCommandRow: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension ProtoRepeatedChangeRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RepeatedChangeRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}key\0\u{1}version\0\u{1}change\0\u{1}at\0\u{1}grant\0\u{1}export\0\u{1}resource\0\u{1}generation\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}key\0\u{1}version\0\u{1}change\0\u{1}at\0\u{1}grant\0\u{1}export\0\u{1}resource\0\u{1}generation\0\u{3}secret_versions\0\u{3}written_from\0\u{3}written_until\0")
+
+  fileprivate class _StorageClass {
+    var _kind: UInt32 = 0
+    var _key: Data = Data()
+    var _version: UInt32? = nil
+    var _change: UInt32 = 0
+    var _at: Int64 = 0
+    var _grant: String = String()
+    var _export: ProtoExportRow? = nil
+    var _resource: ProtoResourceIDRow? = nil
+    var _generation: UInt64 = 0
+    var _secretVersions: String? = nil
+    var _writtenFrom: Int64 = 0
+    var _writtenUntil: Int64 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _kind = source._kind
+      _key = source._key
+      _version = source._version
+      _change = source._change
+      _at = source._at
+      _grant = source._grant
+      _export = source._export
+      _resource = source._resource
+      _generation = source._generation
+      _secretVersions = source._secretVersions
+      _writtenFrom = source._writtenFrom
+      _writtenUntil = source._writtenUntil
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.kind) }()
-      case 2: try { try decoder.decodeSingularBytesField(value: &self.key) }()
-      case 3: try { try decoder.decodeSingularUInt32Field(value: &self._version) }()
-      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.change) }()
-      case 5: try { try decoder.decodeSingularInt64Field(value: &self.at) }()
-      case 6: try { try decoder.decodeSingularStringField(value: &self.grant) }()
-      case 7: try { try decoder.decodeSingularMessageField(value: &self._export) }()
-      case 8: try { try decoder.decodeSingularMessageField(value: &self._resource) }()
-      case 9: try { try decoder.decodeSingularUInt64Field(value: &self.generation) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt32Field(value: &_storage._kind) }()
+        case 2: try { try decoder.decodeSingularBytesField(value: &_storage._key) }()
+        case 3: try { try decoder.decodeSingularUInt32Field(value: &_storage._version) }()
+        case 4: try { try decoder.decodeSingularUInt32Field(value: &_storage._change) }()
+        case 5: try { try decoder.decodeSingularInt64Field(value: &_storage._at) }()
+        case 6: try { try decoder.decodeSingularStringField(value: &_storage._grant) }()
+        case 7: try { try decoder.decodeSingularMessageField(value: &_storage._export) }()
+        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._resource) }()
+        case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._generation) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._secretVersions) }()
+        case 11: try { try decoder.decodeSingularInt64Field(value: &_storage._writtenFrom) }()
+        case 12: try { try decoder.decodeSingularInt64Field(value: &_storage._writtenUntil) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.kind != 0 {
-      try visitor.visitSingularUInt32Field(value: self.kind, fieldNumber: 1)
-    }
-    if !self.key.isEmpty {
-      try visitor.visitSingularBytesField(value: self.key, fieldNumber: 2)
-    }
-    try { if let v = self._version {
-      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 3)
-    } }()
-    if self.change != 0 {
-      try visitor.visitSingularUInt32Field(value: self.change, fieldNumber: 4)
-    }
-    if self.at != 0 {
-      try visitor.visitSingularInt64Field(value: self.at, fieldNumber: 5)
-    }
-    if !self.grant.isEmpty {
-      try visitor.visitSingularStringField(value: self.grant, fieldNumber: 6)
-    }
-    try { if let v = self._export {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-    } }()
-    try { if let v = self._resource {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
-    } }()
-    if self.generation != 0 {
-      try visitor.visitSingularUInt64Field(value: self.generation, fieldNumber: 9)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._kind != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._kind, fieldNumber: 1)
+      }
+      if !_storage._key.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._key, fieldNumber: 2)
+      }
+      try { if let v = _storage._version {
+        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 3)
+      } }()
+      if _storage._change != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._change, fieldNumber: 4)
+      }
+      if _storage._at != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._at, fieldNumber: 5)
+      }
+      if !_storage._grant.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._grant, fieldNumber: 6)
+      }
+      try { if let v = _storage._export {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      } }()
+      try { if let v = _storage._resource {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      } }()
+      if _storage._generation != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._generation, fieldNumber: 9)
+      }
+      try { if let v = _storage._secretVersions {
+        try visitor.visitSingularStringField(value: v, fieldNumber: 10)
+      } }()
+      if _storage._writtenFrom != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._writtenFrom, fieldNumber: 11)
+      }
+      if _storage._writtenUntil != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._writtenUntil, fieldNumber: 12)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: ProtoRepeatedChangeRow, rhs: ProtoRepeatedChangeRow) -> Bool {
-    if lhs.kind != rhs.kind {return false}
-    if lhs.key != rhs.key {return false}
-    if lhs._version != rhs._version {return false}
-    if lhs.change != rhs.change {return false}
-    if lhs.at != rhs.at {return false}
-    if lhs.grant != rhs.grant {return false}
-    if lhs._export != rhs._export {return false}
-    if lhs._resource != rhs._resource {return false}
-    if lhs.generation != rhs.generation {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._kind != rhs_storage._kind {return false}
+        if _storage._key != rhs_storage._key {return false}
+        if _storage._version != rhs_storage._version {return false}
+        if _storage._change != rhs_storage._change {return false}
+        if _storage._at != rhs_storage._at {return false}
+        if _storage._grant != rhs_storage._grant {return false}
+        if _storage._export != rhs_storage._export {return false}
+        if _storage._resource != rhs_storage._resource {return false}
+        if _storage._generation != rhs_storage._generation {return false}
+        if _storage._secretVersions != rhs_storage._secretVersions {return false}
+        if _storage._writtenFrom != rhs_storage._writtenFrom {return false}
+        if _storage._writtenUntil != rhs_storage._writtenUntil {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -24,7 +24,7 @@ final class ApplyCache {
     private var resources: [ResourceID: Resource?] = [:]
     /// What `resources` adds to the sums of the view.
     private var resourceGrowth = ResourceCounts()
-    /// Of new keys only.
+    /// Of new and renamed keys only. A key may have given up such a name again.
     private var names: [KeyName: KeyID] = [:]
     /// Kinds of rarely changed rows that were changed since the last commit: these are read from the transaction.
     private var changed: [RowKey.Kind] = []
@@ -51,14 +51,16 @@ final class ApplyCache {
     func key(_ id: KeyID) -> Key? { (keys[id] ?? checked(contents?.key(id)))?.key }
 
     func key(named name: KeyName) -> Key? {
-        guard let committed = checked(contents?.key(named: name)) else { return names[name].flatMap { keys[$0] }?.key }
-        return (keys[committed.key.id] ?? committed).key
+        if let changed = names[name].flatMap({ keys[$0] })?.key { return changed.name == name ? changed : nil }
+        guard let committed = checked(contents?.key(named: name)) else { return nil }
+        guard let changed = keys[committed.key.id]?.key else { return committed.key }
+        return changed.name == name ? changed : nil
     }
 
     /// Gives back what the key was before; nil for a new one.
     func put(_ entry: KeyEntry) -> KeyEntry? {
         let old = keys.updateValue(entry, forKey: entry.key.id) ?? checked(contents?.key(entry.key.id))
-        if old == nil { names[entry.key.name] = entry.key.id }
+        if old?.key.name != entry.key.name { names[entry.key.name] = entry.key.id }
         return old
     }
 

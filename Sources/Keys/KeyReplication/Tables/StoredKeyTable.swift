@@ -86,7 +86,12 @@ struct StoredKeyTable: KeyTable {
         let old = cache.put(entry)
         written = entry
         rows.put(entry.row, at: RowKey.id(.key, key.id), before: old.map { .value($0.row) } ?? .absent)
-        guard old == nil else { return }
+        guard old?.key.name != key.name else { return }
+        if let former = old?.key.name {
+            let bucket = RowKey.digest(.keyNames, former.description.utf8)
+            let others: [NamedKey] = rows.bucket(bucket).filter { $0.name != former }
+            rows.setBucket(others, at: bucket)
+        }
         let named = NamedKey(name: key.name, id: key.id)
         let bucket = RowKey.digest(.keyNames, key.name.description.utf8)
         if rows.transaction.value(for: bucket) == nil {

@@ -91,6 +91,11 @@ package final class KeyView: Sendable {
     /// How many resources of a kind the placement has.
     package func resourceCount(of kind: ResourceKindNumber) -> Int { resourceSum { $0.count(of: kind) } }
 
+    /// How many resources of a kind a tenant has, including expired ones.
+    package func resourceCount(of kind: ResourceKindNumber, tenant: TenantName) -> Int {
+        resourceSum { $0.count(of: kind, tenant: tenant) }
+    }
+
     /// How many data keys are wrapped under a tenant's key.
     package func dataKeyCount(under number: TenantKeyNumber, of tenant: TenantName) -> Int {
         resourceSum { $0.dataKeyCount(under: number, of: tenant) }

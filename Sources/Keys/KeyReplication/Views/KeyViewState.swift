@@ -82,6 +82,7 @@ struct KeyViewState: Sendable {
             keys.finishLoading()
             isLoading = false
         }
+        do { try keys.finishCommit() } catch { note(error) }
         access.finish()
         guard policiesChanged else { return }
         policies = CompiledPolicies(policyBuckets.rows.flatMap { $0 })

@@ -21,6 +21,8 @@ struct AuditConditions: ParsableArguments {
     @Option(help: ArgumentHelp("The caller's identity.", valueName: "spiffe-id")) var principal: [String] = []
     @Option(help: "The tenant's name.") var tenant: [String] = []
     @Option(help: "The key's name within its tenant.") var key: [String] = []
+    @Option(help: ArgumentHelp("The secret's path within its tenant, with its mount.", valueName: "path"))
+    var secret: [String] = []
     @Option(help: "The outcome: ok, or the name of an error.") var outcome: [String] = []
     @Option(help: "The request ID that the caller sent.") var requestId: [String] = []
 
@@ -31,7 +33,8 @@ struct AuditConditions: ParsableArguments {
     private var filter: AuditFilter {
         var filter = AuditFilter()
         filter.anyOf = [
-            .action: actions, .outcome: Self.words(in: outcome), .tenant: tenant, .key: key, .requestID: requestId,
+            .action: actions, .outcome: Self.words(in: outcome), .tenant: tenant, .key: key + secret,
+            .requestID: requestId,
             // Records keep only the beginning of a long name.
             .principal: principal.map { String($0.prefix(AuditRecordCodec.textLimit)) },
         ]
@@ -77,6 +80,9 @@ struct AuditConditions: ParsableArguments {
     /// Refuses conditions that no record can meet, because an empty result would pass for a clean log.
     func check(in placement: String?) throws {
         for name in key { try Self.checkPart(name, isKey: true, in: placement) }
+        if let path = secret.first(where: { !$0.contains("/") || (try? PathPattern(parsing: $0)) == nil }) {
+            throw ValidationError("--secret: '\(path)' is not a path with its mount, such as secret/shop/db")
+        }
         for name in tenant { try Self.checkPart(name, isKey: false, in: placement) }
         let filter = filter
         for field in AuditFilter.Field.allCases {

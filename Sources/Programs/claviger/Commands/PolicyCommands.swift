@@ -48,11 +48,11 @@ struct PolicyCommand: ParsableCommand {
     struct Explain: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "explain",
-            abstract: "Explains whether a principal may perform an action on a key, a tenant or a placement, and why.")
+            abstract: "Explains whether a principal may act on a key, a secret, a tenant or a placement, and why.")
 
         @OptionGroup var federation: FederationOptions
 
-        @Argument(help: ArgumentHelp("placement/tenant/key, placement/tenant or a placement.", valueName: "key"))
+        @Argument(help: ArgumentHelp("A key, placement/tenant/mount/path, a tenant or a placement.", valueName: "key"))
         var key: RequiredName
 
         @OptionGroup var principal: PrincipalOption
@@ -188,15 +188,42 @@ struct PolicyPut: ParsableArguments {
         let document = try TextFile.read(file, limit: Self.limit)
         let policy = try await federation.use { client in
             if strict { try await check(document, placement: placement, by: client) }
-            return try await client.putPolicy(
-                placement: placement, name: name, document: document, expectedGeneration: expected.generation
-            ).policy
+            return try await put(document, placement: placement, by: client)
         }
         PolicyRow.warn(of: [policy])
         federation.warnOfOtherTrustDomains(in: document)
         try federation.output.item(
             PolicyRow(policy),
             text: "\(placement.unlessEmpty ?? "federation") \(policy.name): generation \(policy.generation)")
+    }
+
+    /// A node of 0.2 takes the words of a later release for mistakes, and cannot name the remedy.
+    private func put(_ document: String, placement: String, by client: FailoverClient) async throws
+        -> Claviger_V1_Policy
+    {
+        let refusal: ClientError
+        do throws(ClientError) {
+            return try await client.putPolicy(
+                placement: placement, name: name, document: document, expectedGeneration: expected.generation
+            ).policy
+        } catch {
+            refusal = error
+        }
+        let laterActions = Action.allCases.filter { $0.featureLevel >= FeatureLevel.resources }
+        let laterWords = [ActionGroup.secrets.rawValue] + laterActions.map(\.rawValue)
+        let refused = laterWords.first { (word: String) -> Bool in
+            refusal.message.contains("'\(word)'") || refusal.message.contains("].\(word): unknown key")
+        }
+        guard refusal.code == .invalidRequest, let word = refused else { throw refusal }
+        do throws(ClientError) {
+            _ = try await client.checkPolicy(placement: placement, name: name, document: document)
+        } catch {
+            // Only a node of this release checks policies, so its refusal is about the document.
+            guard error.code == .unsupported else { throw error }
+        }
+        throw CommandFailure(
+            "nothing was stored, because a node runs a release without '\(word)': finish the upgrade first, by "
+                + "upgrading every node and running `claviger federation upgrade`")
     }
 
     /// A call of its own, because a node of 0.2 would ignore a field of the put and store the policy.

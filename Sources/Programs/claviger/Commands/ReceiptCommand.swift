@@ -45,13 +45,26 @@ struct ReceiptCommand: AsyncParsableCommand {
     }
 }
 
-private struct ReceiptRow: Encodable {
-    struct Custodian: Encodable {
-        let custodian: String
-        @Nullable var confirmed: String?
-        @Nullable var attestedBy: String?
+/// A custodian who has to wipe shares before a receipt is complete.
+struct CustodianWipeRow: Encodable {
+    let custodian: String
+    @Nullable var confirmed: String?
+    @Nullable var attestedBy: String?
+
+    init(_ wipe: Claviger_V1_Receipt.Custodian) {
+        custodian = wipe.principal
+        confirmed = Timestamp.text(wipe.confirmed)
+        attestedBy = wipe.attestedBy.unlessEmpty
     }
 
+    /// A table behind an empty line, or nothing if there are no custodians.
+    static func section(_ rows: [CustodianWipeRow]) -> String {
+        let cells = rows.map { [$0.custodian, WipeRow.state($0.confirmed, attestedBy: $0.attestedBy)] }
+        return cells.isEmpty ? "" : "\n\n" + Output.table(["custodian", "wipe of shares"], cells)
+    }
+}
+
+private struct ReceiptRow: Encodable {
     struct Export: Encodable {
         @Nullable var exportedAt: String?
         let requester: String
@@ -70,7 +83,7 @@ private struct ReceiptRow: Encodable {
     @Nullable var destroyedBeforeRestore: String?
     @Nullable var broughtBack: String?
     let holders: [WipeRow]
-    let custodians: [Custodian]
+    let custodians: [CustodianWipeRow]
     /// Nil where the node does not say.
     @Nullable var imported: Bool?
     @Nullable var importedAt: String?
@@ -93,10 +106,7 @@ private struct ReceiptRow: Encodable {
                 recipient: Hexadecimal.encode($0.recipient), approval: Hexadecimal.encode($0.approval).unlessEmpty)
         }
         holders = receipt.holders.map(WipeRow.init)
-        custodians = receipt.custodians.map {
-            Custodian(
-                custodian: $0.principal, confirmed: Timestamp.text($0.confirmed), attestedBy: $0.attestedBy.unlessEmpty)
-        }
+        custodians = receipt.custodians.map(CustodianWipeRow.init)
         unusableSince = Timestamp.text(receipt.unusableSince)
         destroyAfter = Timestamp.text(receipt.destroyAfter)
         destroyed = Timestamp.text(receipt.destroyed)
@@ -134,7 +144,6 @@ private struct ReceiptRow: Encodable {
     }
 
     private var destruction: String {
-        let shares = custodians.map { [$0.custodian, WipeRow.state($0.confirmed, attestedBy: $0.attestedBy)] }
         return """
             key                               \(name), version \(version)
             id                                \(id)
@@ -144,6 +153,6 @@ private struct ReceiptRow: Encodable {
             gone from every backup from       \(goneFromBackupsFrom ?? "open")
 
             \(WipeRow.table("holder", holders))
-            """ + (shares.isEmpty ? "" : "\n\n" + Output.table(["custodian", "wipe of shares"], shares))
+            """ + CustodianWipeRow.section(custodians)
     }
 }

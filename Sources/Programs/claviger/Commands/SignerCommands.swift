@@ -167,6 +167,7 @@ extension NodeCommand {
         }
 
         private func readToken() throws -> JoinToken {
+            if tokenFile != "-" { try SecretFileOption.require(tokenFile, of: "--token-file") }
             let path = tokenFile == "-" ? "standard input" : tokenFile
             let text =
                 tokenFile == "-"

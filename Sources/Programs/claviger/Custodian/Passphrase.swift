@@ -8,13 +8,13 @@ enum Passphrase {
 
     /// The passphrase that a key has.
     static func existing(for key: String, file: String?) throws -> SharedSecret {
-        if let file { return try read(file) }
+        if let file { return try read(file, of: "--passphrase-file") }
         return try ask("Passphrase of \(key): ", otherwise: "\(key) has a passphrase", option: "--passphrase-file")
     }
 
     /// A passphrase that a key is to get. The terminal asks twice. `option` is the one that names `file`.
     static func new(for key: String, file: String?, option: String) throws -> SharedSecret {
-        if let file { return try read(file) }
+        if let file { return try read(file, of: option) }
         let need = "\(key) needs a new passphrase"
         let first = try ask("New passphrase of \(key): ", otherwise: need, option: option)
         let second = try ask("Repeat the passphrase: ", otherwise: need, option: option)
@@ -24,7 +24,8 @@ enum Passphrase {
         return first
     }
 
-    private static func read(_ path: String) throws -> SharedSecret {
+    private static func read(_ path: String, of option: String) throws -> SharedSecret {
+        try SecretFileOption.require(path, of: option)
         var bytes = Array(try TextFile.read(path, limit: 4 * sizeLimit, droppingMark: true).utf8)
         return try secret(wiping: &bytes, source: path)
     }

@@ -17,6 +17,8 @@ final class CallRace {
         var trace: CallTrace?
         /// How much longer than usual a sound node may work on it.
         var extraTime = TimeAmount.zero
+        /// How much longer than usual the reply may take if it is large. A second node is asked as early as ever.
+        var extraReplyTime = TimeAmount.zero
 
         var isWrite: Bool { !mayHedge && !asksOnce }
     }
@@ -91,7 +93,8 @@ final class CallRace {
         if request.mayHedge { hedgeIfSlow(attempt) }
         let bound = NIOLoopBound(self, eventLoop: core.eventLoop)
         running.append((attempt, link))
-        let deadline = min(request.deadline, .now() + core.configuration.attemptTimeout + request.extraTime)
+        let allowed = core.configuration.attemptTimeout + request.extraTime + request.extraReplyTime
+        let deadline = min(request.deadline, .now() + allowed)
         let id = request.trace?.begin(node: link.endpoint.node)
         let number = link.client.call(request.method, request.message, deadline: deadline, requestID: id) { result in
             bound.value.ended(attempt, link: bound.value.link(of: attempt), result)

@@ -13,6 +13,7 @@ package final class FailoverClient: Sendable {
     let defaultTimeout: TimeAmount
     /// Whether nodes are asked that the configuration does not name.
     package let asksOthers: Bool
+    let writtenSecrets = WrittenTokens()
 
     /// Follows the calls that are made while it is set, of any client.
     @TaskLocal package static var trace: CallTrace?
@@ -45,7 +46,7 @@ package final class FailoverClient: Sendable {
     /// One call: encodes, races, decodes.
     func send<Request: Message, Response: Message>(
         _ method: String, _ request: Request, route: CallRoute, mayHedge: Bool, timeout: TimeAmount?,
-        asksOnce: Bool = false, extraTime: TimeAmount = .zero
+        asksOnce: Bool = false, extraTime: TimeAmount = .zero, extraReplyTime: TimeAmount = .zero
     ) async throws(ClientError) -> Response {
         let bytes: [UInt8]
         do {
@@ -55,7 +56,8 @@ package final class FailoverClient: Sendable {
         }
         let sent = CallRace.Request(
             method: method, message: ByteBuffer(bytes: bytes), route: route, mayHedge: mayHedge,
-            deadline: .now() + (timeout ?? defaultTimeout), asksOnce: asksOnce, trace: Self.trace, extraTime: extraTime)
+            deadline: .now() + (timeout ?? defaultTimeout), asksOnce: asksOnce, trace: Self.trace, extraTime: extraTime,
+            extraReplyTime: extraReplyTime)
         let reply = try await race(sent).get()
         do {
             return try Response(serializedBytes: Array(reply.readableBytesView))

@@ -30,6 +30,7 @@ package nonisolated struct Claviger_V1_Credential: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
+  /// The id of a token begins with CLVT, and is the token's accessor.
   package var accessKeyID: String = String()
 
   package var tenant: String = String()
@@ -50,6 +51,9 @@ package nonisolated struct Claviger_V1_Credential: Sendable {
 
   /// 0 for no end.
   package var expires: Int64 = 0
+
+  /// Whether it is a token for the Vault API.
+  package var isToken: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -77,6 +81,9 @@ package nonisolated struct Claviger_V1_CreateCredentialRequest: Sendable {
 
   package var idempotencyKey: Data = Data()
 
+  /// Asks for a token for the Vault API in place of an access key.
+  package var isToken: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -103,6 +110,9 @@ package nonisolated struct Claviger_V1_CreateCredentialResponse: Sendable {
 
   /// The URLs of the holders' HTTP ports, as far as the answering node's topology file has them.
   package var endpoints: [String] = []
+
+  /// Stands in place of secret_access_key for a token.
+  package var token: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -183,7 +193,7 @@ fileprivate nonisolated let _protobuf_package = "claviger.v1"
 
 nonisolated extension Claviger_V1_Credential: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Credential"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}access_key_id\0\u{1}tenant\0\u{1}user\0\u{1}principal\0\u{1}arn\0\u{1}account\0\u{1}issuer\0\u{1}created\0\u{1}expires\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}access_key_id\0\u{1}tenant\0\u{1}user\0\u{1}principal\0\u{1}arn\0\u{1}account\0\u{1}issuer\0\u{1}created\0\u{1}expires\0\u{3}is_token\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -200,6 +210,7 @@ nonisolated extension Claviger_V1_Credential: SwiftProtobuf.Message, SwiftProtob
       case 7: try { try decoder.decodeSingularStringField(value: &self.issuer) }()
       case 8: try { try decoder.decodeSingularInt64Field(value: &self.created) }()
       case 9: try { try decoder.decodeSingularInt64Field(value: &self.expires) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.isToken) }()
       default: break
       }
     }
@@ -233,6 +244,9 @@ nonisolated extension Claviger_V1_Credential: SwiftProtobuf.Message, SwiftProtob
     if self.expires != 0 {
       try visitor.visitSingularInt64Field(value: self.expires, fieldNumber: 9)
     }
+    if self.isToken != false {
+      try visitor.visitSingularBoolField(value: self.isToken, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -246,6 +260,7 @@ nonisolated extension Claviger_V1_Credential: SwiftProtobuf.Message, SwiftProtob
     if lhs.issuer != rhs.issuer {return false}
     if lhs.created != rhs.created {return false}
     if lhs.expires != rhs.expires {return false}
+    if lhs.isToken != rhs.isToken {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -253,7 +268,7 @@ nonisolated extension Claviger_V1_Credential: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Claviger_V1_CreateCredentialRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CreateCredentialRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}scope\0\u{1}user\0\u{1}expires\0\u{3}idempotency_key\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}scope\0\u{1}user\0\u{1}expires\0\u{3}idempotency_key\0\u{3}is_token\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -265,6 +280,7 @@ nonisolated extension Claviger_V1_CreateCredentialRequest: SwiftProtobuf.Message
       case 2: try { try decoder.decodeSingularStringField(value: &self.user) }()
       case 3: try { try decoder.decodeSingularInt64Field(value: &self._expires) }()
       case 4: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.isToken) }()
       default: break
       }
     }
@@ -287,6 +303,9 @@ nonisolated extension Claviger_V1_CreateCredentialRequest: SwiftProtobuf.Message
     if !self.idempotencyKey.isEmpty {
       try visitor.visitSingularBytesField(value: self.idempotencyKey, fieldNumber: 4)
     }
+    if self.isToken != false {
+      try visitor.visitSingularBoolField(value: self.isToken, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -295,6 +314,7 @@ nonisolated extension Claviger_V1_CreateCredentialRequest: SwiftProtobuf.Message
     if lhs.user != rhs.user {return false}
     if lhs._expires != rhs._expires {return false}
     if lhs.idempotencyKey != rhs.idempotencyKey {return false}
+    if lhs.isToken != rhs.isToken {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -302,7 +322,7 @@ nonisolated extension Claviger_V1_CreateCredentialRequest: SwiftProtobuf.Message
 
 nonisolated extension Claviger_V1_CreateCredentialResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CreateCredentialResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}credential\0\u{3}secret_access_key\0\u{1}endpoints\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}credential\0\u{3}secret_access_key\0\u{1}endpoints\0\u{1}token\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -313,6 +333,7 @@ nonisolated extension Claviger_V1_CreateCredentialResponse: SwiftProtobuf.Messag
       case 1: try { try decoder.decodeSingularMessageField(value: &self._credential) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.secretAccessKey) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.endpoints) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.token) }()
       default: break
       }
     }
@@ -332,6 +353,9 @@ nonisolated extension Claviger_V1_CreateCredentialResponse: SwiftProtobuf.Messag
     if !self.endpoints.isEmpty {
       try visitor.visitRepeatedStringField(value: self.endpoints, fieldNumber: 3)
     }
+    if !self.token.isEmpty {
+      try visitor.visitSingularStringField(value: self.token, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -339,6 +363,7 @@ nonisolated extension Claviger_V1_CreateCredentialResponse: SwiftProtobuf.Messag
     if lhs._credential != rhs._credential {return false}
     if lhs.secretAccessKey != rhs.secretAccessKey {return false}
     if lhs.endpoints != rhs.endpoints {return false}
+    if lhs.token != rhs.token {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

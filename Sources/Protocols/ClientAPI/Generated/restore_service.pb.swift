@@ -330,8 +330,11 @@ package nonisolated struct Claviger_V1_RestoredKeys: Sendable {
     /// As tenant/name.
     package var name: String = String()
 
-    /// False if something else has that name now.
+    /// False if something else has that name now, or if there is an obstacle.
     package var added: Bool = false
+
+    /// Why a mount, a secret or the defaults of a mount were left out; otherwise empty.
+    package var obstacle: String = String()
 
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -971,7 +974,7 @@ nonisolated extension Claviger_V1_RestoredKeys.Key: SwiftProtobuf.Message, Swift
 
 nonisolated extension Claviger_V1_RestoredKeys.Resource: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = Claviger_V1_RestoredKeys.protoMessageName + ".Resource"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0\u{1}added\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0\u{1}added\0\u{1}obstacle\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -982,6 +985,7 @@ nonisolated extension Claviger_V1_RestoredKeys.Resource: SwiftProtobuf.Message, 
       case 1: try { try decoder.decodeSingularStringField(value: &self.kind) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.added) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.obstacle) }()
       default: break
       }
     }
@@ -997,6 +1001,9 @@ nonisolated extension Claviger_V1_RestoredKeys.Resource: SwiftProtobuf.Message, 
     if self.added != false {
       try visitor.visitSingularBoolField(value: self.added, fieldNumber: 3)
     }
+    if !self.obstacle.isEmpty {
+      try visitor.visitSingularStringField(value: self.obstacle, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1004,6 +1011,7 @@ nonisolated extension Claviger_V1_RestoredKeys.Resource: SwiftProtobuf.Message, 
     if lhs.kind != rhs.kind {return false}
     if lhs.name != rhs.name {return false}
     if lhs.added != rhs.added {return false}
+    if lhs.obstacle != rhs.obstacle {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

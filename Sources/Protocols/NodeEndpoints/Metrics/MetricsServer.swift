@@ -132,7 +132,7 @@ private struct ProbeService: HTTPService {
     func response(to rejection: HTTPRejection, of request: HTTPRequest?) -> HTTPResponse? {
         switch rejection {
         case .malformed, .unknownMethod, .headTooLarge: HTTPResponse(status: .badRequest)
-        case .bodyTooLarge, .requestTimedOut, .responseTimedOut, .shuttingDown, .certificateRefused: nil
+        case .bodyTooLarge, .requestTimedOut, .overloaded, .responseTimedOut, .shuttingDown, .certificateRefused: nil
         }
     }
 

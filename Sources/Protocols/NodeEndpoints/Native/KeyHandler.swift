@@ -177,7 +177,7 @@ package struct KeyHandler: NativeHandler {
             policy, text: request.document, placement: request.placement,
             idempotencyKey: Array(request.idempotencyKey), in: call.context(token: request.consistencyToken))
         var reply = Claviger_V1_PolicyResponse()
-        reply.policy = written.value.message(placement: request.placement)
+        reply.policy = written.value.message(placement: request.placement, checkedBy: policies)
         reply.consistencyToken = .init(written.token.encoded)
         return reply
     }
@@ -188,7 +188,7 @@ package struct KeyHandler: NativeHandler {
         let policy = try await policies.policy(
             named: request.name, of: request.placement, in: call.context(token: request.consistencyToken))
         var reply = Claviger_V1_PolicyResponse()
-        reply.policy = policy.message(placement: request.placement)
+        reply.policy = policy.message(placement: request.placement, checkedBy: policies)
         return reply
     }
 
@@ -198,7 +198,7 @@ package struct KeyHandler: NativeHandler {
         let stored = try await policies.policies(
             of: request.placement, in: call.context(token: request.consistencyToken))
         var reply = Claviger_V1_ListPoliciesResponse()
-        reply.policies = stored.map { $0.message(placement: request.placement) }
+        reply.policies = stored.map { $0.message(placement: request.placement, checkedBy: policies) }
         return reply
     }
 
@@ -217,8 +217,8 @@ package struct KeyHandler: NativeHandler {
         let request: Claviger_V1_ExplainPolicyRequest = try decode(call)
         try Self.check(request.key, ofFederation: request.ofFederation)
         guard let action = Action(rawValue: request.action) else {
-            throw KMSError(
-                .invalidRequest, "an action is one of \(Action.allCases.map(\.rawValue).joined(separator: ", "))")
+            let words = Action.decidedByPolicies.map(\.rawValue)
+            throw KMSError(.invalidRequest, "an action is one of \(words.joined(separator: ", "))")
         }
         let entries = request.context.map { ContextEntry(key: $0.name, value: $0.value) }
         let (decision, statements, notes) = try await policies.explain(
@@ -229,16 +229,17 @@ package struct KeyHandler: NativeHandler {
         reply.partial = decision.isPartial
         let deciding =
             decision.statements.isEmpty ? "no statement applies" : decision.statements.joined(separator: ", ")
-        reply.reasons = ["\(decision.verdict.rawValue): \(deciding)"] + statements.map(Self.line) + notes
+        let lines = statements.map { Self.line($0, noun: action.scope == .secret ? "secret" : "key") }
+        reply.reasons = ["\(decision.verdict.rawValue): \(deciding)"] + lines + notes
         return reply
     }
 
-    private static func line(_ statement: StatementExplanation) -> String {
+    private static func line(_ statement: StatementExplanation, noun: String) -> String {
         let subject = "\(statement.statement) (\(statement.effect.rawValue))"
-        if statement.appliesInPart { return "\(subject) applies to some of the keys" }
+        if statement.appliesInPart { return "\(subject) applies to some of the \(noun)s" }
         let misses = [
             (statement.principalMatches, "principal"), (statement.actionMatches, "action"),
-            (statement.keyMatches, "key"), (statement.conditionsHold, "conditions"),
+            (statement.keyMatches, noun), (statement.conditionsHold, "conditions"),
         ].filter { !$0.0 }.map(\.1)
         let verdict = misses.isEmpty ? "applies" : "does not apply: \(misses.joined(separator: ", "))"
         return "\(subject) \(verdict)"
@@ -251,14 +252,14 @@ extension [String: String] {
 }
 
 extension Policy {
-    func message(placement: String) -> Claviger_V1_Policy {
+    func message(placement: String, checkedBy service: PolicyService) -> Claviger_V1_Policy {
         var message = Claviger_V1_Policy()
         message.placement = placement
         message.name = name
         message.document = PolicyDocument.shown(self)
         message.generation = version
         message.changed = changedAt
-        message.warnings = PolicyDocument.warnings(about: self, of: placement)
+        message.warnings = service.warnings(about: self, of: placement)
         return message
     }
 }

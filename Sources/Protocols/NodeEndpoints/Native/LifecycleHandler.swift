@@ -118,13 +118,7 @@ package struct LifecycleHandler: NativeHandler {
         reply.destroyedBeforeRestore = version.returned?.destroyedAt ?? 0
         reply.broughtBack = version.returned?.restoredAt ?? 0
         reply.holders = receipt.holders.map(\.message)
-        reply.custodians = receipt.custodians.map { share in
-            .with {
-                $0.principal = share.custodian
-                $0.confirmed = share.confirmedAt ?? 0
-                $0.attestedBy = share.attestedBy
-            }
-        }
+        reply.custodians = receipt.custodians.map(\.receiptMessage)
         return reply
     }
 
@@ -188,7 +182,7 @@ extension VersionReceipt {
 }
 
 extension Wipe {
-    fileprivate var message: Claviger_V1_WipeConfirmation {
+    var message: Claviger_V1_WipeConfirmation {
         .with {
             $0.node = node
             $0.incarnation = incarnation

@@ -29,6 +29,11 @@ private enum RecordedMethod {
     }()
 
     private static let named: [String: Action] = [
+        "PutSecret": .updateSecret, "GetSecret": .readSecret, "DescribeSecret": .describeSecret,
+        "ListSecrets": .listSecrets, "ChangeSecretVersions": .deleteSecret, "ConfigureSecret": .configureSecret,
+        "ImportSecret": .updateSecret, "GetSecretDefaults": .describeSecret, "SetSecretDefaults": .configureSecret,
+        "ListSecretReceipts": .describeSecret, "SignSecretReceipt": .describeSecret,
+        "AddMount": .manageMounts, "ListMounts": .manageMounts,
         "Encrypt": .encrypt, "CreateKey": .createKey, "DescribeKey": .describeKey, "ListKeys": .listKeys,
         "RotateKey": .rotateKey, "DisableKey": .disableKey, "EnableKey": .enableKey, "SetKeyTags": .tagKey,
         "PutPolicy": .putPolicy, "DeletePolicy": .putPolicy, "GetPolicy": .getPolicy, "ListPolicies": .getPolicy,
@@ -50,9 +55,12 @@ private enum RecordedMethod {
         "SignReceipt": .describeKey, "SetAlias": .tagKey, "RemoveAlias": .tagKey, "ListAliases": .listKeys,
         "SetKeyDescription": .tagKey, "ChangeKeyTags": .tagKey, "CreateCredential": .manageCredentials,
         "ListCredentials": .manageCredentials, "RevokeCredentials": .manageCredentials,
+        "PutLoginMethod": .manageCredentials, "GetLoginMethod": .manageCredentials, "SetLoginKeys": .manageCredentials,
+        "ListLoginMethods": .manageCredentials, "RemoveLoginMethod": .manageCredentials,
     ]
 
     private static let nested: [String: Action] = [
+        "DescribeTransitKey": .describeKey, "ImportTransitKey": .importKey, "ListTransitKeys": .listKeys,
         "EncryptBatch": .encrypt, "CreateKeys": .createKey, "Sign": .sign, "Verify": .verify,
         "GenerateMac": .generateMac, "VerifyMac": .verifyMac, "AsymmetricEncrypt": .asymmetricEncrypt,
         "AsymmetricDecrypt": .asymmetricDecrypt, "DeriveSharedSecret": .deriveSharedSecret, "Decapsulate": .decapsulate,

@@ -74,7 +74,7 @@ package struct ReportHandler: NativeHandler {
         }
     }
 
-    private static func format(named name: String) throws(KMSError) -> ReportFormat {
+    static func format(named name: String) throws(KMSError) -> ReportFormat {
         guard let format = ReportFormat(rawValue: name) else {
             throw KMSError(.invalidRequest, "the format of a report or a receipt is text, json, html or csv")
         }

@@ -16,10 +16,13 @@ extension VaultCall {
         return try await wrap(reply, forSeconds: seconds, by: found.token)
     }
 
-    private func wrap(_ reply: VaultReply, forSeconds seconds: Int64, by creator: Token) async throws -> VaultReply {
+    private func wrap(
+        _ reply: VaultReply, forSeconds seconds: Int64, by creator: Token, isRateLimited: Bool = false
+    ) async throws -> VaultReply {
         let answer = reply.body(requestID: context.requestID)?.bytes ?? []
         let issued = try await services.tokens.wrap(
-            answer, to: head.target.path, forSeconds: seconds, by: creator, in: requestContext(of: creator))
+            answer, to: head.target.path, forSeconds: seconds, by: creator, isRateLimited: isRateLimited,
+            in: requestContext(of: creator))
         let token = issued.lease.token
         var wrappedAccessor: JSON?
         if case .auth(let auth) = reply.content { wrappedAccessor = auth["accessor"] }
@@ -31,12 +34,11 @@ extension VaultCall {
         return VaultReply(.wrapInfo(JSON(fields)))
     }
 
-    /// The frame wraps the reply.
-    func wrapBody() throws -> VaultReply {
-        guard head.wrapSeconds != nil else {
+    func wrapBody() async throws -> VaultReply {
+        guard let seconds = head.wrapSeconds else {
             throw VaultError.invalid("endpoint requires response wrapping to be used: set X-Vault-Wrap-TTL")
         }
-        return .data(parameters.json)
+        return try await wrap(.data(parameters.json), forSeconds: seconds, by: caller().token, isRateLimited: true)
     }
 
     func unwrapAnswer() async throws -> VaultReply {

@@ -60,7 +60,7 @@ extension VaultRoute {
     }
 
     private static let wrappingRoutes: [VaultRoute] = [
-        VaultRoute(.write, "sys/wrapping/wrap", name: "wrap", action: .useToken) { try $0.wrapBody() },
+        VaultRoute(.write, "sys/wrapping/wrap", name: "wrap", action: .useToken) { try await $0.wrapBody() },
         VaultRoute(.write, "sys/wrapping/unwrap", name: "unwrap", action: .useToken, kind: .anonymous) {
             try await $0.unwrapAnswer()
         },

@@ -56,12 +56,14 @@ package struct VaultParameters: Sendable {
         return text
     }
 
+    /// A boolean. An empty string counts as absent.
     package func bool(_ name: String) throws(VaultError) -> Bool? {
         guard let text = try filledText(name, as: "true or false") else { return nil }
         guard let value = Bool(vaultText: text) else { throw Self.wrongType(name, "true or false") }
         return value
     }
 
+    /// A whole number. An empty string counts as absent.
     package func integer(_ name: String) throws(VaultError) -> Int? {
         guard let text = try filledText(name, as: "a whole number") else { return nil }
         guard let value = Int(text) else { throw Self.wrongType(name, "a whole number") }
@@ -94,6 +96,7 @@ package struct VaultParameters: Sendable {
         }
     }
 
+    /// Whole numbers, in either form of `texts`.
     package func integers(_ name: String) throws(VaultError) -> [Int]? {
         try texts(name)?.map { text throws(VaultError) in
             guard let value = Int(text) else { throw Self.wrongType(name, "a list of whole numbers") }
@@ -101,11 +104,13 @@ package struct VaultParameters: Sendable {
         }
     }
 
+    /// The fields of an object within this one.
     package func object(_ name: String) throws(VaultError) -> VaultParameters? {
         guard let value = json[name] else { return nil }
         return try VaultParameters(value, named: name)
     }
 
+    /// A list of values of any type.
     package func array(_ name: String) throws(VaultError) -> [JSON]? {
         guard let value = json[name] else { return nil }
         guard case .array(let items) = value else { throw Self.wrongType(name, "a list") }

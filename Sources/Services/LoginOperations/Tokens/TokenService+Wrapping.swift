@@ -7,12 +7,14 @@ package import ServiceCore
 /// Answers that are kept back behind a token for one use.
 extension TokenService {
     /// Stores the answer to a request of `path`. The wrapping token outlives the creator's token, but not its
-    /// credential or role.
+    /// credential or role. Rate limits must not refuse the answer to a request that has had its effect.
     package func wrap(
-        _ answer: [UInt8], to path: String, forSeconds seconds: Int64, by creator: Token, in context: RequestContext
+        _ answer: [UInt8], to path: String, forSeconds seconds: Int64, by creator: Token, isRateLimited: Bool = false,
+        in context: RequestContext
     ) async throws(KMSError) -> IssuedToken {
         try await core.serve(.useToken, in: context) { call in
             let runtime = try await admit(to: creator.tenant, in: creator.placement, call: &call)
+            if isRateLimited { try core.throttle(tenant: creator.tenant, key: nil, now: monotonicNow(), call: &call) }
             guard answer.count <= LoginLimits.wrappedAnswerBytes else {
                 throw KMSError(
                     .invalidRequest,

@@ -55,7 +55,7 @@ struct FederationRestore: Sendable {
     }
 
     private func require(_ action: Action, for part: String, in context: RequestContext) throws(KMSError) {
-        guard core.access.allowsInFederation(action, to: context.principal) else {
+        guard core.access.allowsInFederation(action, in: context) else {
             throw KMSError.denied(
                 action, on: .cluster, to: context.principal, detail: "restoring the backup with \(part) requires it")
         }

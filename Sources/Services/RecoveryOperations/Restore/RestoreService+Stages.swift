@@ -106,7 +106,7 @@ extension RestoreService {
     ) throws(KMSError) {
         if case .abandon = request {
             try authorize(.restoreBackup, at: runtime, call: &call)
-        } else if core.access.isOperator(call.context.principal) {
+        } else if core.access.isOperator(in: call.context) {
             call.allow(by: "operator")
         } else {
             let isRecovery = runtime.view.placement?.restoration?.origin.isRecovery == true

@@ -213,7 +213,7 @@ package final class RestoreService: Sendable {
         if rules.stage == .held { try requireOperator(in: .held, call: &call) }
         // Policies that are half restored cannot be changed, so they must not lock out who would go on.
         let areIncomplete = rules.stage == .loading || rules.stage == .discarding
-        let request = AccessRequest(principal: principal, action: action, target: target)
+        let request = call.context.request(action, on: target)
         let decision = core.access.decide(request, by: areIncomplete ? CompiledPolicies([]) : rules.policies)
         try core.apply(decision, to: request, call: &call)
         return placement

@@ -25,7 +25,8 @@ package struct RestoredKey: Sendable {
     init(_ saved: Key, in view: KeyView, now: Int64) {
         name = saved.name
         let live = view.key(saved.id)?.key
-        guard live?.id == view.key(named: saved.name)?.key.id, view.resource(sharing: saved.name) == nil else {
+        let holder = view.key(named: saved.name)?.key.id
+        guard saved.fits(live, holderOfName: holder), view.resource(sharing: saved.name) == nil else {
             differing = saved.versions.map(\.number)
             return
         }

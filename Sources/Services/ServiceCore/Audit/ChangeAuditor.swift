@@ -168,7 +168,7 @@ package final class ChangeAuditor: Sendable {
         let notes = change.facts?.auditNotes ?? body.auditNotesWithoutFacts
         let details = body.auditDetails
         let isComplete = notes.isEmpty && details.isEmpty && !CarriedRecord.mayLackNotes(change.header.auditRecord)
-        if isComplete, let outcome = change.outcome, outcome.refusal == nil,
+        if isComplete, let outcome = change.outcome, outcome.refusal == nil, outcome.secretVersion == nil,
             let patched = EncodedRecord(patching: change.header.auditRecord, change: place, keyID: keyID)
         {
             return [patched]
@@ -181,6 +181,7 @@ package final class ChangeAuditor: Sendable {
         if change.outcome?.refusal == nil { record.notes += notes }
         record.details = details
         if let keyID { record.keyID = keyID }
+        if let version = change.outcome?.secretVersion { record.keyVersion = UInt32(clamping: version.number) }
         if let refusal = change.outcome?.refusal { record.refuse(refusal) }
         if change.outcome == nil { record.outcome = AuditOutcome(.outcomeUnknown) }
         return record.expanded.map { EncodedRecord($0) }

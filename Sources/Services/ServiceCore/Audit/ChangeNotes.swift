@@ -18,6 +18,7 @@ extension KeyCommand.Body {
                 "removed \(NoteText.list(change.removing.map(NoteText.quoted)))",
             ]
         case .rotateKey: return ["new version added"]
+        case .transit(let command): return command.auditNotes
         case .importVersion(let version): return version.expiresAt.map { ["expires \(NoteText.date($0))"] } ?? []
         case .lifecycle(.changeState(_, _, .scheduleDestruction(let wait, _))):
             let isWholeDays = wait.isMultiple(of: Milliseconds.day)
@@ -42,7 +43,8 @@ extension KeyCommand.Body {
         switch self {
         case .putPolicy, .deletePolicy: ["generation and approval, if any, not known at this holder"]
         case .lifecycle(.changeState(_, _, .destroy)), .access(.export), .access(.setApprovers),
-            .access(.createGrant), .access(.loosenRule), .backup(.setCustodians), .importVersion, .resources:
+            .access(.createGrant), .access(.loosenRule), .backup(.setCustodians), .importVersion, .resources,
+            .transit:
             ["approval, if any, not known at this holder"]
         default: []
         }

@@ -40,16 +40,24 @@ package final class KeyUnwrapper: Sendable {
     package func secret(of version: KeyVersion, in key: Key, at runtime: PlacementRuntime, now: UInt64) throws(KMSError)
         -> SharedSecret
     {
+        try secret(.material, of: version, in: key, at: runtime, now: now)
+    }
+
+    /// As above for the material or the HMAC key.
+    package func secret(
+        _ part: VersionPart, of version: KeyVersion, in key: Key, at runtime: PlacementRuntime, now: UInt64
+    ) throws(KMSError) -> SharedSecret {
         let tag = version.wrapped?.bytes.suffix(8).reduce(0) { $0 << 8 | UInt64($1) } ?? 0
-        let identifier = KeyCache.Identifier(keyID: key.id.bytes, version: version.number.rawValue, wrapTag: tag)
+        let identifier = KeyCache.Identifier(
+            keyID: key.id.bytes, version: version.number.rawValue, wrapTag: part == .material ? tag : ~tag)
         if let cached = versions.value(identifier, generation: key.generation, now: now) { return cached }
         let ticket = versions.ticket()
-        let secret = try open(version, of: key, at: runtime)
+        let secret = try part.extract(from: open(version, of: key, at: runtime), version, of: key)
         versions.insert(secret, for: identifier, generation: key.generation, now: now, ticket: ticket)
         return secret
     }
 
-    /// Unwraps a version without the cache of versions.
+    /// Unwraps a version without the cache of versions. That of a version from Vault includes its HMAC key.
     package func open(_ version: KeyVersion, of key: Key, at runtime: PlacementRuntime) throws(KMSError) -> SharedSecret
     {
         guard let wrapped = version.wrapped, let number = version.tenantKey else {

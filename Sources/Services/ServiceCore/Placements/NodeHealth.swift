@@ -33,14 +33,12 @@ package struct NodeHealth: Sendable {
 
     /// Whether the caller may do this in the placement, or without one in the federation.
     package func allows(_ action: Action, in name: PlacementName?, to context: RequestContext) -> Bool {
-        guard let name else { return core.access.allowsInFederation(action, to: context.principal) }
+        guard let name else { return core.access.allowsInFederation(action, in: context) }
         guard let runtime = core.placements[name] else { return false }
         let isCustodian = runtime.view.backupSettings.custodians.contains { $0.principal == context.principal }
-        if action == .describeBackups, isCustodian { return true }
+        if action == .describeBackups, isCustodian, context.narrowing == nil { return true }
         let whole = AccessTarget(placement: name)
-        if core.access.isPartial(action, on: whole, at: runtime, for: context.principal) { return false }
-        var call = core.begin(action, in: context)
-        call.placement = runtime
-        return (try? core.authorize(whole, call: &call)) != nil
+        if core.access.isPartial(action, on: whole, at: runtime, in: context) { return false }
+        return core.permits(action, on: whole, at: runtime, in: context)
     }
 }

@@ -2,6 +2,7 @@ package import Cluster
 package import KeyModel
 package import KeyReplication
 package import Raft
+import Storage
 import Synchronization
 
 /// One placement that this node holds: its group, its rows in memory, how fresh they are.
@@ -12,6 +13,8 @@ package final class PlacementRuntime: Sendable {
     package let status: PublishedGroupStatus
     package let changedRows: ChangedRows
     let limiter = Mutex(RateLimiter())
+    /// Reads stored bodies beside the shard's thread. Nil until the first one is read.
+    let rowReader = Mutex<(any ConcurrentRowReader)?>(nil)
     private let isHeld = Mutex(true)
 
     /// `changedRows` is where the group's `TrackedReplica` notes its writes.

@@ -44,6 +44,9 @@ package struct Proposer: Sendable {
         var header = CommandHeader(
             proposedAt: core.wallClock(), principal: call.context.principal, idempotency: idempotency,
             expectedGeneration: expectedGeneration)
+        if body.keyName != nil, runtime.view.featureLevel >= FeatureLevel.transitKeys {
+            header.expectedKey = KeyID(call.record.keyID)
+        }
         call.recordState = .unwritten
         call.record.change = nil
         call.record.notes = (call.resolvedName.map { [$0.note] } ?? []) + body.auditNotes
@@ -62,6 +65,18 @@ package struct Proposer: Sendable {
     ) async throws(KMSError) {
         let header = CommandHeader(proposedAt: core.wallClock(), principal: context.principal)
         try await propose(KeyCommand(body, header: header), at: runtime, deadline: context.deadline)
+    }
+
+    /// As above for several commands, which share the waits for the log. They enter it in their order unless the leader
+    /// changes. Throws the first failure.
+    package func proposeRepeatable(
+        all bodies: [KeyCommand.Body], at runtime: PlacementRuntime, in context: RequestContext
+    ) async throws(KMSError) {
+        let header = CommandHeader(proposedAt: core.wallClock(), principal: context.principal)
+        let payloads = bodies.map { KeyCommandCodec.encode(KeyCommand($0, header: header)) }
+        for result in await core.cluster.submit(all: payloads, to: runtime.group, deadline: context.deadline) {
+            if let refusal = try result.get().commandOutcome().refusal { throw refusal }
+        }
     }
 
     /// Proposes a command whose entry carries no record.

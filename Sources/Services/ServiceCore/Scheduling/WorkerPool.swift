@@ -42,10 +42,18 @@ package final class WorkerPool: Sendable {
     package func run<Value: Sendable>(
         for key: KeyName, cost: Int = 1, _ work: @escaping @Sendable (Cancellation) throws -> Value
     ) async throws(KMSError) -> Value {
+        try await run(for: key.tenant, in: key.placement, cost: cost, work)
+    }
+
+    /// As above for work that is about no key.
+    package func run<Value: Sendable>(
+        for tenant: TenantName?, in placement: PlacementName, cost: Int = 1,
+        _ work: @escaping @Sendable (Cancellation) throws -> Value
+    ) async throws(KMSError) -> Value {
         let cancellation = Cancellation()
         let result: Result<Value, KMSError> = await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
-                let isQueued = submit(for: "\(key.placement)/\(key.tenant)", cost: cost) {
+                let isQueued = submit(for: "\(placement)/\(tenant?.rawValue ?? "")", cost: cost) {
                     guard !cancellation.isCancelled else { return continuation.resume(returning: .failure(.abandoned)) }
                     continuation.resume(
                         returning: Result { try work(cancellation) }.mapError { KMSError(fromCrypto: $0) })

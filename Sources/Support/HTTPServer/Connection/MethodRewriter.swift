@@ -24,6 +24,7 @@ package final class MethodRewriter: ChannelInboundHandler {
 
         package init(for rewriter: MethodRewriter) { self.rewriter = rewriter }
 
+        /// Gives a decoded head the method that the client has sent.
         package func channelRead(context: ChannelHandlerContext, data: NIOAny) {
             context.fireChannelRead(wrapInboundOut(rewriter.restore(unwrapInboundIn(data))))
         }
@@ -50,6 +51,7 @@ package final class MethodRewriter: ChannelInboundHandler {
 
     package init() {}
 
+    /// Passes the bytes on, with a known method in place of an unknown one.
     package func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let bytes = unwrapInboundIn(data)
         // A later handler can cause a read while it is called. Those bytes must wait for the earlier ones.

@@ -166,7 +166,7 @@ final class ServerConnection: ChannelInboundHandler {
     private func register(_ stream: ServerStream, for entry: MethodTable.Entry?) -> UnaryCall {
         let call = UnaryCall(
             method: entry?.method ?? "", methodIndex: entry?.index ?? -1, service: entry?.service, connection: self,
-            stream: stream, limit: configuration.maximumMessageBytes)
+            stream: stream, limit: entry?.largerMessageBytes ?? configuration.maximumMessageBytes)
         calls[stream.id] = call
         return call
     }

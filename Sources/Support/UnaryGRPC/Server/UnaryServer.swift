@@ -25,7 +25,7 @@ package final class UnaryServer: Sendable {
     ) {
         self.configuration = configuration
         self.onRefusal = onRefusal
-        methods = MethodTable(services)
+        methods = MethodTable(services, largerMessageBytes: configuration.largerMessageBytes)
         ledger = HeldReplyLedger(limits: configuration.heldReplies)
         connections = ConnectionLimit(maximum: configuration.maximumConnections)
 

@@ -10,6 +10,8 @@ package struct UnaryServerConfiguration: Sendable {
     package var maximumHandshakes = 256
     /// Largest request message in bytes, without its prefix.
     package var maximumMessageBytes = 1 << 20
+    /// The methods, by their full paths, whose requests may be larger, with their limits in bytes.
+    package var largerMessageBytes: [String: Int] = [:]
     /// Largest reply; gRPC clients refuse more by default.
     package var maximumReplyBytes = 4 << 20
     /// Incomplete request bytes held for one connection.
@@ -58,6 +60,8 @@ package struct UnaryServerConfiguration: Sendable {
 
     /// Window of one stream: the largest message fits, with the padding that is not given back yet. So a stream without
     /// padding needs no update.
-    var streamWindow: Int { max(65_535, maximumMessageBytes + 2 * ServerStream.paddingStep) }
+    var streamWindow: Int {
+        max(65_535, largerMessageBytes.values.reduce(maximumMessageBytes, max) + 2 * ServerStream.paddingStep)
+    }
     var connectionWindow: Int { max(4 << 20, streamWindow) }
 }

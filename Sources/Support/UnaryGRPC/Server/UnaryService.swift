@@ -71,16 +71,19 @@ struct MethodTable: Sendable {
         var service: any UnaryService
         var method: String
         var index: Int
+        /// Nil where the server's usual limit holds.
+        var largerMessageBytes: Int?
     }
 
     private var entries: [String: Entry] = [:]
     let services: [any UnaryService]
 
-    init(_ services: [any UnaryService]) {
+    init(_ services: [any UnaryService], largerMessageBytes: [String: Int] = [:]) {
         self.services = services
         for service in services {
             for (index, method) in service.methods.enumerated() {
-                entries[method] = Entry(service: service, method: method, index: index)
+                entries[method] = Entry(
+                    service: service, method: method, index: index, largerMessageBytes: largerMessageBytes[method])
             }
         }
     }

@@ -13,6 +13,8 @@ struct CollectorCredentials {
     let scheme: String
 
     func headers() throws(LocatedError) -> HTTPHeaders {
+        try SecretFileOption.require(tokenFile, of: "--https-token-file")
+        try SecretFileOption.require(headerFile, of: "--https-header-file")
         var headers = HTTPHeaders()
         if let headerFile { headers = try Self.headers(in: headerFile) }
         guard let tokenFile else { return headers }

@@ -4,42 +4,26 @@ import HTTPClient
 
 /// The value of `--https`. Some collectors have a secret in the path or the query, so errors show only the origin.
 struct CollectorURL: HTTPEndpoint, CustomStringConvertible {
-    let usesTLS: Bool
-    let host: String
-    let port: Int
-    /// Begins with a slash.
-    let path: String
-    /// With its question mark, or empty.
-    let query: String
+    private let url: WebURL
 
     init(_ text: String) throws {
-        let mistake = ValidationError("--https must be a URL such as https://HOST[:PORT]/PATH, in ASCII and without #")
-        usesTLS = text.lowercased().hasPrefix("https://")
-        let isPlainASCII = text.utf8.allSatisfy { (0x21...0x7E).contains($0) && $0 != UInt8(ascii: "#") }
-        guard usesTLS || text.lowercased().hasPrefix("http://"), isPlainASCII else { throw mistake }
-        let rest = text.dropFirst(usesTLS ? "https://".count : "http://".count)
-        let authority = rest.prefix { $0 != "/" && $0 != "?" }
-        guard !authority.contains("@") else {
-            throw ValidationError("--https accepts no user or password; put credentials into --https-header-file")
+        guard let url = WebURL(text) else {
+            let authority = text.split(separator: "/").dropFirst().first?.prefix { $0 != "?" }
+            throw ValidationError(
+                authority?.contains("@") == true
+                    ? "--https accepts no user or password; put credentials into --https-header-file"
+                    : "--https must be a URL such as https://HOST[:PORT]/PATH, in ASCII and without #")
         }
-        let hasPort = authority.contains(":") && authority.last != "]"
-        guard let place = try? HostPort(parsing: hasPort ? String(authority) : "\(authority):\(usesTLS ? 443 : 80)"),
-            HostPort.isHost(place.host)
-        else { throw mistake }
-        host = place.host
-        port = place.port
-        let target = rest.dropFirst(authority.count)
-        let written = target.prefix { $0 != "?" }
-        path = written.isEmpty ? "/" : String(written)
-        query = String(target.dropFirst(written.count))
+        self.url = url
     }
 
-    /// The value of the Host header.
-    var authority: String {
-        (host.contains(":") ? "[\(host)]" : host) + (port == (usesTLS ? 443 : 80) ? "" : ":\(port)")
-    }
-
-    var description: String { (usesTLS ? "https://" : "http://") + authority }
+    var usesTLS: Bool { url.usesTLS }
+    var host: String { url.host }
+    var port: Int { url.port }
+    var path: String { url.path }
+    var query: String { url.query }
+    var authority: String { url.authority }
+    var description: String { url.origin }
 
     /// The parts that may be credentials: the query's values, and segments of the path that are too long for words.
     var secrets: [String] {
