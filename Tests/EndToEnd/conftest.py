@@ -6,6 +6,8 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
+from aws_site import three_nodes
+from vault_site import Caller, VaultSite
 
 from local_federation import ROOT, Federation, Programs, RunError
 from local_federation.signals import interrupt_on_signals
@@ -68,3 +70,22 @@ def start_federation(programs, request) -> Callable[[Path], Federation]:
 def federation(start_federation) -> Federation:
     """The nodes of topology/three.yaml, for this test alone."""
     return start_federation(ROOT / "topology/three.yaml")
+
+
+@pytest.fixture(scope="session")
+def vault_site(programs, request, tmp_path_factory) -> VaultSite:
+    """Three nodes with HTTP ports that hold `eu` and `bank`, for all tests of the Vault API that leave nodes alone."""
+    topology = three_nodes(tmp_path_factory.mktemp("vault"), "  bank: {jurisdictions: [EU], replicas: 3}\n")
+    return VaultSite(start(programs, topology, request))
+
+
+@pytest.fixture
+def vault(vault_site) -> Caller:
+    """The administrator of a new tenant of `eu` in the shared site."""
+    return vault_site.caller()
+
+
+@pytest.fixture
+def own_vault_site(start_federation, tmp_path) -> VaultSite:
+    """Three nodes with HTTP ports, for this test alone."""
+    return VaultSite(start_federation(three_nodes(tmp_path)))

@@ -32,8 +32,8 @@ class Method:
 
 
 @cache
-def methods() -> dict[str, Method]:
-    """Returns every method about keys, aliases, policies, grants, limits and approvals, by its name."""
+def methods(protos: tuple[str, ...] = PROTOS) -> dict[str, Method]:
+    """Returns the methods by name. By default these are about keys, aliases, policies, grants, limits and approvals."""
     from google.protobuf.message_factory import GetMessageClass
 
     sys.path.append(str(ROOT / "Sources/Protocols/ClientAPI/Protos"))
@@ -43,7 +43,7 @@ def methods() -> dict[str, Method]:
             GetMessageClass(method.input_type),
             GetMessageClass(method.output_type),
         )
-        for proto in PROTOS
+        for proto in protos
         for service in grpc.protos(proto).DESCRIPTOR.services_by_name.values()
         for method in service.methods
         if method.name != UNRECORDED
@@ -62,8 +62,9 @@ class Answer:
 class Connection:
     """One identity at one node."""
 
-    def __init__(self, federation: Federation, node: str, identity: Path) -> None:
+    def __init__(self, federation: Federation, node: str, identity: Path, protos: tuple[str, ...] = PROTOS) -> None:
         self.node = node
+        self._protos = protos
         files = SimpleNamespace(**{name: (identity / f"{name}.pem").read_bytes() for name in ("ca", "key", "cert")})
         credentials = grpc.ssl_channel_credentials(files.ca, files.key, files.cert)
         options = [("grpc.ssl_target_name_override", node), ("grpc.enable_http_proxy", 0), ("grpc.enable_retries", 0)]
@@ -74,7 +75,7 @@ class Connection:
 
     def call(self, name: str, request_id: str, request: dict[str, Any] | bytes) -> Answer:
         """Sends a request of these fields, or these very bytes."""
-        method = methods()[name]
+        method = methods(self._protos)[name]
         body = request if isinstance(request, bytes) else method.request(**request).SerializeToString()
         send = self._channel.unary_unary(method.path, response_deserializer=method.response.FromString)
         try:

@@ -43,7 +43,8 @@ class Requests:
         self._imported: list[str] = []
         self._scheduled: list[str] = []
         self._makers = self._uses() | self._keys() | self._lifecycle() | self._access() | self._aliases()
-        self._makers |= self._credentials()
+        self._makers |= self._transit()
+        self._makers |= self._credentials() | self._mounts()
 
     def make(self, method: str) -> Request | bytes:
         """A method that is new in the protocol gets empty requests until it has a line here."""
@@ -255,11 +256,39 @@ class Requests:
             "RemoveAlias": lambda: {"name": name()},
         }
 
+    def _transit(self) -> dict[str, Callable[[], Request]]:
+        def key() -> Request:
+            tenant = self._mostly("eu/fixed", "eu", "mars/acme")
+            return {"name": {"tenant": tenant, "mount": self._mostly("transit", ""), "name": self._pick("aes", "New")}}
+
+        return {"DescribeTransitKey": key, "ImportTransitKey": lambda: key() | {"algorithm": self._pick("", "x25519")}}
+
     def _credentials(self) -> dict[str, Callable[[], Request]]:
         def user() -> Request:
             return {"scope": self._mostly("eu/fixed", "eu", "mars/acme"), "user": self._mostly("shop", "no name")}
 
-        return {"CreateCredential": user, "ListCredentials": user, "RevokeCredentials": user}
+        def method() -> Request:
+            return {"scope": self._mostly("eu/fixed", "eu", "mars/acme"), "name": self._mostly("apps", "no name")}
+
+        return {
+            "CreateCredential": user,
+            "ListCredentials": user,
+            "RevokeCredentials": user,
+            "PutLoginMethod": lambda: method() | {"document": self._mostly("{type: approle, roles: []}", "type: x")},
+            "GetLoginMethod": method,
+            "ListLoginMethods": lambda: {"scope": method()["scope"]},
+            "RemoveLoginMethod": method,
+            "SetLoginKeys": lambda: method() | {"jwks": b"{}"},
+        }
+
+    def _mounts(self) -> dict[str, Callable[[], Request]]:
+        def scope() -> Request:
+            return {"scope": self._mostly("eu/fixed", "eu", "mars/acme")}
+
+        def mount() -> Request:
+            return {**scope(), "path": self._mostly("shop", "sys", ""), "engine": self._mostly("kv", "pki")}
+
+        return {"AddMount": mount, "ListMounts": scope}
 
     def _access(self) -> dict[str, Callable[[], Request]]:
         def grant() -> Request:

@@ -85,6 +85,11 @@ def test_two_different_answers_make_no_key(programs: Programs, tmp_path: Path) -
     assert code == 1 and "differ" in shown and not list(tmp_path.iterdir())
 
 
+def test_a_passphrase_in_place_of_its_file_is_not_repeated(programs: Programs, tmp_path: Path) -> None:
+    result = custodian(programs, tmp_path, "keygen", "ann.key", "--passphrase-file", "canary")
+    assert "--passphrase-file: its file cannot be opened" in result.stderr and "canary" not in result.stderr
+
+
 @pytest.mark.parametrize(("text", "cause"), [(" \n", "empty"), ("a\nb\n", "one line"), ("a" * 1025, "1024")])
 def test_a_bad_passphrase_file_makes_no_key(programs: Programs, tmp_path: Path, text: str, cause: str) -> None:
     (tmp_path / "words").write_text(text)

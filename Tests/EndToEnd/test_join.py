@@ -77,6 +77,14 @@ def test_a_join_that_needs_a_fitting_token_fails_without_one(programs, pod, argu
     assert words in result.stderr
 
 
+def test_a_token_in_place_of_its_file_is_not_repeated(programs, pod):
+    result = claviger(programs, pod, "node join --token-file canary --identity new", check=False)
+
+    assert result.code == 1
+    assert "--token-file: its file cannot be opened" in result.stderr
+    assert "canary" not in result.stderr
+
+
 def test_a_damaged_identity_does_not_pass_for_a_joined_node(programs, pod):
     shutil.copy(pod / "ann/key.pem", pod / "identity")
 

@@ -24,6 +24,7 @@ def test_every_command_of_the_tour_succeeds(start_federation):
     result = AWSSite(federation).shell(tour_script())
 
     assert "CiphertextBlob" in result.text
+    assert '"password": "correct horse"' in result.text
 
     assert re.search(r"^order 7$.*^Verified OK$", result.text, re.MULTILINE | re.DOTALL)
     assert b"order 7" not in (federation.folder / "order.clv").read_bytes()

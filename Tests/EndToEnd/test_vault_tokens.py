@@ -190,3 +190,12 @@ def test_a_wrapped_answer_has_a_size_and_a_time(vault):
     brief = vault.post("sys/wrapping/wrap", {}, headers={"X-Vault-Wrap-TTL": "1"}).body["wrap_info"]
     wait_for("the token has expired", lambda: vault.post("sys/wrapping/lookup", brief).status == 400)
     vault.post("sys/wrapping/unwrap", brief).refused(400, NOT_WRAPPING)
+
+
+def test_rate_limits_count_wrapped_bodies(vault):
+    def wrap():
+        return vault.request("POST", "sys/wrapping/wrap", {"a": "b"}, headers={"X-Vault-Wrap-TTL": "60"})
+
+    wrap().ok()
+    vault.site.claviger(f"limit set eu tenant {vault.tenant} --rate 1 --burst 1")
+    wait_for("a wrap is refused", lambda: wrap().status == 429)

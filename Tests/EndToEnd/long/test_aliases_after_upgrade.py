@@ -20,15 +20,21 @@ def test_no_alias_reaches_a_node_of_the_former_release(programs: Programs) -> No
         policy = federation.folder / "aliases.yaml"
         statement = f"{{id: a, effect: allow, principals: ['{OPERATOR}'], actions: [manageCredentials]}}"
         policy.write_text(f"statements: [{statement}]")
+        on_secrets = federation.folder / "secrets.yaml"
+        on_secrets.write_text(policy.read_text().replace("[manageCredentials]", "[secrets], secrets: {tenant: acme}"))
         long_context = f"encrypt eu/acme/orders --context note={'x' * 2000} {upgraded}"
 
         assert "finish the upgrade first" in site.refusal(f"alias set eu/acme/current eu/acme/orders {upgraded}")
         former = f"--only --endpoint {federation.endpoints()['eu-north']}"
         assert "finish the upgrade first" in site.refusal(f"alias set eu/acme/current eu/acme/orders {former}")
-        assert "finish the upgrade first" in site.refusal(f"policy put eu aliases {policy} {upgraded}")
+        for file in [policy, on_secrets]:
+            for node in [upgraded, former]:
+                assert "finish the upgrade first" in site.refusal(f"policy put eu aliases {file} {node}")
+        assert "finish the upgrade first" in site.refusal(f"secret get eu/acme/secret/db {upgraded}")
 
         for line in [
             "credential create eu/acme shop",
+            "credential create eu/acme shop --vault",
             "key set-description eu/acme/orders x",
             "key change-tags eu/acme/orders a=1",
         ]:

@@ -209,6 +209,14 @@ def test_an_answer_that_is_no_receipt_does_not_count(exporter: Exporter, answer:
     assert {request.path for request in collector.requests} == {f"/?key={TOKEN}"}
 
 
+@pytest.mark.parametrize("option", ["--https-token-file", "--https-header-file"])
+def test_a_token_in_place_of_its_file_is_not_repeated(exporter: Exporter, option: str) -> None:
+    result = post(exporter, HTTPCollector(lambda _: (200, {}, b"")), f"{option}={TOKEN}")
+
+    assert result.code == 1 and f"{option}: its file cannot be opened" in result.stderr
+    assert TOKEN[:6] not in result.stderr
+
+
 def test_batches_are_split_and_retried_and_none_with_a_receipt_comes_again(exporter: Exporter) -> None:
     exporter.save_heads()
     script = iter([429, 503, 200, 400])

@@ -57,6 +57,7 @@ package struct InMemoryKeyTable: KeyTable, Equatable, Sendable {
     package func hasKeys() -> Bool { !keyRows.rows.isEmpty }
     package func key(named name: KeyName) -> Key? { names[name].flatMap { keyRows[$0] } }
     package mutating func put(_ key: Key) {
+        if let former = keyRows[key.id]?.name { names[former] = nil }
         keyRows[key.id] = key
         names[key.name] = key.id
     }

@@ -9,7 +9,7 @@ extension ResourceKind {
     package static let sampleLogin = ResourceKind(
         1002, "login", level: 5, [.needsApproval, .backedUp, .inMemory, .blocksRemoval])
     /// No backup has it, and it goes at its expiry.
-    package static let sampleToken = ResourceKind(1003, "token", level: 5, [.inMemory, .deletedAtExpiry])
+    package static let sampleToken = ResourceKind(1003, "ticket", level: 5, [.inMemory, .deletedAtExpiry])
     /// Its names are those of keys.
     package static let sampleLabel = ResourceKind(1004, "label", level: 5, [.backedUp, .inMemory, .sharesKeyNames])
     /// It goes with its key.

@@ -12,6 +12,15 @@ import Topology
 struct HostileTests {
     @Test("Malformed input on every port disturbs nobody", arguments: [UInt64(20_261_123)], [true, false])
     func hostile(seed: UInt64, attacksHTTP: Bool) async throws {
+        try await attack(attacksHTTP ? [.http, .signatures] : nil, inputs: 4000, seed: seed)
+    }
+
+    @Test("Malformed input and false tokens for the Vault API disturb nobody")
+    func vaultVolleys() async throws { try await attack([.vault], inputs: 2000, seed: 20_261_229) }
+
+    /// - Parameter ports: those of the HTTP port, or nil for all others.
+    private func attack(_ ports: [HostilePort]?, inputs: Int, seed: UInt64) async throws {
+        let attacksHTTP = ports != nil
         // The attacker has the certificate of us-east. That node runs only where credentials need the feature level.
         try await TestFederation.run(without: attacksHTTP ? [] : ["us-east"]) { federation, client in
             try await federation.allowPlugins(client)
@@ -33,12 +42,11 @@ struct HostileTests {
             // How long a call takes is for claviger-bench to judge, on a machine that does nothing else.
             var promise = HostileReport.Promise()
             promise.longestCallMilliseconds = 20_000
-            let ports: [HostilePort]? = attacksHTTP ? [.http, .signatures] : nil
-            let report = try await HostileRun(setup, inputs: 4000, seed: seed, ports: ports, promise: promise).run()
+            let report = try await HostileRun(setup, inputs: inputs, seed: seed, ports: ports, promise: promise).run()
             #expect(report.broken.isEmpty, "\(report.broken)")
             #expect(report.attacks.map(\.port) == ports ?? [.peer, .api, .metrics, .plugin])
             for attack in report.attacks {
-                #expect(attack.inputs >= 4000)
+                #expect(attack.inputs >= inputs)
                 for kind in attack.kinds { #expect(kind.inputs > 0, "\(attack.port): \(kind.kind)") }
             }
             #expect(LocalFederation.isReady(try federation.node(name)))

@@ -28,8 +28,10 @@ struct PolicyReferenceTests {
         let good = page.examples.filter { $0.refusal == nil }.map(\.text)
         let known = good.reduce(into: Set<String>()) { $0.formUnion(KeyProbe.keys(in: $1, refusal: Self.refusal)) }
         #expect(known.count > 10)
-        #expect(known.union(ActionGroup.allCases.map(\.rawValue)).subtracting(page.keys).sorted() == [])
-        #expect(page.keys.subtracting(known.union(ActionGroup.allCases.map(\.rawValue))).sorted() == [])
+        let described = Action.allCases.filter { $0.scope == .secret || $0.scope == .tenant }
+        let words = known.union(ActionGroup.allCases.map(\.rawValue)).union(described.map(\.rawValue))
+        #expect(words.subtracting(page.keys).sorted() == [])
+        #expect(page.keys.subtracting(words).sorted() == [])
         let text = try ReferencePage.file("docs/guides/policies.md")
         for group in ActionGroup.allCases {
             let actions = group.actions.map { "`\($0.rawValue)`" }.joined(separator: ", ")

@@ -25,6 +25,8 @@ struct ExportFormatTests {
             ("setX", "resource change: x; delete k a/b at generation 1; put k a/c", 3),
             ("removeSeals", "", 4), ("addSeal", "", 1), ("restoreBackup", "", 1), ("recoverPlacement", "", 3),
             ("setKeyFloor", "floor 1 -> 2, dry run", 2), ("disableKey", "reason: policy a deleted", 3),
+            ("deleteSecret", "deleted versions 1", 4), ("deleteSecret", "undeleted versions 1", 3),
+            ("updateSecret", "", 3), ("manageMounts", "mounts listed", 2),
             ("decrypt", "", 99), ("audit.head", "", 99),
         ])
     func activity(action: String, effect: String, id: Int) throws {

@@ -27,7 +27,7 @@ struct SampleSecret: SampleModel {
 }
 
 struct SampleToken: SampleModel {
-    static let kindName = "token"
+    static let kindName = "ticket"
     let number: UInt8
 }
 

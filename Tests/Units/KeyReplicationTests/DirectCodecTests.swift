@@ -89,6 +89,7 @@ private struct RandomValues {
         key.specification = specification()
         key.floor = .init(max(1, small()))
         key.rotation = maybe { RotationPolicy(age: $0.number(), uses: $0.number(), bytes: $0.number()) }
+        key.transit = transitSettings()
         return key
     }
 
@@ -98,6 +99,7 @@ private struct RandomValues {
             idempotency: maybe { Idempotency(key: $0.bytes(), requestDigest: $0.bytes()) },
             expectedGeneration: number())
         header.auditRecord = bytes()
+        header.expectedKey = maybe { $0.id() }
         let name = try name()
         var create = KeyCommand.CreateKey(id: id(), name: name, algorithm: .aes256, wrapped: wrapped(), tags: tags())
         (create.specification, create.expiresAt) = (specification(), maybe { $0.signed() })
@@ -135,7 +137,20 @@ private struct RandomValues {
         (version.deactivatedAt, version.compromisedAt) = (maybe { $0.signed() }, maybe { $0.signed() })
         version.expiry = maybe { Deadline(date: $0.signed(), elapsed: $0.signed()) }
         version.destruction = maybe { $0.destruction() }
+        version.createdInVaultAt = maybe { $0.signed() }
         return version
+    }
+
+    private mutating func transitSettings() -> TransitSettings {
+        var settings = TransitSettings()
+        if flag() { return settings }
+        settings.spelling = text()
+        settings.isDerived = flag()
+        settings.macKeySize = small()
+        settings.allowsDeletion = flag()
+        settings.minimumEncryptionVersion = small()
+        settings.origin = bytes()
+        return settings
     }
 
     private mutating func destruction() -> Destruction {

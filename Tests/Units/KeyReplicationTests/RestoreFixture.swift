@@ -38,6 +38,7 @@ final class RestoreFixture {
     var time: Int64 = 1000
     var principal = "spiffe://d/operator/ann"
     var idempotency: Idempotency?
+    var expectedKey: KeyID?
 
     init(level: UInt32 = FeatureLevel.safeRestores, catalog: ResourceCatalog = .withSamples) throws {
         replica = KeyReplica(view: KeyView(resourceCatalog: catalog))
@@ -75,8 +76,9 @@ final class RestoreFixture {
     /// Applies the commands in one commit, and returns the reason of each refusal.
     func apply(_ bodies: [KeyCommand.Body], expected: UInt64 = 0) throws -> [Refusal.Reason?] {
         var transaction = TableTransaction(rows)
-        let header = CommandHeader(
+        var header = CommandHeader(
             proposedAt: time, principal: principal, idempotency: idempotency, expectedGeneration: expected)
+        header.expectedKey = expectedKey
         let reasons: [Refusal.Reason?] = try bodies.map { body in
             index += 1
             let result = replica.apply(

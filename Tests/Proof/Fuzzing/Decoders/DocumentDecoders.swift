@@ -79,6 +79,11 @@ enum DocumentDecoders {
                     actions: [use, describeKey]
                     keys: {tenant: acme, name: "k8s*", tags: {team: platform}}
                     when: [{key: purpose, equals: backup}, {key: zone, prefix: eu-}, {key: run, present: true}]
+                  - id: shop
+                    effect: allow
+                    principals: [spiffe://example.org/tenant/acme/role/web]
+                    actions: [secrets]
+                    secrets: {tenant: acme, path: "secret/shop/*"}
                   - id: nobody
                     effect: forbid
                     principals: [spiffe://example.org/workload/old]

@@ -188,6 +188,7 @@ enum PinnedRefusals {
         1114 actionCount() invalidRequest | at least one action is needed, and none twice
         1115 tooManyTagsOrConditions(count,count) invalidRequest | at most 10 tags and 11 conditions are taken
         1116 malformedTagOrCondition() invalidRequest | a tag or a condition is too long or not printable
+        1117 ambiguousSelectors() invalidRequest
         1200 tooManyGrants(count) quotaExceeded | a key has at most 10 grants
         1201 noSuchGrant(key) keyNotFound | the key eu/acme/k0 has no such grant
         1202 wrongGrantIssuer() invalidRequest | a grant's issuer is whoever asks for it
@@ -340,5 +341,32 @@ enum PinnedRefusals {
         2011 nameTakenByResource(key,name) alreadyExists
         2012 placementHasResources(placement,name) invalidKeyState
         2013 restoredResourceInvalid(name,name) corruption
+        2050 malformedSecretPath(count) invalidRequest
+        2051 malformedSecretMetadata(count,count,count) invalidRequest
+        2052 malformedSecretImport(count) invalidRequest
+        2053 secretSettingsOutOfRange(count) invalidRequest
+        2054 noSuchSecret() keyNotFound
+        2055 secretCASRequired() invalidRequest
+        2056 secretCASMismatch() generationConflict
+        2057 secretChanged() generationConflict
+        2058 secretCreationDenied() permissionDenied
+        2059 secretUpdateDenied() permissionDenied
+        2060 secretVersionsProtected() permissionDenied
+        2061 secretDeletionProtected() permissionDenied
+        2500 keyReplaced(key) generationConflict
+        2501 transitKeyDeleted() keyNotFound
+        2502 rotationUnderWay(key) stale
+        2503 malformedTransitSettings() invalidRequest
+        2504 malformedTransitVersions(count) invalidRequest
+        2505 deletionNotAllowed(key) invalidKeyState
+        2506 minimumAboveLatest(version,version) invalidRequest
+        2507 floorBelowAvailable(version) invalidRequest
+        2508 encryptionBelowDecryption(version,version) invalidRequest
+        2509 trimBelowAvailable(version) invalidRequest
+        2510 trimAboveMinimumVersions(version) invalidRequest
+        2511 nameTakenSinceDeletion(key) invalidKeyState
+        2512 latestVersionNotFromVault(key) invalidKeyState
+        2513 keyFromVault(key) invalidKeyState
+        2514 rotationLooserThanTenant(tenant) invalidKeyState
         """
 }

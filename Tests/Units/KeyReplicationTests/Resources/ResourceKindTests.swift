@@ -153,6 +153,21 @@ struct ResourceKindTests {
             "3 key-policy level 5 traits 270",
             "4 credential level 5 traits 171",
             "5 access-key level 5 traits 42",
+            "6 mount level 5 traits 14",
+            "10 login-method level 5 traits 11",
+            "11 login-role level 5 traits 11",
+            "12 login-keys level 5 traits 11",
+            "13 secret-id level 5 traits 42",
+            "14 counted-secret-id level 5 traits 40",
+            "15 user-token level 5 traits 42",
+            "16 token level 5 traits 40",
+            "17 token-tenant level 5 traits 40",
+            "18 wrapped-answer level 5 traits 32",
+            "20 kv-secret level 5 traits 30",
+            "21 kv-value level 5 traits 150",
+            "22 kv-metadata level 5 traits 14",
+            "23 kv-config level 5 traits 14",
+            "24 kv-receipt level 5 traits 42",
         ]
         let declared = ResourceKind.shipped.map {
             "\($0.number) \($0.name) level \($0.featureLevel) traits \($0.traits.rawValue)"

@@ -20,7 +20,10 @@ struct DisasterTests {
         ([.restores, .turnover], [.keysRestoredInPart, .versionReturned]),
         (
             [.restores, .turnover, .resources],
-            [.resourcesRestored, .resourceDeletionRedone, .credentialRestored, .revocationRedone, .tagsMerged]
+            [
+                .resourcesRestored, .resourceDeletionRedone, .credentialRestored, .revocationRedone, .tagsMerged,
+                .secretDestructionRedone,
+            ]
         ),
         ([.restores, .writeCrashes], [.crashInHistoryStart]),
     ]

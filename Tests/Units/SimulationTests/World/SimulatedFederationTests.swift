@@ -103,12 +103,16 @@ struct SimulatedFederationTests {
         ([.approvals, .crashes, .shortLogs], [.retentionShortened, .pruneApproved]),
         ([.approvals, .turnover, .crashes], [.versionExported]),
         (
+            [.resources, .turnover, .crashes],
+            [.versionsFromVault, .keyTrimmed, .keyDeleted, .nameReturned, .nameNotReturned, .formerKeyMeant]
+        ),
+        (
             [.resources, .lifecycle, .crashes, .shortLogs],
             [
                 .resourceConflict, .resourcePartStored, .uploadAbandoned, .resourceExpired, .dataKeyRewrapped,
                 .dataKeyErased, .resourceWriteRepeated, .snapshotInstalled, .attachmentRemoved, .creationRepeated,
                 .cancelledAndDisabled, .rotatedAutomatically, .grantReplaced, .credentialRevoked,
-                .credentialRewrapped,
+                .credentialRewrapped, .secretConflict, .secretWriteRepeated, .secretVersionDropped, .secretDestroyed,
             ]
         ),
     ]
