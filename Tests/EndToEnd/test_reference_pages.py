@@ -250,8 +250,11 @@ def test_the_api_page_names_every_action_and_no_other():
     all_rows = [row for service in services() for row in documented_methods(service).values()]
 
     documented = {action for row in all_rows for action in actions_in(row)}
+    (line,) = re.findall(r"These actions have no gRPC method.*", page("grpc-api.md"))
+    without_method = set(re.findall(r"`(\w+)`", line))
 
-    assert documented == set(enum_cases(block("enum Action: String")))
+    assert not documented & without_method
+    assert documented | without_method == set(enum_cases(block("enum Action: String")))
 
 
 def test_the_api_page_names_the_action_under_which_a_node_audits_each_method():
