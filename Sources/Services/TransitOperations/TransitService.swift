@@ -4,7 +4,7 @@ package import KeyOperations
 import KeyReplication
 package import ServiceCore
 
-/// The transit engine of Vault's API, on Claviger's own keys. Its refusals use the words that Vault's clients search for.
+/// The transit engine of Vault's API, on Claviger's own keys. Its refusals have the words that clients search for.
 package struct TransitService: Sendable {
     let core: NodeCore
     let keys: KeyServices

@@ -21,7 +21,7 @@ extension VaultError {
     /// Vault's tokens have at least this many characters, and so have secret ids.
     private static let shortestCredential = 24
 
-    /// Older clients put tokens and secret ids into paths below `auth/` and `sys/`, so long segments there are left out.
+    /// Older clients put tokens and secret ids into paths below `auth/` and `sys/`, so long segments are left out.
     static func noRoute(_ path: String) -> VaultError {
         var segments = path.split(separator: "/", omittingEmptySubsequences: false)
         if segments.first == "auth" || segments.first == "sys" {

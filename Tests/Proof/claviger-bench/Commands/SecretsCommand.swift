@@ -86,6 +86,7 @@ struct SecretsCommand: AsyncParsableCommand {
         let generator = LoadGenerator(
             subject: "claviger-vault", target: .http1(target, healthPath: "/healthz/\(bench.placement)"),
             server: leader.pid.map { [$0] } ?? [], servers: bench.pids)
-        return (generator, try await SecretWorkloads(client, secrets: secrets, size: size))
+        let workloads = try await SecretWorkloads(client, secrets: secrets, size: size)
+        return (generator, workloads)
     }
 }

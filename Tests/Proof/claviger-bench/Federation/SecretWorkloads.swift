@@ -31,7 +31,9 @@ struct SecretWorkloads: Sendable {
     init(_ client: VaultClient, secrets count: Int, size: Int) async throws {
         let names = (0..<count).map { "bench/\($0)" }
         let value = String((0..<size).map { _ in Character(Unicode.Scalar(UInt8.random(in: 0x61...0x7a))) })
-        try await retrying("the mount secret/ does not serve") { _ = try await client.write(value, to: "bench/ready") }
+        try await retrying("the mount secret/ does not serve") { () async throws -> Void in
+            try await client.write(value, to: "bench/ready")
+        }
         try await withThrowingDiscardingTaskGroup { group in
             for first in 0..<Self.writers {
                 group.addTask {
