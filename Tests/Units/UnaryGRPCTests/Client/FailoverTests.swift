@@ -80,7 +80,7 @@ import UnaryGRPC
         let client = try await federation.patientClient()
         federation.set(0, .busy)
         federation.set(1, .busy)
-        #expect(try await client.createKey("eu/acme/orders", timeout: .minutes(1)).key.name == "eu/acme/orders")
+        #expect(try await client.createKey("eu/acme/orders", timeout: .minutes(1)).key.name == "eu-3")
         #expect(federation.keyCalls[2] == 1)
     }
 
