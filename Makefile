@@ -219,7 +219,7 @@ fuzz: deps ## try every decoder with bytes that nobody wrote for SECONDS each (D
 mutants: build ## put known mistakes into a copy of the sources and see which checks notice them (LAYERS=names for some)
 	$(BIN)/claviger-sim mutants --etcd $(DIR) $(if $(LAYERS),--layers $(LAYERS))
 
-bench: build ## measure BENCH (crypto, writes, failover, killloop, hostile, fairness, turnover, idle, keys, cores)
+bench: build ## measure BENCH (crypto, writes, secrets, failover, killloop, hostile, fairness, turnover, idle, keys, cores)
 	PATH="$(abspath .build/openbao/bin):$$PATH" $(BIN)/claviger-bench $(BENCH) --output json
 
 chaos: build deps-chaos ## play SET (short, full) of the scenarios RUNS times each (STORY=names for some), and write REPORT
