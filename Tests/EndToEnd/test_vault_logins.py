@@ -9,7 +9,6 @@ from collections import Counter
 
 import pytest
 from audit_searches import records
-from aws_site import snippet
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
 from vault_logins import (
@@ -313,18 +312,10 @@ def test_a_wrong_file_is_refused_with_its_cause(vault_site, text):
     assert text in refusal(vault_site, "login put eu/wrong-files method -", stdin=content.encode())
 
 
-def test_the_guides_files_and_commands_work(vault):
+def test_the_guides_files_are_accepted(vault):
     site = vault.site
     files = re.findall(r"^```yaml\n(.*?)^```$", (ROOT / "docs/guides/logins.md").read_text(), re.MULTILINE | re.DOTALL)
     for number, document in enumerate(files):
         vault.put_login(f"method-{number}", document)
         assert site.claviger(f"login show {vault.scope} method-{number}").text == document
     assert len(site.json(f"login list {vault.scope}")) == len(files) == 5
-
-    (site.folder / "approle.yaml").write_text(files[0])
-    variables = vault.variables()
-    del variables["BAO_TOKEN"]
-    script = snippet("logins.md", "Log in with a secret ID").replace("eu/acme", vault.scope)
-    assert is_valid(vault.with_token(site.shell(script, variables).text.split()[-1]))
-    body = secret_id(vault) | {"secret_id": site.shell(snippet("logins.md", "Wrapped answers"), variables).text.strip()}
-    vault.login("approle", body).ok()

@@ -186,8 +186,10 @@ class VaultSite(AWSSite):
         inherited = super().environment(user, url)
         foreign = ("VAULT_", "BAO_", "SOPS_", "ANSIBLE_", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE")
         variables = {name: value for name, value in inherited.items() if not name.startswith(foreign)}
-        folders = [self.federation.programs.folder, Path(sys.executable).parent, BAO.parent]
-        folders += [ROOT / ".build/vault-python/bin", ROOT / ".build/vault-programs/bin"]
+        folders = [self.federation.programs.folder, Path(sys.executable).parent]
+        # `make test` installs no clients, so its tests must not find those that happen to be there.
+        if "/vault_clients/" in os.environ.get("PYTEST_CURRENT_TEST", ""):
+            folders += [BAO.parent, ROOT / ".build/vault-python/bin", ROOT / ".build/vault-programs/bin"]
         variables["PATH"] = os.pathsep.join([*map(str, folders), variables["PATH"]])
         variables["VAULT_ADDR"] = variables["BAO_ADDR"] = url or self.url()
         return variables

@@ -8,6 +8,7 @@ from contextlib import contextmanager
 import pytest
 from aws_site import three_nodes
 from vault_guide import PROXY_IN_GUIDE, needs_clients, reader_variables, snippets, substituted, supervised
+from vault_logins import is_valid, secret_id
 from vault_site import VaultSite
 
 from local_federation import ROOT, Federation, Server, wait_for
@@ -65,6 +66,16 @@ def test_bao_has_rolled_a_secret_back(shop):
 def test_a_mount_of_the_guide_holds_secrets(shop):
     run(shop, *snippets("Mounts", page="vault.md"))
     assert shop.get("teams/billing/data/db").data["data"] == {"password": "second"}
+
+
+def test_a_secret_id_logs_in_also_after_it_was_wrapped(site):
+    administrator = site.caller()
+    (site.folder / "approle.yaml").write_text(snippets("AppRole", page="logins.md")[0])
+    [login] = snippets("Log in with a secret ID", page="logins.md")
+    token = run(administrator, substituted(login, {"eu/acme": administrator.scope})).text.split()[-1]
+    assert is_valid(administrator.with_token(token))
+    unwrapped = run(administrator, snippets("Wrapped answers", page="logins.md")[0]).text.strip()
+    administrator.login("approle", secret_id(administrator) | {"secret_id": unwrapped}).ok()
 
 
 def test_hvac_reads_lists_encrypts_and_decrypts(site, shop):
