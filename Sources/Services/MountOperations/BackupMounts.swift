@@ -6,7 +6,7 @@ package import ServiceCore
 package struct BackupMounts: Sendable {
     /// Whether a resource of the backup fits the mounts that the tenant has now.
     package enum Verdict: Sendable {
-        /// The entry that adds the resource must have these conditions.
+        /// The entry that adds the resource must have these changes too.
         case fits(conditions: [ResourceChange])
         /// The text says why, for the operator.
         case obstructed(String)
@@ -42,7 +42,8 @@ package struct BackupMounts: Sendable {
         if let obstacle = Self.obstacle(to: mount, among: try service.mounts(of: tenant, at: runtime)) {
             return .obstructed(obstacle)
         }
-        return .fits(conditions: [.require(additions, expectedGeneration: generation)])
+        // The put in turn refuses an addition that has read the mounts before this one came.
+        return .fits(conditions: [.put(Resource(additions, body: MountGuard().body), expectedGeneration: generation)])
     }
 
     /// Under a mount of another path, a client would not find a secret at its URL.

@@ -40,7 +40,7 @@ extension KeyStateMachine {
         else { throw Refusal(.partialRestoreNotBegun) }
         for change in changes {
             let kind = try table.resourceCatalog.kind(change.id.kind, atLevel: table.featureLevel())
-            guard permission.covers(change.id, of: kind), change.onlyAdds else {
+            guard permission.covers(change.id, of: kind), change.onlyAdds || change.onlyRenews(in: &table) else {
                 throw Refusal(.restoredResourceInvalid, .name(kind.name), .name(change.id.path))
             }
         }
@@ -56,6 +56,13 @@ extension KeyStateMachine {
 }
 
 extension ResourceChange {
+    /// Whether it puts what is there. That changes only the generation, so that concurrent writers read again.
+    fileprivate func onlyRenews<Table: KeyTable>(in table: inout Table) -> Bool {
+        guard case .put(var resource, _) = self, let present = table.resource(id) else { return false }
+        resource.generation = present.generation
+        return resource == present
+    }
+
     fileprivate var onlyAdds: Bool {
         switch self {
         case .put(_, let expected): expected == 0

@@ -105,6 +105,19 @@ struct ResourceKindTests {
         #expect((group.view.resource(kind.id()) != nil) == kind.has(.restoredWithTenant))
     }
 
+    @Test(arguments: kinds.filter { $0.has(.restoredWithTenant) })
+    func `the restore of a tenant may renew its generation, and change nothing else`(kind: ResourceKind) throws {
+        let group = try RestoreFixture.withTenant()
+        let resource = Resource(kind.id(), body: [1])
+        try group.put(resource)
+        try group.take(.beginPartial(PartialRestore(backup: "b", tenant: RestoreFixture.name.tenant, key: nil)))
+        let seen = try #require(group.view.resource(kind.id())).generation
+        let step = { (put: Resource) in RestoreStep.addResources([.put(put, expectedGeneration: seen)], backup: "b") }
+        #expect(try group.refusal(ofStep: step(Resource(kind.id(), body: [2]))) == .restoredResourceInvalid)
+        try group.take(step(resource))
+        #expect(try group.refusal(of: .resources([.put(resource, expectedGeneration: seen)])) == .resourceChanged)
+    }
+
     @Test(arguments: kinds) func `it shares no name with a key if it says so`(kind: ResourceKind) throws {
         let group = try placement(with: kind)
         let isShared = kind.has(.sharesKeyNames)
