@@ -596,11 +596,17 @@ def test_new_versions_of_a_key_wait_for_an_absent_holder_and_for_approvers(sourc
     assert of_long[0]["detail"] == "Claviger is at version 16, and the source is at version 17"
     assert reasons([lag, problem]) == {("transit/keys/orders", "behind"), ("transit/keys/orders", "approvalRequired")}
     assert vault.get("transit/keys/orders").data["latest_version"] == 18
+    assert decrypt(vault, "long", encrypt(source, "long", key_version=16)).data["plaintext"] == MESSAGE
+    uses = {"encrypt/long": {"plaintext": MESSAGE}, "hmac/long": {"input": MESSAGE}, "keys/long/rotate": {}}
+    for path, body in uses.items():
+        vault.post(f"transit/{path}", body).refused(400, "has not reached version 17: run `claviger migrate vault`")
     for waiting in (of_long[1], problem):
         request = re.findall(r"[0-9a-f]{64}", waiting["detail"])[0]
         site.claviger(f"approval approve eu {request} --key bob.key --yes")
     assert migration.report()["complete"]
     assert vault.get("transit/keys/orders").data["latest_version"] == 19
+    assert encrypt(vault, "long").startswith("vault:v17:")
+    assert vault.post("transit/keys/long/rotate").data["latest_version"] == 18
 
 
 def test_a_secret_that_is_begun_anew_during_a_run_does_not_mix_two_histories(openbao, source, vault, migration):

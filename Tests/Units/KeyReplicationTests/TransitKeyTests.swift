@@ -26,11 +26,13 @@ struct TransitKeyTests {
         }
     }
 
-    private func create(_ key: UInt64 = 1, fromVault numbers: [UInt32]? = nil) -> KeyCommand.Body {
+    private func create(_ key: UInt64 = 1, fromVault numbers: [UInt32]? = nil, awaiting: UInt32 = 0) -> KeyCommand.Body
+    {
         var creation = TransitCommand.Creation(
             name: name, specification: KeySpecification(.aes256, isImported: numbers != nil),
             versions: numbers.map { vaultVersions($0) } ?? [TransitCommand.Version(.first, wrapped: wrapped)])
         creation.change.allowsDeletion = true
+        creation.settings.awaitedVersion = awaiting
         return step(.create(creation), of: key)
     }
 
@@ -136,6 +138,27 @@ struct TransitKeyTests {
         #expect(try group.refusal(of: late) == .latestVersionNotFromVault)
         let key = try #require(group.key)
         #expect(key.versions.map(key.wasImported) == [true, false])
+    }
+
+    @Test func `a half-moved key protects nothing and is not rotated until its last version is active`() throws {
+        let last = KeyVersionNumber(4)
+        try group.accept([create(fromVault: [1, 2], awaiting: last.rawValue)])
+        let half = try #require(group.key)
+        #expect(half.obstacle(to: .protect, version: half.primary, at: 0)?.reason == .keyHalfMoved)
+        #expect(half.permits(.process, version: half.primary))
+        #expect(try group.refusal(of: step(.rotate(KeyVersionNumber(3), wrapped))) == .keyHalfMoved)
+        #expect(try group.refusal(of: .rotateKey(name, expected: 1, wrapped: wrapped)) == .keyHalfMoved)
+        try group.accept([step(.addVersions(vaultVersions([3, 4]), expectedGeneration: 1))])
+        #expect(group.key?.permits(.protect, version: half.primary) == false)
+        try group.accept([.activateVersion(name, last)])
+        #expect(group.key?.permits(.protect, version: last) == true)
+        try group.accept([step(.rotate(KeyVersionNumber(5), wrapped))])
+        group.expectViewOfRows()
+    }
+
+    @Test func `a key awaits no version that cannot come`() throws {
+        #expect(try group.refusal(of: create(awaiting: 2)) == .malformedTransitSettings)
+        #expect(try group.refusal(of: create(fromVault: [1], awaiting: 1001)) == .malformedTransitSettings)
     }
 
     @Test func `a trim ends only versions below both minimum versions`() throws {

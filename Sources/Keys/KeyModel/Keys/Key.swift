@@ -78,7 +78,8 @@ package struct Key: Hashable, Sendable {
         guard isEnabled else { return Refusal(.versionOfDisabledKey) }
         guard number >= floor else { return Refusal(.versionBelowFloor, .version(floor)) }
         if let expiry = versions[position].expiry, now >= expiry.date { return Refusal(.versionExpired) }
-        return use == .process || number == primary ? nil : Refusal(.versionNotPrimary, .version(primary))
+        guard use == .protect else { return nil }
+        return number == primary ? refusalWhileHalfMoved : Refusal(.versionNotPrimary, .version(primary))
     }
 
     /// Where the version stands in `versions`.

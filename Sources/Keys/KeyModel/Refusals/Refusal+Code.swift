@@ -13,7 +13,7 @@ extension Refusal.Reason {
             .encryptionBelowDecryption, .trimBelowAvailable, .trimAboveMinimumVersions:
             .invalidRequest
         case .deletionNotAllowed, .nameTakenSinceDeletion, .latestVersionNotFromVault, .keyFromVault,
-            .rotationLooserThanTenant:
+            .rotationLooserThanTenant, .keyHalfMoved:
             .invalidKeyState
         case .unknownResourceKind: .unsupported
         case .malformedResourceName, .malformedResource, .resourceBodyTooLarge, .resourceEntrySize,

@@ -377,5 +377,6 @@ extension Refusal {
         case latestVersionNotFromVault = 2512
         case keyFromVault = 2513
         case rotationLooserThanTenant = 2514
+        case keyHalfMoved = 2515
     }
 }

@@ -55,6 +55,8 @@ enum RefusalWording {
         .keyFromVault: "the key {0} was moved in from Vault: rotate it, or run `claviger migrate vault` again",
         .rotationLooserThanTenant:
             "a period above the default of tenant {0} needs approval: create the key, then configure it",
+        .keyHalfMoved:
+            "the key's move from Vault has not reached version {0}: run `claviger migrate vault` again to complete it",
         .malformedFingerprint: "the fingerprint of imported material has 32 bytes",
         .placementHasApprovers: "placement {0} has approvers, who must agree to its removal",
         .pruneWithoutApprovers:

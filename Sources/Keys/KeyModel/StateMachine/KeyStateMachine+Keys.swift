@@ -52,6 +52,7 @@ extension KeyStateMachine {
         }
         guard key.isEnabled else { throw Refusal(.keyDisabled, .key(name)) }
         try checkRotatable(key)
+        if let refusal = key.refusalWhileHalfMoved { throw refusal }
         // A version that nothing was protected with yet is as new as another one would be.
         if key.pendingVersion != nil { return .updated(key) }
         guard key.versions.count < Key.maximumVersions else {

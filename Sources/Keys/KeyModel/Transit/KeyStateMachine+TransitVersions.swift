@@ -33,6 +33,7 @@ extension KeyStateMachine {
     static func rotate<Table: KeyTable>(
         _ key: inout Key, to number: KeyVersionNumber, _ wrapped: WrappedKeyMaterial, now: Int64, in table: inout Table
     ) throws(Refusal) {
+        if let refusal = key.refusalWhileHalfMoved { throw refusal }
         try checkTakesVersion(key)
         guard number.rawValue == key.versions.count + 1 else { throw Refusal(.rotationUnderWay, .key(key.name)) }
         guard key.versions.count < Key.maximumVersions else {

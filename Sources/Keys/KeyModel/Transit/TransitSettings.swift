@@ -16,6 +16,8 @@ package struct TransitSettings: Hashable, Sendable {
     package var minimumEncryptionVersion: UInt32 = 0
     /// A migration recognizes its own keys by these bytes. They decide nothing.
     package var origin: [UInt8] = []
+    /// The latest version that Vault had when the key began to move; zero for a key that was made here.
+    package var awaitedVersion: UInt32 = 0
 
     package init() {}
 
@@ -24,13 +26,23 @@ package struct TransitSettings: Hashable, Sendable {
         let fitsAlgorithm = !isDerived || specification.algorithm == .aes256
         let hasSoundSize = macKeySize == 0 || specification.purpose == .mac && Self.macKeySizes.contains(macKeySize)
         let isShort = spelling.utf8.count <= Self.maximumSpellingBytes && origin.count <= Self.maximumOriginBytes
-        guard fitsAlgorithm, hasSoundSize, isShort else { throw Refusal(.malformedTransitSettings) }
+        let canArrive = awaitedVersion <= (specification.isImported ? Key.maximumVersions : 0)
+        guard fitsAlgorithm, hasSoundSize, isShort, canArrive else { throw Refusal(.malformedTransitSettings) }
     }
 }
 
 extension Key {
     /// Whether the key was moved in from Vault. Unlike other imported keys, it can be rotated.
     package var isFromVault: Bool { versions.first?.isFromVault == true }
+
+    /// Whether the first move from Vault has brought only some versions. Such a key protects nothing, because its
+    /// primary version is outdated, and is not rotated, because a new version would take a missing one's number.
+    package var isHalfMoved: Bool { primary.rawValue < transit.awaitedVersion }
+
+    /// What a half-moved key answers; nil for any other key.
+    var refusalWhileHalfMoved: Refusal? {
+        isHalfMoved ? Refusal(.keyHalfMoved, .version(KeyVersionNumber(transit.awaitedVersion))) : nil
+    }
 
     /// Whether the key was deleted through the transit engine, and so has given up its name.
     package var isDeleted: Bool { name.deletedKey != nil }

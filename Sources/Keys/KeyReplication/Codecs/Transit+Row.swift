@@ -11,6 +11,7 @@ extension TransitSettings {
         allowsDeletion = row.deletionAllowed
         minimumEncryptionVersion = row.minimumEncryptionVersion
         origin = [UInt8](row.origin)
+        awaitedVersion = row.awaitedVersion
     }
 
     var proto: ProtoTransitSettingsRow {
@@ -21,6 +22,7 @@ extension TransitSettings {
         row.deletionAllowed = allowsDeletion
         row.minimumEncryptionVersion = minimumEncryptionVersion
         row.origin = Data(origin)
+        row.awaitedVersion = awaitedVersion
         return row
     }
 }

@@ -35,6 +35,7 @@ extension FieldReader {
         settings.allowsDeletion = bool(4)
         settings.minimumEncryptionVersion = uint32(5)
         settings.origin = bytes(6)
+        settings.awaitedVersion = uint32(7)
         return settings == TransitSettings() ? nil : settings
     }
 
@@ -155,6 +156,7 @@ extension FieldWriter {
         put(4, settings.allowsDeletion)
         put(5, settings.minimumEncryptionVersion)
         put(6, settings.origin)
+        put(7, settings.awaitedVersion)
     }
 
     /// Three fields, of which `first` is the placement.

@@ -781,6 +781,8 @@ package nonisolated struct ProtoTransitSettingsRow: Sendable {
 
   package var origin: Data = Data()
 
+  package var awaitedVersion: UInt32 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -4724,7 +4726,7 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension ProtoTransitSettingsRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TransitSettingsRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spelling\0\u{1}derived\0\u{3}mac_key_size\0\u{3}deletion_allowed\0\u{3}minimum_encryption_version\0\u{1}origin\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spelling\0\u{1}derived\0\u{3}mac_key_size\0\u{3}deletion_allowed\0\u{3}minimum_encryption_version\0\u{1}origin\0\u{3}awaited_version\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4738,6 +4740,7 @@ nonisolated extension ProtoTransitSettingsRow: SwiftProtobuf.Message, SwiftProto
       case 4: try { try decoder.decodeSingularBoolField(value: &self.deletionAllowed) }()
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.minimumEncryptionVersion) }()
       case 6: try { try decoder.decodeSingularBytesField(value: &self.origin) }()
+      case 7: try { try decoder.decodeSingularUInt32Field(value: &self.awaitedVersion) }()
       default: break
       }
     }
@@ -4762,6 +4765,9 @@ nonisolated extension ProtoTransitSettingsRow: SwiftProtobuf.Message, SwiftProto
     if !self.origin.isEmpty {
       try visitor.visitSingularBytesField(value: self.origin, fieldNumber: 6)
     }
+    if self.awaitedVersion != 0 {
+      try visitor.visitSingularUInt32Field(value: self.awaitedVersion, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4772,6 +4778,7 @@ nonisolated extension ProtoTransitSettingsRow: SwiftProtobuf.Message, SwiftProto
     if lhs.deletionAllowed != rhs.deletionAllowed {return false}
     if lhs.minimumEncryptionVersion != rhs.minimumEncryptionVersion {return false}
     if lhs.origin != rhs.origin {return false}
+    if lhs.awaitedVersion != rhs.awaitedVersion {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

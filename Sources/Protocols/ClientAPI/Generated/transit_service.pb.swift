@@ -278,6 +278,10 @@ package nonisolated struct Claviger_V1_ImportTransitKeyRequest: Sendable {
 
   package var idempotencyKey: Data = Data()
 
+  /// For a new key whose versions come in several calls: the last of them all. Until that is the primary version, the
+  /// key does not encrypt, sign or rotate. An existing key ignores it.
+  package var awaitedVersion: UInt32 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -714,7 +718,7 @@ nonisolated extension Claviger_V1_ImportedTransitVersion: SwiftProtobuf.Message,
 
 nonisolated extension Claviger_V1_ImportTransitKeyRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ImportTransitKeyRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}algorithm\0\u{1}purpose\0\u{1}derived\0\u{3}expected_generation\0\u{3}wrapping_key\0\u{1}versions\0\u{1}settings\0\u{1}origin\0\u{3}idempotency_key\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}algorithm\0\u{1}purpose\0\u{1}derived\0\u{3}expected_generation\0\u{3}wrapping_key\0\u{1}versions\0\u{1}settings\0\u{1}origin\0\u{3}idempotency_key\0\u{3}awaited_version\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -732,6 +736,7 @@ nonisolated extension Claviger_V1_ImportTransitKeyRequest: SwiftProtobuf.Message
       case 8: try { try decoder.decodeSingularMessageField(value: &self._settings) }()
       case 9: try { try decoder.decodeSingularBytesField(value: &self._origin) }()
       case 10: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
+      case 11: try { try decoder.decodeSingularUInt32Field(value: &self.awaitedVersion) }()
       default: break
       }
     }
@@ -772,6 +777,9 @@ nonisolated extension Claviger_V1_ImportTransitKeyRequest: SwiftProtobuf.Message
     if !self.idempotencyKey.isEmpty {
       try visitor.visitSingularBytesField(value: self.idempotencyKey, fieldNumber: 10)
     }
+    if self.awaitedVersion != 0 {
+      try visitor.visitSingularUInt32Field(value: self.awaitedVersion, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -786,6 +794,7 @@ nonisolated extension Claviger_V1_ImportTransitKeyRequest: SwiftProtobuf.Message
     if lhs._settings != rhs._settings {return false}
     if lhs._origin != rhs._origin {return false}
     if lhs.idempotencyKey != rhs.idempotencyKey {return false}
+    if lhs.awaitedVersion != rhs.awaitedVersion {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -56,6 +56,7 @@ package struct TransitHandler: NativeHandler {
             Algorithm(request.algorithm, as: "algorithm") ?? .aes256,
             purpose: KeyPurpose(request.purpose, as: "purpose"), isDerived: request.derived)
         given.expectedGeneration = request.expectedGeneration
+        given.awaitedVersion = request.awaitedVersion
         given.wrappingKey = request.wrappingKey
         given.versions = request.versions.map {
             TransitImport.Version(

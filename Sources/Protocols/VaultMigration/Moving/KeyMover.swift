@@ -69,6 +69,7 @@ struct KeyMover: ItemMover {
             // write them later, and could fail after the versions have arrived.
             if newest == nil {
                 addition = try adding(settingsOf: plan, through: chunk.last ?? .max, to: request)
+                addition.awaitedVersion = key.latestVersion
                 origin = addition.origin
             }
             if !migration.options.isDryRun {

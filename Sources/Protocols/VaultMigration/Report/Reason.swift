@@ -49,8 +49,8 @@ package enum Reason: String, CaseIterable, Encodable, Sendable {
         case .pending: "Bring the holder back, or wait for the placement's maxStaleness. Then migrate again."
         case .keepsChanging: "Stop its writers, and migrate again."
         case .behind:
-            "Solve the key's other problem, and migrate again. Until then, do not encrypt or sign with it in "
-                + "Claviger, and do not rotate it there: a rotation shuts the missing versions out for good."
+            "Solve the key's other problem, and migrate again. Until then, do not rotate it in Claviger: a rotation "
+                + "shuts the missing versions out for good."
         case .nothingToMove: "Check --from and --namespace."
         case .nameTaken, .otherSource:
             "Choose another mount with --mount SOURCE=TARGET, or another tenant."

@@ -126,7 +126,8 @@ package final class KeyUses: Sendable {
         let obstacle = key.obstacle(to: use, version: number, at: call.time, allowingCompromised: allowingCompromised)
         guard let version, obstacle == nil else {
             // Another holder may have seen a later version being added or activated.
-            let mayBeUsableElsewhere = number > key.primary && (use == .protect ? key.isEnabled : version == nil)
+            let mayLag = number > key.primary || obstacle?.reason == .keyHalfMoved
+            let mayBeUsableElsewhere = mayLag && (use == .protect ? key.isEnabled : version == nil)
             if mayBeUsableElsewhere, call.context.confirmation != .confirmed {
                 call.retryAfterQuorumRead(of: key.placement)
                 throw KMSError(.stale, "this node has not seen version \(number) of the key become active yet")

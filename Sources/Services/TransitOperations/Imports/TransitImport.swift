@@ -26,6 +26,8 @@ package struct TransitImport: Sendable {
     package var wrappingKey = ""
     package var versions: [Version] = []
     package var change = TransitCommand.Change()
+    /// For a new key: the last version that this call and later ones bring.
+    package var awaitedVersion: UInt32 = 0
 
     /// A `purpose` of nil stands for the default of the algorithm.
     package init(_ algorithm: Algorithm, purpose: KeyPurpose?, isDerived: Bool) {

@@ -64,6 +64,7 @@ extension TransitService {
         try requireNotDeleted(given.versions, named: name, at: runtime)
         var creation = TransitCommand.Creation(name: name.key, specification: given.specification, versions: [])
         creation.settings.isDerived = given.isDerived
+        creation.settings.awaitedVersion = given.awaitedVersion
         creation.change = given.change
         if creation.change.rotationAge == 0 { creation.change.rotationAge = nil }
         try prepare(&creation, named: name, in: mount, call: &calls[0])

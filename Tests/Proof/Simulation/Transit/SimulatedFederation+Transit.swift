@@ -45,6 +45,9 @@ extension SimulatedFederation {
         var creation = TransitCommand.Creation(
             name: name, specification: KeySpecification(.aes256, isImported: isFromVault), versions: versions)
         creation.settings.isDerived = random.draw(below: 2) == 0
+        if isFromVault, random.draw(below: 3) == 0, let last = versions.last {
+            creation.settings.awaitedVersion = last.number.rawValue + 1
+        }
         creation.change.allowsDeletion = random.draw(below: 4) > 0
         // A key that arrives with two versions is then trimmed next.
         creation.change.floor = versions.last?.number
@@ -56,7 +59,7 @@ extension SimulatedFederation {
         let wait = Int64(1 + random.draw(below: 20)) * Milliseconds.minute
         if key.floor > key.oldestAvailableVersion { return .trim(below: key.floor, wait: wait) }
         switch random.draw(below: 6) {
-        case 0 where key.isFromVault:
+        case 0 where key.isFromVault, 2 where key.isHalfMoved:
             return vaultVersions(after: key.versions.count, of: key.tenant, by: wrapper).map {
                 .addVersions($0, expectedGeneration: key.generation)
             }

@@ -11,7 +11,8 @@ struct TransitHistory {
 }
 
 /// I51: a name leads to one key, and a command reaches only the key that its caller was authorized for.
-/// I52: an accepted rotation or import has added its own versions, and they keep their numbers and dates.
+/// I52: an accepted rotation or import has added its own versions, and they keep their numbers and dates. No
+/// version that was made here has the number of one that a move still brings.
 extension SimulatedFederation {
     /// Takes in an entry, after its versions were learned.
     func followTransit(entryAt index: LogIndex, of known: GroupHistory) {
@@ -35,6 +36,7 @@ extension SimulatedFederation {
     private func noteRefusal(_ outcome: CommandOutcome) {
         guard case .rejected(.coded(let refusal)) = outcome else { return }
         switch refusal.reason {
+        case .keyHalfMoved: events.note(.halfMovedKeyNotRotated)
         case .keyReplaced: events.note(.formerKeyMeant)
         case .nameTakenSinceDeletion: events.note(.nameNotReturned)
         default: break
@@ -90,6 +92,8 @@ extension SimulatedFederation {
             checker.require(view.key(named: key.name)?.key.id == key.id, "I51", "\(key.name) leads to another key")
             let wasDerived = wraps.transit.isDerived[key.id] ?? key.transit.isDerived
             checker.require(key.transit.isDerived == wasDerived, "I52", "\(key.name) has changed its derivation")
+            let awaited = key.versions.prefix(Int(key.transit.awaitedVersion))
+            checker.require(awaited.allSatisfy(\.isFromVault), "I52", "\(key.name) was rotated while it was half moved")
             guard key.isDeleted else { continue }
             checker.require(
                 view.key(named: key.name.original)?.key.id != key.id, "I51", "\(key.name) still has its former name")

@@ -123,6 +123,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case destroyedAtDeadline, destroyedOnRequest, destructionCancelled, receiptCompleted, versionImported
     case versionExported
     case versionsFromVault, keyTrimmed, keyDeleted, nameReturned, nameNotReturned, formerKeyMeant
+    case halfMovedKeyNotRotated
     case resourceConflict, resourcePartStored, uploadAbandoned, resourceExpired, dataKeyRewrapped, dataKeyErased
     case resourceWriteRepeated, resourcesRestored, resourceDeletionRedone
     case attachmentRemoved, creationRepeated, tagsMerged, cancelledAndDisabled, rotatedAutomatically, grantReplaced

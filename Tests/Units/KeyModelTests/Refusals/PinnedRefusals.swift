@@ -368,5 +368,6 @@ enum PinnedRefusals {
         2512 latestVersionNotFromVault(key) invalidKeyState
         2513 keyFromVault(key) invalidKeyState
         2514 rotationLooserThanTenant(tenant) invalidKeyState
+        2515 keyHalfMoved(version) invalidKeyState
         """
 }

@@ -37,7 +37,7 @@ struct DisasterTests {
     @Test("Each kind of disaster takes effect, and is overcome with one history", arguments: kinds)
     func disaster(faults: Faults, events: [RareEvent]) throws {
         var totals = SimulationTotals()
-        for seed: UInt64 in 1...40 where events.contains(where: totals.events.missing.contains) {
+        for seed: UInt64 in 1...150 where events.contains(where: totals.events.missing.contains) {
             let result = try Self.result(of: seed, faults: faults)
             #expect(result.violation == nil, "\(result.failure(commit: nil).joined(separator: "\n"))")
             totals.add(result)

@@ -104,7 +104,10 @@ struct SimulatedFederationTests {
         ([.approvals, .turnover, .crashes], [.versionExported]),
         (
             [.resources, .turnover, .crashes],
-            [.versionsFromVault, .keyTrimmed, .keyDeleted, .nameReturned, .nameNotReturned, .formerKeyMeant]
+            [
+                .versionsFromVault, .keyTrimmed, .keyDeleted, .nameReturned, .nameNotReturned, .formerKeyMeant,
+                .halfMovedKeyNotRotated,
+            ]
         ),
         (
             [.resources, .lifecycle, .crashes, .shortLogs],
@@ -120,7 +123,7 @@ struct SimulatedFederationTests {
     @Test("Each kind of reconfiguration takes effect", arguments: changes)
     func reconfiguration(fault: Faults, events: [RareEvent]) {
         var totals = SimulationTotals()
-        for seed: UInt64 in 1...20 where events.contains(where: totals.events.missing.contains) {
+        for seed: UInt64 in 1...100 where events.contains(where: totals.events.missing.contains) {
             totals.add(SeedRun.result(of: seed, faults: [fault, .loss]))
         }
         #expect(totals.failures == 0)
