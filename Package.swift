@@ -196,7 +196,7 @@ let package = Package(
             name: "TransitOperations",
             dependencies: [
                 "Audit", "Bytes", "KeyCrypto", "KeyModel", "KeyOperations", "KeyReplication", "MountOperations",
-                "ServiceCore", "Sovereignty",
+                "ServiceCore", "Sovereignty", asn1,
             ]),
         .target(
             name: "FederationOperations",

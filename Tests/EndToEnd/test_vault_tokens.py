@@ -177,9 +177,19 @@ def test_only_the_right_callers_unwrap_and_any_other_use_spends_the_token(vault)
     assert receiver.hvac.sys.unwrap(body["token"])["data"] == {"value": "canary"}
     assert not is_valid(receiver) and is_valid(vault)
 
-    misused = vault.with_token(wrapped(vault))
-    misused.post("auth/token/create").refused(403, "permission denied")
-    misused.post("sys/wrapping/unwrap").refused(400, NOT_WRAPPING)
+    for path in ("auth/token/create", "no-mount/x", "sys/no-route", "secret/x", "auth/token/lookup-self"):
+        misused = vault.with_token(wrapped(vault))
+        misused.post(path).refused(403, "this use has spent it")
+        misused.post("sys/wrapping/unwrap").refused(400, NOT_WRAPPING)
+
+
+def test_the_plaintexts_of_a_failed_batch_are_wrapped_too(vault):
+    ciphertext = vault.post("transit/encrypt/orders", {"plaintext": "c2V2ZW4="}).data["ciphertext"]
+    batch = {"batch_input": [{"ciphertext": ciphertext}, {"ciphertext": "damaged"}]}
+    answer = vault.post("transit/decrypt/orders", batch, headers=WRAP).ok()
+    assert b"c2V2ZW4=" not in answer.content
+    good, bad = vault.post("sys/wrapping/unwrap", {"token": answer.body["wrap_info"]["token"]}).data["batch_results"]
+    assert good["plaintext"] == "c2V2ZW4=" and bad["error"]
 
 
 def test_a_wrapped_answer_has_a_size_and_a_time(vault):

@@ -134,6 +134,35 @@ def test_policies_judge_a_deleted_key_by_its_name(vault):
     assert "lacks the right cancelDestruction" in refused.stderr
 
 
+def test_a_signature_in_another_form_is_malformed_and_not_wrong(vault):
+    vault.post("transit/keys/release", {"type": "ecdsa-p256"}).ok()
+    signed = vault.post("transit/sign/release", {"input": b64("message")}).data
+    body = {"input": b64("message"), "signature": signed["signature"]}
+    assert vault.post("transit/verify/release", body).data["valid"]
+    for signature in ("vault:v1:", "vault:v1:AAAA", "vault:v1:" + b64("r" * 64)):
+        vault.post("transit/verify/release", body | {"signature": signature}).refused(400, "marshaling_algorithm")
+
+
+def test_a_repeated_removal_spares_a_later_mount(vault):
+    def has_mount_after_removal(key):
+        vault.delete("sys/mounts/again", headers={"Idempotency-Key": key}).ok()
+        return "again/" in vault.get("sys/mounts").data
+
+    vault.post("sys/mounts/again", {"type": "transit"}).ok()
+    assert not has_mount_after_removal("first")
+    vault.post("sys/mounts/again", {"type": "transit"}).ok()
+    assert has_mount_after_removal("first")
+    assert not has_mount_after_removal("second")
+
+
+def test_the_preflight_and_the_capabilities_agree_with_the_rights(vault):
+    user = vault.user("dice", ["generateRandom"])
+    user.post("transit/random").ok()
+    assert user.get("sys/internal/ui/mounts/transit").data["type"] == "transit"
+    user.get("sys/auth").refused(403)
+    assert user.post("sys/capabilities-self", {"path": "sys/auth"}).data["capabilities"] == ["deny"]
+
+
 def test_a_repeated_write_has_one_effect(vault):
     vault.post("transit/keys/orders").ok()
     once = {"Idempotency-Key": "once"}

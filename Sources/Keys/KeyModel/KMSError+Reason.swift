@@ -41,6 +41,8 @@ extension KMSError {
         case notFound(Missing)
         /// The name belongs to a key that is destroyed, or that has another specification.
         case differentKeyExists
+        /// The mount accepts no writes, because its removal has begun.
+        case mountClosed
         /// The subject of a revocation is a certificate authority.
         case subjectIsAuthority
 
@@ -164,7 +166,7 @@ extension KMSError.Reason {
             .auditRetained, .auditRetentionUnknown, .noCustodians, .placementNotOpen, .placementNotEmpty,
             .restoreUnfinished, .restoreIncomplete, .restoreOptionsDropped, .replacementDropsRedo, .survivorExists,
             .backupRevokesQuorum, .directoryWithoutQuorum, .recoveryNotNeeded, .recoveryTooEarly,
-            .recoverySourceNotFenced, .laterHistoryExists, .nodeReturning, .fencingIncomplete:
+            .recoverySourceNotFenced, .laterHistoryExists, .nodeReturning, .fencingIncomplete, .mountClosed:
             .invalidKeyState
         case .wrongPurpose, .subjectIsAuthority: .invalidRequest
         case .otherKeyExpected, .keyOfCiphertextUnknown: .ciphertextRejected

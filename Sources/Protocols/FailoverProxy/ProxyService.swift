@@ -123,7 +123,7 @@ package final class ProxyService: HTTPService {
         }
         let isRead = [HTTPMethod.GET, .HEAD, .list].contains(request.method)
         if !isRead, headers["idempotency-key"].allSatisfy(\.isEmpty) {
-            headers.replaceOrAdd(name: "idempotency-key", value: AWSResponse.newRequestID())
+            headers.replaceOrAdd(name: "idempotency-key", value: HTTPRequestID.random())
         }
         return HTTPRequestHead(version: .http1_1, method: request.method, uri: request.target, headers: headers)
     }

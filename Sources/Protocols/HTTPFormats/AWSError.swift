@@ -73,7 +73,7 @@ package struct AWSError: Error, Hashable, Sendable {
     }
 
     /// The whole answer.
-    package func response(requestID: String = AWSResponse.newRequestID()) -> HTTPResponse {
+    package func response(requestID: String = HTTPRequestID.random()) -> HTTPResponse {
         let body = JSON(["__type": .string(code.rawValue), "message": .string(message)])
         return AWSResponse.make(body, status: status, requestID: requestID)
     }

@@ -10,9 +10,6 @@ import TimeFormats
 package enum AWSResponse {
     private static let lastDate = Mutex<(seconds: Int64, text: String)>((0, ""))
 
-    /// The id that users quote. A node also writes it into the audit record.
-    package static func newRequestID() -> String { UUID().uuidString.lowercased() }
-
     /// Every answer has a date, because SDKs correct their clocks by it.
     package static func make(_ body: JSON, status: HTTPResponseStatus = .ok, requestID: String) -> HTTPResponse {
         let headers: HTTPHeaders = [

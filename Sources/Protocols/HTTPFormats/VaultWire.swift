@@ -1,4 +1,3 @@
-import FoundationEssentials
 package import HTTPServer
 import NIOCore
 package import NIOHTTP1
@@ -34,9 +33,6 @@ package enum VaultWire {
         let parts = token.split(separator: ".", maxSplits: 2)
         return parts.count == 3 && parts[0] == "clv" ? String(parts[1]) : nil
     }
-
-    /// The id that an answer and its audit record have.
-    package static func newRequestID() -> String { UUID().uuidString.lowercased() }
 
     /// The content type has no charset, because hvac would then drop the messages of errors.
     package static func response(_ body: JSON?, status: HTTPResponseStatus) -> HTTPResponse {

@@ -36,6 +36,7 @@ package final class VaultEndpoint: HTTPService {
     }
 
     static let apiName = "vault"
+    private static let ownTokenPath = ["auth", "token", "lookup-self"]
 
     private let services: VaultServices
     private let runner: CallRunner
@@ -134,6 +135,10 @@ package final class VaultEndpoint: HTTPService {
     }
 
     private func destination(of head: VaultHead, for caller: VaultCaller) throws(VaultError) -> Destination {
+        // Any use spends a wrapping token, so even one with an unknown path must reach a route.
+        if caller.token.isWrapping, case .found(let match) = fixedRoutes.lookUp(.read, Self.ownTokenPath[...]) {
+            return .route(match, nil)
+        }
         // A client that names another tenant must not get the secret that has the same path here.
         guard head.namespace == nil || head.namespace == caller.namespace else {
             throw VaultError(.notFound, "namespace not found: the token belongs to namespace \(caller.namespace)")
@@ -165,7 +170,7 @@ package final class VaultEndpoint: HTTPService {
             "Invalid path for a versioned K/V secrets engine. Secrets are at \(mount.path)/data/PATH, and lists at "
             + "\(mount.path)/metadata/PATH. On the command line, use `vault kv`."
         let reply = VaultReply(.none, status: .notFound, warnings: [warning])
-        return VaultWire.response(reply.body(requestID: VaultWire.newRequestID()), status: reply.status)
+        return VaultWire.response(reply.body(requestID: HTTPRequestID.random()), status: reply.status)
     }
 
     private func reading<Value>(_ read: () throws(KMSError) -> Value) throws(VaultError) -> Value {

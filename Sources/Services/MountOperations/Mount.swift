@@ -54,7 +54,7 @@ package struct Mount: Hashable, Sendable {
 
     /// Throws while the mount is being removed. No other node would answer differently, so the refusal is final.
     package func requireOpen() throws(KMSError) {
-        if let removalNotice { throw KMSError(reason: .pendingDestruction, removalNotice) }
+        if let removalNotice { throw KMSError(reason: .mountClosed, removalNotice) }
     }
 
     /// Whether one of the two paths is the other, or its beginning.

@@ -5,7 +5,8 @@ package import ServiceCore
 
 /// What clients ask before they read. A caller is shown a mount if it has `manageMounts` or any right below the mount.
 extension MountService {
-    private static let keyActions = Action.allCases.filter { $0.scope == .key } + [.describeKey, .listKeys]
+    private static let keyActions =
+        Action.allCases.filter { $0.scope == .key } + [.describeKey, .listKeys, .generateRandom]
 
     /// The mount that holds the path. Only a caller with `manageMounts` gets nil for an unknown mount. The others are
     /// refused in the same way whether the mount is unknown or hidden.

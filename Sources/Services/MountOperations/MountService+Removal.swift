@@ -7,7 +7,7 @@ package import ServiceCore
 extension MountService {
     /// Removes a mount that has no key and no readable version, and destroys the rest. An unknown mount is no error.
     package func remove(
-        _ text: String, of tenant: TenantName, in placement: PlacementName,
+        _ text: String, of tenant: TenantName, in placement: PlacementName, idempotencyKey: [UInt8],
         contents: (Mount.Engine) -> any MountContents, context: RequestContext
     ) async throws(KMSError) -> ConsistencyToken {
         try await core.serve(.manageMounts, in: context) { call in
@@ -19,6 +19,11 @@ extension MountService {
                 return runtime.appliedToken
             }
             try requireRemovable(found, of: tenant, at: runtime, call: &call)
+            let request = "remove mount\0\(tenant)\0\(path)"
+            if try await wasRemoved(found, by: request, idempotencyKey: idempotencyKey, at: runtime, in: context) {
+                call.record.effect = "retry of a change that was made before"
+                return runtime.appliedToken
+            }
             let contents = contents(found.engine)
             if !found.isClosed, try contents.isEmpty(found, of: tenant, at: runtime) {
                 found = try await setClosed(true, on: found, of: tenant, at: runtime, call: &call)
@@ -31,7 +36,8 @@ extension MountService {
             // Lists of writes are in the order of time, and the removal follows the destructions.
             call.record.time = core.wallClock() * 1_000_000
             let table = ResourceTable(of: runtime, at: core)
-            return try await table.write(request: "remove mount", idempotencyKey: [], call: &call) { transaction, _ in
+            return try await table.write(request: request, idempotencyKey: idempotencyKey, call: &call) {
+                transaction, _ in
                 try requireRemoval(of: found, tenant: tenant, in: &transaction)
                 try transaction.delete(MountRow.self, tenant: tenant, name: path)
                 transaction.summary = "mount \(path) removed"
@@ -48,6 +54,22 @@ extension MountService {
         guard let current, current.generation == mount.stored?.generation else {
             throw KMSError(.stale, "another call has changed or removed the mount \(mount.path)/ meanwhile: retry")
         }
+    }
+
+    /// Whether an earlier attempt has succeeded. The mount is then a later one of the same name, and must stay open.
+    private func wasRemoved(
+        _ mount: Mount, by request: String, idempotencyKey: [UInt8], at runtime: PlacementRuntime,
+        in context: RequestContext
+    ) async throws(KMSError) -> Bool {
+        guard !idempotencyKey.isEmpty, let id = mount.stored?.id else { return false }
+        let idempotency = try core.proposer.idempotency(idempotencyKey, request: request)
+        let table = ResourceTable(of: runtime, at: core)
+        guard let outcome = await table.earlierOutcome(of: idempotency, about: id, in: context) else {
+            throw KMSError(.noLeader, "no quorum has confirmed that this removal is a new one: retry")
+        }
+        // Without an earlier attempt, the question itself is refused as a conflict.
+        if let refusal = outcome.refusal, refusal.code != .generationConflict { throw refusal }
+        return outcome.refusal == nil
     }
 
     private func requireRemovable(_ mount: Mount, of tenant: TenantName, at runtime: PlacementRuntime, call: inout Call)

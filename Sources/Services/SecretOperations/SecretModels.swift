@@ -1,6 +1,6 @@
 package import KeyModel
 import KeyReplication
-package import ServiceCore
+import ServiceCore
 
 extension Secret: ResourceModel {
     package static var kindName: String { "kv-secret" }

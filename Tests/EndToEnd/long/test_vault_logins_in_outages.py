@@ -52,8 +52,10 @@ def test_tokens_outlast_the_quorum_and_refused_logins_are_summed_up(own_vault_si
         lambda: vault.login("approle", wrong),
         lambda: token.post("auth/token/renew-self"),
         lambda: counted.get("auth/token/lookup-self"),
+        lambda: vault.post("auth/token/revoke-accessor", {"accessor": "0" * 32}),
+        lambda: vault.get("auth/approle/role/unknown/role-id"),
     ]
-    assert [answer.status for answer in at_once(vault, len(calls), lambda _: calls.pop()())] == [503] * 4
+    assert [answer.status for answer in at_once(vault, len(calls), lambda _: calls.pop()())] == [503] * 6
 
     site.federation.kill("eu-west")
     secrets = [vault.token, token.token, counted.token, wrapping["wrap_info"]["token"], body["secret_id"], "canary-"]

@@ -35,7 +35,7 @@ final class AWSRequest: IncomingCall {
         self.body = body
         self.bodyHash = bodyHash
         context = RequestContext(
-            requestID: AWSResponse.newRequestID(), principal: user.principal, authentication: user.authentication,
+            requestID: HTTPRequestID.random(), principal: user.principal, authentication: user.authentication,
             source: exchange.request.caller.source, door: AWSEndpoint.apiName, receivedAt: monotonicNow(),
             deadline: .now + Self.timeout)
     }

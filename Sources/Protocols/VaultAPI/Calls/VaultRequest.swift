@@ -7,6 +7,7 @@ import NIOCore
 import NIOHTTP1
 import ServiceCore
 import Serving
+import StrictJSON
 import Synchronization
 
 /// A routed request on its way through the `CallRunner`.
@@ -38,7 +39,7 @@ final class VaultRequest: IncomingCall {
         self.mount = mount
         outcome = Mutex(Outcome(runtime: caller?.runtime))
         var context = RequestContext(
-            requestID: VaultWire.newRequestID(), principal: caller?.token.principal ?? "",
+            requestID: HTTPRequestID.random(), principal: caller?.token.principal ?? "",
             authentication: caller.map { .token(accessor: $0.token.accessor, placement: $0.placement) } ?? .ownStep,
             source: exchange.request.caller.source, door: VaultEndpoint.apiName, receivedAt: monotonicNow(),
             deadline: .now + Self.timeout)
@@ -158,11 +159,12 @@ final class VaultRequest: IncomingCall {
 }
 
 extension VaultReply {
-    /// Only a successful answer with content is kept back.
+    /// Only a successful answer with content is kept back, and a failed batch, whose other items may have plaintexts.
     fileprivate var isWrappable: Bool {
         switch content {
         case .none, .wrapInfo, .bare: false
-        case .data, .repeatedData, .auth: status == .ok
+        case .data(let data): status == .ok || data["batch_results"] != nil
+        case .repeatedData, .auth: status == .ok
         }
     }
 }

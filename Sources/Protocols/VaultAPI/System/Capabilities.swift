@@ -49,8 +49,8 @@ enum Capability: String, CaseIterable {
     /// The same on the tenant, for a path of `sys/` or `auth/`. An empty list stands for what every token may do.
     static func requirements(ofFixedPath path: [String]) -> [Capability: [Action]] {
         switch path.joined(separator: "/") {
-        case "sys/mounts": return [.read: [.manageMounts]]
-        case "sys/auth", "sys/internal/ui/mounts", "auth/token/lookup-self": return [.read: []]
+        case "sys/mounts", "sys/auth": return [.read: [.manageMounts]]
+        case "sys/internal/ui/mounts", "auth/token/lookup-self": return [.read: []]
         case "sys/capabilities-self", "sys/wrapping/unwrap", "sys/wrapping/lookup", "sys/wrapping/wrap",
             "auth/token/renew-self", "auth/token/revoke-self", "auth/token/create":
             return [.update: []]

@@ -73,7 +73,8 @@ extension VaultCall {
     func removeMount() async throws -> VaultReply {
         let caller = try caller()
         _ = try await services.mounts.remove(
-            self[capture: "path"], of: caller.tenant, in: caller.placement, contents: contents(of:), context: context)
+            self[capture: "path"], of: caller.tenant, in: caller.placement, idempotencyKey: idempotencyKey(),
+            contents: contents(of:), context: context)
         return .noContent
     }
 

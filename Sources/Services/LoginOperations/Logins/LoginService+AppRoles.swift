@@ -122,7 +122,7 @@ extension LoginService {
         guard let method = try method(methodName, of: tenant, at: runtime), method.definition.kind == .approle,
             let found = try role(name, of: method, at: runtime)
         else {
-            call.retryAfterQuorumRead(of: runtime.name)
+            try call.confirmAbsence(of: "the role", in: runtime.name)
             throw KMSError(
                 reason: .notFound(.resource(kind: LoginRoleRow.kindName)),
                 "the role does not exist in an AppRole login method of that name")

@@ -122,13 +122,13 @@ extension TokenService {
             return (runtime, try token(accessor: caller.accessor, of: caller.tenant, at: runtime) ?? caller)
         case .secret(let secret):
             guard let found = try token(secret, at: runtime), found.tenant == caller.tenant else {
-                call.retryAfterQuorumRead(of: runtime.name)
+                try call.confirmAbsence(of: "the token", in: runtime.name)
                 throw KMSError(.permissionDenied, "bad token")
             }
             return (runtime, found)
         case .accessor(let accessor):
             guard let found = try token(accessor: accessor, of: caller.tenant, at: runtime) else {
-                call.retryAfterQuorumRead(of: runtime.name)
+                try call.confirmAbsence(of: "the token", in: runtime.name)
                 throw KMSError.invalidAccessor
             }
             if try descends(found, from: caller, at: runtime) { return (runtime, found) }

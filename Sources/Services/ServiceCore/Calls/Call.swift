@@ -47,6 +47,14 @@ package struct Call: Sendable {
         if context.confirmation == .local { placementToConfirm = placement }
     }
 
+    /// For a call that is about to say that something does not exist. It asks the quorum first, and throws if it has
+    /// asked in vain. `subject` is what the call has not found, as in "the token".
+    package mutating func confirmAbsence(of subject: String, in placement: PlacementName) throws(KMSError) {
+        retryAfterQuorumRead(of: placement)
+        guard context.confirmation == .unconfirmed else { return }
+        throw KMSError(.noLeader, "this node does not know \(subject), and cannot reach a quorum")
+    }
+
     /// Allows the call without asking the policies. `rule` names the reason in the record.
     package mutating func allow(by rule: String) {
         record.decision = .allow

@@ -1,5 +1,6 @@
 package import KeyCrypto
 import KeyModel
+import SwiftASN1
 
 /// How a caller wants to sign or verify. Clients send options of other key types too, and those are ignored.
 package struct SignatureOptions: Sendable {
@@ -38,6 +39,14 @@ package struct SignatureOptions: Sendable {
             // Vault gives Ed25519 the input as it is, whatever the options say.
             return SignatureInput(bytes)
         }
+    }
+
+    /// A caller who has forgotten `marshaling_algorithm` must not be told that the signature is wrong.
+    func requireForm(of signature: [UInt8], for type: KeyType) throws(KMSError) {
+        guard case .ellipticCurve = type, !isRaw, (try? DER.parse(signature))?.identifier != .sequence else { return }
+        throw KMSError(
+            .invalidRequest,
+            "supplied signature is invalid: it is not ASN.1; for r and s, set marshaling_algorithm to jws")
     }
 
     private func signatureHash() throws(KMSError) -> HashAlgorithm {

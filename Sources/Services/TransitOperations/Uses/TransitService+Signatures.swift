@@ -43,6 +43,7 @@ extension TransitService {
             let admitted = try await admit(to: name, call: &calls[0]) { Self.problem(with: $0, for: "verification") }
             let type = admitted.key.algorithm.keyType
             let input = try options.input(item.message, for: type, isVerifying: true)
+            try options.requireForm(of: item.proof.bytes, for: type)
             let version = try open(item.proof.version, of: admitted, for: "signature", call: &calls[0])
             let isValid = try await compute(type, bytes: item.message.count, for: name.key) {
                 try type.privateKey(version.secret).publicKey().isValid(item.proof.bytes, of: input)
@@ -61,7 +62,8 @@ extension TransitService {
             let number = asked == 0 ? admitted.key.primary.rawValue : asked
             let version: OpenVersion
             // Only a use that protects counts towards the bounds of a rotation policy.
-            if admitted.key.permits(.protect, version: KeyVersionNumber(number)) {
+            let wantsMissingVersion = asked == 0 && admitted.key.isHalfMoved
+            if wantsMissingVersion || admitted.key.permits(.protect, version: KeyVersionNumber(number)) {
                 version = try uses.unwrap(number, of: admitted, to: .protect, part: .macKey, call: &calls[0])
             } else {
                 version = try open(number, of: admitted, part: .macKey, for: "HMAC", call: &calls[0])
