@@ -23,8 +23,8 @@ struct DescriptorPlan: Sendable {
     /// - Parameters:
     ///   - nodes: how many the federation has: each holds up to four connections with this one.
     ///   - loops: the event loops for callers: each has three descriptors, and `files` counts one loop.
-    ///   - hasHTTPPort: that port gets at most a third of the sockets for callers, and as many loops again.
-    init(limit: Int, nodes: Int, loops: Int, hasHTTPPort: Bool) {
+    ///   - httpLoops: zero without an HTTP port. That port gets at most a third of the sockets for callers.
+    init(limit: Int, nodes: Int, loops: Int, httpLoops: Int) {
         self.limit = limit
         let share = limit / 4
         tables = share < Self.allTables ? max(32, share) : nil
@@ -37,7 +37,7 @@ struct DescriptorPlan: Sendable {
         var http = HTTPServerConfiguration()
         http.fit(sockets: (limit - reserve) / 3)
         self.http = http
-        server.fit(sockets: limit - reserve - (hasHTTPPort ? http.maximumSockets + 3 * loops : 0))
+        server.fit(sockets: limit - reserve - (httpLoops > 0 ? http.maximumSockets + 3 * httpLoops : 0))
         self.server = server
         isShort = server.maximumConnections < standard
     }

@@ -59,7 +59,7 @@ final class NodeHTTP: Sendable {
             trustDomain: settings.topology.trustDomain, version: Node.version, serves: { reporter.serves($0) })
         let vault = VaultEndpoint(core: core, keys: keys, node: description, runner: runner, failures: failures)
         let refusals = RefusalLog(logger: logger)
-        loops = MultiThreadedEventLoopGroup(numberOfThreads: settings.threads.eventLoops)
+        loops = MultiThreadedEventLoopGroup(numberOfThreads: settings.threads.httpLoops)
         server = try HTTP1Server(
             service: HTTPPort(core: core, aws: aws, vault: vault) { reporter.serves($0) },
             configuration: settings.descriptors.http,

@@ -46,7 +46,7 @@ struct NodeSettings: Sendable {
         self.threads = threads
         descriptors = DescriptorPlan(
             limit: descriptorLimit, nodes: topology.nodes.count, loops: threads.eventLoops,
-            hasHTTPPort: node.httpPort != nil)
+            httpLoops: node.httpPort == nil ? 0 : threads.httpLoops)
         identity = IdentityDirectory(identityPath)
         let material = try IdentityMaterial(reading: identity)
         _ = try material.check(expecting: topology.identity(of: node))

@@ -29,11 +29,15 @@ package struct ThreadPlan: Hashable, Sendable {
     package let shardThreads: Int
     /// Threads that serve callers.
     package let eventLoops: Int
+    /// Threads that serve the HTTP port, where a node has one.
+    package let httpLoops: Int
 
-    /// On two cores a second loop would only take turns with the shard and the audit thread.
+    /// On two cores a second loop for gRPC would only take turns with the shard and the audit thread. A call of the
+    /// HTTP port spends most of its time on its loop, so that port uses both cores.
     package init(cores: Int, shardThreads: ThreadCount = .auto, eventLoops: ThreadCount = .auto) {
         self.cores = cores
         self.shardThreads = shardThreads.value(auto: min(max(cores / 4, 1), 8))
         self.eventLoops = eventLoops.value(auto: cores <= 2 ? 1 : min(cores, 16))
+        httpLoops = eventLoops.value(auto: min(cores, 16))
     }
 }

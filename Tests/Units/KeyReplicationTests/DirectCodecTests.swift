@@ -19,6 +19,31 @@ import Testing
         for _ in 0..<40 { try compare(try values.command(), &values) }
     }
 
+    @Test("So have resources, and plain writes of secrets", arguments: 1...4 as ClosedRange<UInt64>)
+    func resources(seed: UInt64) throws {
+        var values = RandomValues(seed: seed)
+        for _ in 0..<20 {
+            let resource = try values.resource()
+            try compare(resource, &values)
+            #expect(resource.id.directBytes == resource.id.generatedBytes)
+            #expect(resource.storedBody?.directBytes == resource.storedBody?.generatedBytes)
+            try compare(ReplicaFixture.command(.secret(try values.secretWrite())), &values)
+        }
+    }
+
+    @Test("A write of a secret that also changes a setting is left to the generated code")
+    func secretWithSettings() throws {
+        var values = RandomValues(seed: 1)
+        var write = try values.secretWrite()
+        guard case .update(var update) = write.change else { throw CodecError("the write is no update") }
+        update.settings.requiresCAS = false
+        write.change = .update(update)
+        let command = ReplicaFixture.command(.secret(write))
+        #expect(command.directBytes == nil)
+        #expect(KeyCommand.direct(from: command.bytes) == nil)
+        #expect(try KeyCommand(bytes: command.bytes) == command)
+    }
+
     @Test("So have usage, idempotency records and counters")
     func records() throws {
         var values = RandomValues(seed: 1)
@@ -110,6 +135,27 @@ private struct RandomValues {
         return KeyCommand(pick(bodies), header: header)
     }
 
+    mutating func resource() throws -> Resource {
+        var resource = Resource(
+            try resourceID(), body: bytes(), storedBody: maybe { $0.storedBody() }, dataKey: maybe { $0.wrapped() },
+            expiresAt: maybe { $0.signed() })
+        resource.generation = number()
+        resource.expiryElapsed = signed()
+        return resource
+    }
+
+    mutating func secretWrite() throws -> SecretCommand {
+        let dataKey = WrappedKeyMaterial(bytes: bytes(), wrapping: .tenantKey(.init(small())))
+        let value = SecretCommand.Value(dataKey: dataKey, tenantKeyTag: bytes(), body: storedBody(), bytes: bytes())
+        var update = SecretCommand.Update(secretID: id())
+        update.version = SecretCommand.NewVersion(id: id(), value: value, basis: maybe { $0.id() })
+        update.cas = maybe { $0.number() }
+        update.rights = pick([[], .create, .all])
+        let mount = try resourceID()
+        let conditions = several { SecretCommand.Condition(mount, generation: $0.number()) }
+        return SecretCommand(.update(update), at: text(), in: text(), of: try name().tenant, if: conditions)
+    }
+
     mutating func usage() -> KeyUsage {
         KeyUsage(
             key: id(),
@@ -150,6 +196,7 @@ private struct RandomValues {
         settings.allowsDeletion = flag()
         settings.minimumEncryptionVersion = small()
         settings.origin = bytes()
+        settings.awaitedVersion = small()
         return settings
     }
 
@@ -176,6 +223,11 @@ private struct RandomValues {
         return try KeyName(parsing: "eu/\(tenant)/" + String(repeating: "k", count: key))
     }
 
+    private mutating func resourceID() throws -> ResourceID {
+        ResourceID(kind: ResourceKindNumber(small()), tenant: flag() ? try name().tenant : nil, name: text())
+    }
+
+    private mutating func storedBody() -> StoredBody { StoredBody(size: small(), digest: bytes()) }
     private mutating func tags() -> [KeyTag] { several { KeyTag(key: $0.text(), value: $0.text()) } }
     private mutating func id() -> KeyID { KeyID(high: number(), low: random.next()) }
     private mutating func text() -> String { String(repeating: "x", count: pick([0, 1, 3, 16, 127, 128])) }

@@ -2,15 +2,16 @@ import ProgramSupport
 import Testing
 
 @Suite struct ThreadPlanTests {
-    @Test(arguments: [[1, 1, 1], [2, 1, 1], [3, 1, 3], [8, 2, 8], [17, 4, 16], [256, 8, 16]])
+    @Test(arguments: [[1, 1, 1, 1], [2, 1, 1, 2], [3, 1, 3, 3], [8, 2, 8, 8], [17, 4, 16, 16], [256, 8, 16, 16]])
     func automatic(row: [Int]) {
         let plan = ThreadPlan(cores: row[0])
-        #expect([plan.cores, plan.shardThreads, plan.eventLoops] == row)
+        #expect([plan.cores, plan.shardThreads, plan.eventLoops, plan.httpLoops] == row)
     }
 
     @Test func givenNumbers() throws {
         let plan = ThreadPlan(cores: 8, shardThreads: try .init(parsing: "64"), eventLoops: try .init(parsing: "auto"))
         #expect(plan.shardThreads == 64 && plan.eventLoops == 8)
+        #expect(ThreadPlan(cores: 2, eventLoops: .fixed(1)).httpLoops == 1)
         for text in ["0", "-1", "65", "", "1.5", "many"] {
             #expect(throws: (any Error).self) { try ThreadCount(parsing: text) }
         }

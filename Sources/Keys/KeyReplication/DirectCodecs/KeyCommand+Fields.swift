@@ -3,7 +3,7 @@ package import KeyModel
 // The numbers are those of `KeyCommandRow` and its parts in key_model.proto.
 
 extension KeyCommand {
-    /// Reads the commands that create, rotate, disable, enable or tag a key.
+    /// Reads the commands that create, rotate, disable, enable or tag a key, and plain writes of secrets.
     @inline(never)
     package static func direct(from bytes: [UInt8]) -> KeyCommand? {
         FieldReader.read(bytes) { row in
@@ -41,6 +41,7 @@ extension FieldReader {
         if let body = message(13, { $0.activateVersion() }) { return body }
         if let name = name(14) { return .disableKey(name) }
         if let name = name(15) { return .enableKey(name) }
+        if let command = message(80, { $0.secretWrite() }) { return .secret(command) }
         return message(16) { row in row.name(1).map { .setTags($0, row.tags(2)) } }
     }
 
@@ -109,6 +110,7 @@ extension FieldWriter {
                 $0.put(1, name)
                 $0.put(2, tags)
             }
+        case .secret(let command): return put(80, secretWrite: command)
         default: return false
         }
         return true

@@ -33,6 +33,12 @@ struct SortedList<Element: Sendable>: Sendable {
         if runs[run].isEmpty { runs.remove(at: run) }
     }
 
+    /// Replaces the element at the place, which the caller knows to be there.
+    mutating func replace(behind isBefore: (Element) -> Bool, with element: Element) {
+        let (run, offset) = place(behind: isBefore)
+        runs[run][offset] = element
+    }
+
     /// Visits the elements from the place on, until `visit` says false.
     func walk(behind isBefore: (Element) -> Bool, while visit: (Element) -> Bool) {
         guard !runs.isEmpty else { return }

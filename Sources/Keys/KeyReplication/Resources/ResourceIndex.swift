@@ -14,12 +14,21 @@ struct ResourceIndex: Sendable {
         }
     }
 
+    /// Lets the list and the hash table share one copy of a resource.
+    final class Entry: Sendable {
+        let resource: Resource
+
+        init(_ resource: Resource) { self.resource = resource }
+    }
+
     let catalog: ResourceCatalog
-    private(set) var all = SortedList<Resource>()
+    private(set) var all = SortedList<Entry>()
     private(set) var counts = ResourceCounts()
     /// By row key.
     private(set) var uploads = SortedRows<RowBytes, ResourceUpload>()
 
+    /// Every call of the Vault API looks up several resources, and a search of the list misses the cache at each step.
+    private var entries: [ResourceID: Entry] = [:]
     /// The deletion of a row names only the row's key.
     private var idsByRowKey: [[UInt8]: ResourceID] = [:]
     /// Ordered by tenant first, which is how a turnover walks them.
@@ -30,23 +39,16 @@ struct ResourceIndex: Sendable {
 
     // MARK: - Reading
 
-    func resource(_ id: ResourceID) -> Resource? {
-        var found: Resource?
-        let isBefore = { (resource: Resource) in resource.id < id }
-        all.walk(behind: isBefore) { next in
-            if next.id == id { found = next }
-            return false
-        }
-        return found
-    }
+    func resource(_ id: ResourceID) -> Resource? { entries[id]?.resource }
 
     func page(_ query: ResourceQuery, after: ResourceID?, limit: Int) -> [Resource] {
         var page: [Resource] = []
-        let isBefore = { (resource: Resource) in resource.id < query.firstID || after.map { resource.id <= $0 } ?? false
+        let isBefore = { (entry: Entry) in
+            entry.resource.id < query.firstID || after.map { entry.resource.id <= $0 } ?? false
         }
-        all.walk(behind: isBefore) { resource in
-            guard page.count < limit, query.matches(resource.id) else { return false }
-            page.append(resource)
+        all.walk(behind: isBefore) { entry in
+            guard page.count < limit, query.matches(entry.resource.id) else { return false }
+            page.append(entry.resource)
             return true
         }
         return page
@@ -84,11 +86,9 @@ struct ResourceIndex: Sendable {
         let new = try value.map(Resource.init(bytes:))
         guard let id = new?.id ?? idsByRowKey[rowKey] else { return }
         let kind = try required(catalog.kind(id.kind), "the kind of a resource")
-        let old = resource(id)
-        idsByRowKey[rowKey] = new?.id
+        let old = replace(id, with: new)
+        if old == nil || new == nil { idsByRowKey[rowKey] = new?.id }
         counts.replace(old, with: new)
-        if old != nil { all.remove { $0.id < id } }
-        if let new { all.insert(new) { $0.id < id } }
         let precedesByTenant = { (other: ResourceID) in
             other.tenant == id.tenant
                 ? other < id : NameRules.precedes(other.tenant?.rawValue ?? "", id.tenant?.rawValue ?? "")
@@ -100,6 +100,19 @@ struct ResourceIndex: Sendable {
         if let entry = new?.deadline.map({ Expiring(deadline: $0, id: id) }) {
             expiring.insert(entry) { $0.precedes(entry) }
         }
+    }
+
+    /// Returns the resource that had the id.
+    private mutating func replace(_ id: ResourceID, with new: Resource?) -> Resource? {
+        let isBefore = { (entry: Entry) in entry.resource.id < id }
+        guard let entry = new.map(Entry.init) else {
+            let old = entries.removeValue(forKey: id)
+            if old != nil { all.remove(behind: isBefore) }
+            return old?.resource
+        }
+        let old = entries.updateValue(entry, forKey: id)
+        if old == nil { all.insert(entry, behind: isBefore) } else { all.replace(behind: isBefore, with: entry) }
+        return old?.resource
     }
 
     mutating func takeUpload(_ rowKey: [UInt8], _ value: [UInt8]?) throws(CodecError) {

@@ -79,10 +79,11 @@ final class ApplyCache {
         return contents?.resource(id)
     }
 
-    /// Nil deletes the resource.
-    func setResource(_ new: Resource?, for id: ResourceID) {
-        resourceGrowth.replace(resource(id), with: new)
-        resources.updateValue(new, forKey: id)
+    /// Nil deletes the resource. Returns what it was before.
+    func setResource(_ new: Resource?, for id: ResourceID) -> Resource? {
+        let old = resources.updateValue(new, forKey: id) ?? contents?.resource(id)
+        resourceGrowth.replace(old, with: new)
+        return old
     }
 
     /// One of the sums over resources, with the changes since the last commit.

@@ -1,4 +1,5 @@
 import KeyModel
+import Storage
 
 extension StoredKeyTable {
     var resourceCatalog: ResourceCatalog { cache.view.resourceCatalog }
@@ -6,13 +7,13 @@ extension StoredKeyTable {
     mutating func resource(_ id: ResourceID) -> Resource? { cache.resource(id) }
 
     mutating func put(_ resource: Resource) {
-        cache.setResource(resource, for: resource.id)
-        rows.put(resource, at: RowKey.resource(resource.id))
+        let old = cache.setResource(resource, for: resource.id)
+        rows.put(resource.bytes, at: RowKey.resource(resource.id), before: old.map { .value($0.bytes) } ?? .absent)
     }
 
     mutating func removeResource(_ id: ResourceID) {
-        cache.setResource(nil, for: id)
-        rows.delete(RowKey.resource(id))
+        let old = cache.setResource(nil, for: id)
+        rows.delete(RowKey.resource(id), before: old.map { .value($0.bytes) } ?? .unread)
     }
 
     mutating func resourceGeneration() -> UInt64 { UInt64(truncatingIfNeeded: rows.counter(.resourceGeneration)) }

@@ -22,7 +22,7 @@ package struct KeyImage: Sendable {
     private let order: SortedList<UInt32>
     private let tenantsByName: [TenantName: Tenant]
     private let access: AccessViewState
-    private let resourceList: SortedList<Resource>
+    private let resourceList: SortedList<ResourceIndex.Entry>
 
     /// Leaves out the hash tables of keys, which the next write would have to copy whole.
     init(_ state: KeyViewState, of view: KeyView) {
@@ -55,7 +55,7 @@ package struct KeyImage: Sendable {
     package var approvers: ApproverSet { access.approvers }
 
     /// In the order of their ids.
-    package var resources: [Resource] { resourceList.all }
+    package var resources: [Resource] { resourceList.all.map(\.resource) }
     /// Those that a backup has.
     package var backedUpResources: [Resource] {
         resources.filter { view.resourceCatalog.kind($0.id.kind)?.has(.backedUp) == true }

@@ -19,7 +19,12 @@ struct SecretWorkloads: Sendable {
             requests[Int((number &+ (number >> 40) &* 17) % UInt64(requests.count))]
         }
 
-        func isGood(_ reply: ByteBuffer) -> Bool { reply.withUnsafeReadableBytes { $0.firstRange(of: mark) != nil } }
+        /// The standard library's search would cost more than all the rest of the generator.
+        func isGood(_ reply: ByteBuffer) -> Bool {
+            reply.withUnsafeReadableBytes { bytes in
+                bytes.indices.contains { bytes[$0] == mark[0] && bytes[$0...].starts(with: mark) }
+            }
+        }
     }
 
     private static let writers = 16
