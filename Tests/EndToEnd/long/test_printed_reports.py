@@ -31,6 +31,9 @@ def site(programs: Programs, request: pytest.FixtureRequest) -> RestoreSite:
     site.claviger("policy put eu all all.json")
     site.claviger(f"key create {LONG_KEY} " + " ".join(f"{number}{'W' * 120}={'M' * 256}" for number in range(12)))
     site.claviger(f"key create eu/acme/{'m' * 12} --algorithm ecdsa-secp256k1 {'W' * 9}={'W' * 10}")
+    # A ligature at the end of a line would lose a letter, which happens to random ids only now and then.
+    for length in range(60, 64):
+        site.claviger(f"key create eu/acme/{'a' * (length - 59)}{'f' * length}")
     site.claviger("key create eu/acme/kem --algorithm ml-kem-768")
     site.claviger(f"key auto-rotate {LONG_KEY} --age 90d --uses 1000000000000 --bytes 10000000000000000000")
     site.claviger(f"encrypt {LONG_KEY}", stdin=b"secret")

@@ -12,6 +12,8 @@ extension ReportWriter {
         <style>
         :root { color-scheme: light dark }
         body { font: 14px/1.45 system-ui, sans-serif; max-width: 84rem; margin: 2rem auto; padding: 0 1rem }
+        /* A ligature at the end of a line can drop a letter of an id from the printed text. */
+        body { font-variant-ligatures: none }
         h2 { font-size: 1.15rem; margin: 2rem 0 .3rem }
         p { margin: .3rem 0 }
         nav { margin-top: 1rem }
