@@ -1,5 +1,7 @@
 """What the Vault API says of a node that cannot serve, and how placements and mounts with secrets are removed."""
 
+import os
+import signal
 from concurrent.futures import ThreadPoolExecutor
 
 from aws_site import three_nodes
@@ -55,15 +57,21 @@ def test_an_interrupted_removal_is_visible_and_its_refusals_are_final(own_vault_
         return vault.get("sys/mounts").data.get("big/", {}).get("removal_pending")
 
     def interrupt():
-        """Returns false if the removal was faster than the kill."""
-        with_deleted_secrets(vault, "big", 100)
+        """Returns false if the removal has destroyed the last secret before the kill."""
+        with_deleted_secrets(vault, "big", 600)
+        pid = next(row["pid"] for row in own_vault_site.json("local status") if row["node"] == remover)
         with ThreadPoolExecutor(1) as pool:
             removal = pool.submit(vault.at(remover).delete, "sys/mounts/big")
             while not removal.done() and not is_pending():
                 pass
+            # The command that kills a node needs longer to start than the removal needs to end.
+            os.kill(pid, signal.SIGSTOP)
             federation.kill(remover)
         federation.start(remover)
-        return is_pending()
+        if vault.get("big/metadata/99").status == 200:
+            return is_pending()
+        vault.delete("sys/mounts/big").ok()
+        return False
 
     wait_for("a removal is interrupted", interrupt)
     advice = "vault secrets disable big"
