@@ -30,6 +30,8 @@ struct Disaster {
     }
 
     var stage = Stage.ahead
+    /// The secrets whose removal an operator has asked to redo. A rival's redo may have meant to spare one of them.
+    var secretsToRemove: Set<SecretID> = []
     /// The earliest time at which it strikes.
     var dueAt: UInt64 = 0
     /// The nodes that have no new disk yet.

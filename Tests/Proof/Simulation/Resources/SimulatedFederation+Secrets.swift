@@ -151,6 +151,7 @@ extension SimulatedFederation {
             guard let secret = view.resource(known.key).flatMap({ Secret(body: $0.body) }) else { return nil }
             let numbers = place == 0 ? VersionSet([secret.currentVersion]) : nil
             let period = place == 2 ? Self.periodBeforeAllWrites : secret.writingPeriod(of: numbers, now: 0)
+            if place == 1 { disaster.secretsToRemove.insert(secret.id) }
             return .destroySecret(known.key, secret.id, numbers, writtenIn: period)
         }
     }
@@ -160,9 +161,10 @@ extension SimulatedFederation {
     /// I38: a redo leaves no value of what it has destroyed, and removes no secret that was written afterwards.
     func checkRedoneSecrets(_ changes: [RepeatedChange], in view: KeyView) {
         let secrets = view.secrets { $0.dataKey?.inner }
-        for case .destroySecret(let id, _, let numbers, let period) in changes {
+        for case .destroySecret(let id, let secretID, let numbers, let period) in changes {
             guard period != Self.periodBeforeAllWrites else {
-                checker.require(secrets[id] != nil, "I38", "a redo has removed a secret that was written afterwards")
+                let isSpared = secrets[id] != nil || disaster.secretsToRemove.contains(secretID)
+                checker.require(isSpared, "I38", "a redo has removed a secret that was written afterwards")
                 continue
             }
             events.note(.secretDestructionRedone)

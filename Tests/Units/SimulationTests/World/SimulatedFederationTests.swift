@@ -69,6 +69,11 @@ struct SimulatedFederationTests {
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
 
+    @Test("A rival's redo may remove a secret that the first one has spared") func rivalRedo() {
+        let result = SeedRun.result(of: 133_517_512_175)
+        #expect(result.violation == nil, "\(String(describing: result.violation))")
+    }
+
     @Test("A write that was wrapped in an abandoned history is not repeated in the new one") func abandonedWrap() {
         let result = SeedRun.result(of: 900_000_000_226)
         #expect(result.violation == nil, "\(String(describing: result.violation))")
