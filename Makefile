@@ -39,7 +39,8 @@ MESSAGES ?= yes
 export INSTALL ?= yes
 export DEBUG_INFO ?= no
 
-.PHONY: help deps deps-test deps-python deps-protos deps-lint deps-interop deps-aws deps-vault deps-chaos deps-bench released
+.PHONY: help deps deps-test deps-python deps-protos deps-lint deps-interop deps-aws deps-vault deps-chaos deps-bench
+.PHONY: deps-kubernetes released
 .PHONY: build build-tests programs quick-programs quick-tests test demo demo-kubernetes up down status
 .PHONY: verify verify-all conformance sim mutants fuzz bench chaos compare-calls check fmt lint protos tidy clean
 .PHONY: package test-package test-kubernetes test-monitoring
@@ -88,6 +89,9 @@ deps-aws: deps-interop ## install the clients of AWS KMS that the long tests run
 
 deps-vault: deps-python ## install the clients of Vault that the long tests run; needs micromamba
 	@tools/install-vault-clients
+
+deps-kubernetes: deps-python ## install etcd and kube-apiserver for the long tests; needs micromamba
+	@tools/install-kubernetes
 
 # The measure for failover, and an HSM that can be taken away.
 deps-chaos:

@@ -100,7 +100,9 @@ def test_long_suites_run_when_a_filter_or_their_stage_names_them(project: Projec
     project.plan({**ONE_IN_EACH_STAGE, "IntegrationTests.BackupTests/restores()": "fail"})
     status, output = project.run()
     assert status == 0
-    assert "'make verify' adds the stages integration-long, pytest-long, aws-clients, vault-clients," in output
+    assert (
+        "'make verify' adds the stages integration-long, pytest-long, aws-clients, vault-clients, kubernetes," in output
+    )
     for arguments in (["--filter", "restores"], ["--only", "integration-long"]):
         status, output = project.run(*arguments)
         assert status == 1

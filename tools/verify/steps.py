@@ -30,6 +30,7 @@ STEPS: tuple[Step, ...] = (
     Step("pytest-long", partial(checks.tests, stage="pytest-long"), PAGES_TOO, needs=_RELEASES),
     Step("aws-clients", partial(checks.tests, stage="aws-clients"), PAGES_TOO, needs=("deps-aws",)),
     Step("vault-clients", partial(checks.tests, stage="vault-clients"), PAGES_TOO, needs=("deps-vault",)),
+    Step("kubernetes", partial(checks.tests, stage="kubernetes"), PAGES_TOO, needs=("deps-kubernetes",)),
     Step("seeds", partial(checks.new_seeds, count=500), CODE),
     Step("chaos-short", partial(chaos.play, set_name="short"), CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
     Step("packages", packages, PAGES_TOO),

@@ -17,7 +17,7 @@ struct Claviger: AsyncParsableCommand {
             AuthorityCommand.self, LocalCommand.self, TopologyCommand.self, FederationCommand.self,
             PlacementCommand.self, KeyCommand.self, AliasCommand.self, SecretsCommand.self,
         ] + CryptoCommands.all + [PolicyCommand.self] + AccessCommands.all + [
-            CredentialCommand.self, LoginCommand.self, ProxyCommand.self, MigrateCommand.self,
+            CredentialCommand.self, LoginCommand.self, ProxyCommand.self, MigrateCommand.self, KubernetesCommand.self,
             NodeCommand.self, SealCommand.self, LeadershipCommand.self, DoctorCommand.self, DrillCommand.self,
             BackupCommand.self, CustodianCommand.self, RestoreCommand.self,
             AuditCommand.self, ReportCommand.self,
