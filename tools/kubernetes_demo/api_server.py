@@ -3,6 +3,7 @@
 import json
 import secrets
 import ssl
+from collections.abc import Sequence
 from http.client import HTTPSConnection
 from pathlib import Path
 from typing import Any
@@ -16,19 +17,41 @@ PROVIDER = "claviger"
 
 
 class APIServer:
-    """An API server without nodes or controllers, whose files are in the federation's folder."""
+    """An API server without nodes or controllers, whose files are in the federation's folder.
 
-    def __init__(self, federation: Federation, *, etcd_url: str, plugin_socket: Path) -> None:
+    The API servers of one federation share their keys and their token, and each needs a `name` of its own. A server
+    either encrypts Secrets with the plugin at `plugin_socket`, or uses the EncryptionConfiguration in `encryption`.
+    `hostname` requires root, and gives the server an identity of its own.
+    """
+
+    def __init__(
+        self,
+        federation: Federation,
+        *,
+        etcd_url: str,
+        plugin_socket: Path | None = None,
+        encryption: Path | None = None,
+        name: str = "kube-apiserver",
+        hostname: str | None = None,
+        options: Sequence[str] = (),
+    ) -> None:
         folder = federation.folder
         self._port = federation.ports.reserve()
-        self._token = secrets.token_hex(16)
-        (folder / "tokens.csv").write_text(f"{self._token},demo,demo,system:masters\n", encoding="utf-8")
-        (folder / "encryption.json").write_text(json.dumps(_encryption(plugin_socket)), encoding="utf-8")
-        _make_keys(federation)
-        self._tls = ssl.create_default_context(cafile=folder / "serving.crt")
+        if plugin_socket is not None:
+            # Without the provider `identity`, the API server can neither write nor read a Secret in the clear.
+            providers = [kms_provider(plugin_socket)]
+            encryption = write_encryption(folder / f"{name}.json", resources=["secrets"], providers=providers)
+        self.url = f"https://{HOST}:{self._port}"
+        self.authority = folder / "serving.crt"
+        if not self.authority.exists():
+            _make_credentials(federation)
+        self.token = (folder / "tokens.csv").read_text(encoding="utf-8").partition(",")[0]
+        self.kubeconfig = folder / f"{name}.kubeconfig"
+        write_kubeconfig(self.kubeconfig, server=self.url, authority=self.authority, user={"token": self.token})
+        self._tls = ssl.create_default_context(cafile=self.authority)
         command = [
             find_program("kube-apiserver"),
-            f"--encryption-provider-config={folder / 'encryption.json'}",
+            f"--encryption-provider-config={encryption}",
             f"--etcd-servers={etcd_url}",
             f"--bind-address={HOST}",
             f"--advertise-address={HOST}",
@@ -44,8 +67,11 @@ class APIServer:
             "--service-cluster-ip-range=10.96.0.0/24",
             # Kubernetes refuses a loopback address as the endpoint of its own Service.
             "--endpoint-reconciler-type=none",
+            *options,
         ]
-        log = folder / "kube-apiserver.log"
+        if hostname is not None:
+            command = ["unshare", "--uts", "sh", "-c", 'hostname "$0" && exec "$@"', hostname, *command]
+        log = folder / f"{name}.log"
         self._server = Server(command, log=log, environment=federation.programs.environment())
 
     def start(self) -> None:
@@ -54,9 +80,9 @@ class APIServer:
     def kill(self) -> None:
         self._server.kill()
 
-    def request(self, path: str, *, body: object = None) -> Any:
+    def request(self, path: str, *, body: object = None, method: str | None = None) -> Any:
         connection = HTTPSConnection(HOST, self._port, timeout=TIMEOUT_SECONDS, context=self._tls)
-        return exchange(connection, path, body=body, headers={"Authorization": f"Bearer {self._token}"})
+        return exchange(connection, path, body=body, headers={"Authorization": f"Bearer {self.token}"}, method=method)
 
     def _is_ready(self) -> bool:
         try:
@@ -66,17 +92,36 @@ class APIServer:
         return True
 
 
-def _encryption(plugin_socket: Path) -> dict[str, object]:
-    """Has no `identity` provider, so the API server can neither write nor read a Secret in the clear."""
-    kms = {"apiVersion": "v2", "name": PROVIDER, "endpoint": f"unix://{plugin_socket}", "timeout": "3s"}
-    return {
+def kms_provider(plugin_socket: Path) -> dict[str, object]:
+    return {"kms": {"apiVersion": "v2", "name": PROVIDER, "endpoint": f"unix://{plugin_socket}", "timeout": "3s"}}
+
+
+def write_encryption(file: Path, *, resources: Sequence[str], providers: Sequence[object]) -> Path:
+    """Writes an EncryptionConfiguration, whose first provider encrypts. Returns `file`."""
+    configuration = {
         "apiVersion": "apiserver.config.k8s.io/v1",
         "kind": "EncryptionConfiguration",
-        "resources": [{"resources": ["secrets"], "providers": [{"kms": kms}]}],
+        "resources": [{"resources": list(resources), "providers": list(providers)}],
     }
+    file.write_text(json.dumps(configuration), encoding="utf-8")
+    return file
 
 
-def _make_keys(federation: Federation) -> None:
+def write_kubeconfig(file: Path, *, server: str, authority: Path, user: object) -> Path:
+    """Writes a kubeconfig with one context. Returns `file`."""
+    configuration = {
+        "current-context": "demo",
+        "contexts": [{"name": "demo", "context": {"cluster": "demo", "user": "demo"}}],
+        "clusters": [{"name": "demo", "cluster": {"server": server, "certificate-authority": str(authority)}}],
+        "users": [{"name": "demo", "user": user}],
+    }
+    file.write_text(json.dumps(configuration), encoding="utf-8")
+    return file
+
+
+def _make_credentials(federation: Federation) -> None:
+    tokens = f"{secrets.token_hex(16)},demo,demo,system:masters\n"
+    (federation.folder / "tokens.csv").write_text(tokens, encoding="utf-8")
     for file in ("serving.key", "accounts.key"):
         federation.run("openssl", "ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", file)
     names = ["-subj", "/CN=kube-apiserver", "-addext", f"subjectAltName=IP:{HOST}"]

@@ -16,9 +16,11 @@ class RequestError(RunError):
     """A request got no answer, or one that is no success."""
 
 
-def exchange(connection: HTTPConnection, path: str, *, body: object, headers: Mapping[str, str]) -> Any:
-    """Posts `body` as JSON, or sends a GET if it is None. Returns parsed JSON, or else the bytes of the answer."""
-    method = "GET" if body is None else "POST"
+def exchange(
+    connection: HTTPConnection, path: str, *, body: object, headers: Mapping[str, str], method: str | None = None
+) -> Any:
+    """Sends `body` as JSON. The default method is POST, or GET without a body. Returns parsed JSON, or else bytes."""
+    method = method or ("GET" if body is None else "POST")
     content = None if body is None else json.dumps(body)
     try:
         with closing(connection):
