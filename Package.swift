@@ -90,7 +90,8 @@ let package = Package(
             name: "ClientAPI",
             dependencies: ["Sovereignty", "Addressing", "Transport", "UnaryGRPC", nio, nioPosix, protobuf],
             exclude: ["Protos"]),
-        .target(name: "EtcdClient", dependencies: ["Transport", "UnaryGRPC", nio, protobuf], exclude: ["Protos"]),
+        .target(name: "EtcdAPI", dependencies: [protobuf], exclude: ["Protos"]),
+        .target(name: "EtcdClient", dependencies: ["EtcdAPI", "Transport", "UnaryGRPC", nio, protobuf]),
         .target(name: "Telemetry", dependencies: ["TimeFormats", logging]),
         // The archive, since machines that run programs need not have the library.
         .target(name: "YAMLGuard", dependencies: ["CYAML"], linkerSettings: [.linkedLibrary(":libyaml.a")]),
@@ -552,6 +553,7 @@ let rooms: KeyValuePairs = [
         "TransitOperations",
     ],
     "Sources/Protocols": [
+        "EtcdAPI",
         "ClavigerClient", "ClientAPI", "Enrollment", "KubernetesKMS", "NodeEndpoints", "SealControl", "Signer",
         "ClientSigning", "Serving", "AWSKMS", "FailoverProxy", "HTTPEndpoints", "HTTPFormats", "VaultAPI",
         "VaultMigration",

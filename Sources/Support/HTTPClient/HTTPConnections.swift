@@ -12,6 +12,12 @@ package protocol HTTPEndpoint {
     /// A name or an address, without the brackets of an IPv6 address.
     var host: String { get }
     var port: Int { get }
+    /// The name that the server's certificate must have.
+    var certifiedName: String { get }
+}
+
+extension HTTPEndpoint {
+    package var certifiedName: String { host }
 }
 
 /// A server's whole answer to one request.
@@ -117,7 +123,7 @@ package final class HTTPConnections: Sendable {
                     let pipeline = channel.pipeline.syncOperations
                     if let tls {
                         // An address is compared with the certificate, but is no name for the handshake.
-                        let name = HostKind(endpoint.host) == .name ? endpoint.host : nil
+                        let name = HostKind(endpoint.certifiedName) == .name ? endpoint.certifiedName : nil
                         try pipeline.addHandler(NIOSSLClientHandler(context: tls, serverHostname: name))
                     }
                     try pipeline.addHTTPClientHandlers()

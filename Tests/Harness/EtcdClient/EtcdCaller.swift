@@ -1,3 +1,4 @@
+import EtcdAPI
 package import NIOCore
 import SwiftProtobuf
 import Synchronization

@@ -24,6 +24,9 @@ package struct HandshakeDiagnosis: Sendable {
         of error: any Error, in pipeline: ChannelPipeline, now: Int64 = CertificateTerm.now
     ) -> ConnectionFailure.Cause {
         if let cause = error as? ConnectionFailure.Cause { return cause }
+        if (error as? NIOSSLExtraError) == .failedToValidateHostname {
+            return .notAdmitted(reason: "its certificate does not name this host")
+        }
         let handler = try? pipeline.syncOperations.handler(type: NIOSSLHandler.self)
         let codes = TLSErrorCodes(error)
         if codes.all.isEmpty { return closed(at: now) }

@@ -18,6 +18,11 @@ package struct TLSContext: Sendable {
         self.init(credentials, ssl: try credentials.clientContext(protocols: protocols))
     }
 
+    /// Prepares credentials for connections to a server that is not part of a federation.
+    package init(foreignClient credentials: TLSCredentials, protocols: [String]) throws(TransportError) {
+        self.init(credentials, ssl: try credentials.foreignClientContext(protocols: protocols))
+    }
+
     private init(_ credentials: TLSCredentials, ssl: NIOSSLContext) {
         self.ssl = ssl
         diagnosis = HandshakeDiagnosis(credentials)

@@ -115,6 +115,15 @@ package struct TLSCredentials: Sendable {
         return try makeContext(&configuration, protocols: protocols)
     }
 
+    /// Makes the settings for connections to a server that is not part of a federation. Its certificate must name the
+    /// host. TLS 1.2 is accepted, because etcd 3.4 offers nothing newer.
+    package func foreignClientContext(protocols: [String]) throws(TransportError) -> NIOSSLContext {
+        var configuration = TLSConfiguration.makeClientConfiguration()
+        configuration.certificateChain = chain.map { .certificate($0) }
+        configuration.privateKey = privateKey.map { .privateKey($0) }
+        return try makeContext(&configuration, protocols: protocols, isForeign: true)
+    }
+
     /// The algorithms for every kind of key that authorities certify. The library omits the last two by default.
     private static let signatureAlgorithms: [SignatureAlgorithm] = [
         .ecdsaSecp256R1Sha256, .rsaPssRsaeSha256, .rsaPkcs1Sha256, .ecdsaSecp384R1Sha384, .rsaPssRsaeSha384,
@@ -122,13 +131,14 @@ package struct TLSCredentials: Sendable {
     ]
 
     private func makeContext(
-        _ configuration: inout TLSConfiguration, protocols: [String]
+        _ configuration: inout TLSConfiguration, protocols: [String], isForeign: Bool = false
     ) throws(TransportError) -> NIOSSLContext {
-        configuration.minimumTLSVersion = .tlsv13
+        configuration.minimumTLSVersion = isForeign ? .tlsv12 : .tlsv13
         configuration.verifySignatureAlgorithms = Self.signatureAlgorithms
         configuration.applicationProtocols = protocols
         do {
-            configuration.trustRoots = .certificates(try trustRoots.map(TrustAnchor.make))
+            let trustsSystem = isForeign && trustRoots.isEmpty
+            configuration.trustRoots = trustsSystem ? .default : .certificates(try trustRoots.map(TrustAnchor.make))
             return try NIOSSLContext(configuration: configuration)
         } catch NIOSSLError.failedToLoadCertificate {
             let prefix = directory.map { "\($0)/cert.pem: " } ?? ""

@@ -21,6 +21,11 @@ final class ClientIdentity: Sendable {
         state = Mutex(State(context: try Self.makeContext(credentials), files: credentials.files))
     }
 
+    init(foreign credentials: TLSCredentials) throws(TransportError) {
+        let context = try TLSContext(foreignClient: credentials, protocols: [grpcApplicationProtocol])
+        state = Mutex(State(context: context, files: nil))
+    }
+
     private static func makeContext(_ credentials: TLSCredentials) throws(TransportError) -> TLSContext {
         try TLSContext(client: credentials, protocols: [grpcApplicationProtocol])
     }

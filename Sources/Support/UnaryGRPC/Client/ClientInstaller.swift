@@ -1,3 +1,4 @@
+import Addressing
 import NIOCore
 import NIOHTTP2
 import NIOSSL
@@ -12,15 +13,24 @@ struct ClientInstaller: Sendable {
     func install(
         _ channel: any Channel, _ connection: ClientConnection, onRefusal: @escaping (ConnectionFailure.Cause) -> Void
     ) throws {
-        guard case .tls(_, _, _, let accepts) = target, let tls else { return try installHTTP2(channel, connection) }
+        guard let tls else { return try installHTTP2(channel, connection) }
         let gate = ServerGate(
             diagnosis: tls.diagnosis,
-            admit: { channel, identity in
-                guard accepts(identity) else { throw ConnectionFailure.Cause.otherIdentity(identity) }
+            admit: { channel in
+                if case .tls(_, _, _, let accepts) = target {
+                    let identity = try PeerCertificate.uri(in: channel.pipeline)
+                    guard accepts(identity) else { throw ConnectionFailure.Cause.otherIdentity(identity) }
+                }
                 try self.installHTTP2(channel, connection)
             }, onRefusal: onRefusal)
         try channel.pipeline.syncOperations.addHandlers(
-            NIOSSLClientHandler(context: tls.ssl, serverHostname: nil), gate)
+            NIOSSLClientHandler(context: tls.ssl, serverHostname: serverName), gate)
+    }
+
+    /// An address is compared with the certificate, but is no name for the handshake.
+    private var serverName: String? {
+        guard case .foreignTLS(let host, _, _) = target, HostKind(host) == .name else { return nil }
+        return host
     }
 
     private func installHTTP2(_ channel: any Channel, _ connection: ClientConnection) throws {
@@ -41,12 +51,12 @@ private final class ServerGate: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
 
     private let diagnosis: HandshakeDiagnosis
-    private let admit: (any Channel, String) throws -> Void
+    private let admit: (any Channel) throws -> Void
     private let onRefusal: (ConnectionFailure.Cause) -> Void
     private var isAdmitted = false
 
     init(
-        diagnosis: HandshakeDiagnosis, admit: @escaping (any Channel, String) throws -> Void,
+        diagnosis: HandshakeDiagnosis, admit: @escaping (any Channel) throws -> Void,
         onRefusal: @escaping (ConnectionFailure.Cause) -> Void
     ) {
         self.diagnosis = diagnosis
@@ -60,8 +70,7 @@ private final class ServerGate: ChannelInboundHandler, RemovableChannelHandler {
         }
         do {
             guard negotiated == grpcApplicationProtocol else { throw ConnectionFailure.Cause.otherProtocol }
-            let identity = try PeerCertificate.uri(in: context.pipeline)
-            try admit(context.channel, identity)
+            try admit(context.channel)
             isAdmitted = true
         } catch {
             refuse(context, error)

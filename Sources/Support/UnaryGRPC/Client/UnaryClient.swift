@@ -48,10 +48,10 @@ package final class UnaryClient: @unchecked Sendable {
         self.configuration = configuration
         self.eventLoop = eventLoop
         self.backoff = configuration.initialBackoff
-        if case .tls(_, _, let credentials, _) = target {
-            identity = try ClientIdentity(credentials)
-        } else {
-            identity = nil
+        switch target {
+        case .tls(_, _, let credentials, _): identity = try ClientIdentity(credentials)
+        case .foreignTLS(_, _, let credentials): identity = try ClientIdentity(foreign: credentials)
+        case .unixSocket, .cleartext: identity = nil
         }
     }
 
@@ -245,7 +245,8 @@ package final class UnaryClient: @unchecked Sendable {
         link = .connecting
         let (scheme, authority) =
             switch target {
-            case .tls(let host, let port, _, _): ("https", "\(HostPort(host: host, port: port))")
+            case .tls(let host, let port, _, _), .foreignTLS(let host, let port, _):
+                ("https", "\(HostPort(host: host, port: port))")
             case .cleartext(let host, let port): ("http", "\(HostPort(host: host, port: port))")
             case .unixSocket: ("http", "localhost")
             }
@@ -288,7 +289,7 @@ package final class UnaryClient: @unchecked Sendable {
             }
         let connected: EventLoopFuture<any Channel> =
             switch target {
-            case .tls(let host, let port, _, _), .cleartext(let host, let port):
+            case .tls(let host, let port, _, _), .foreignTLS(let host, let port, _), .cleartext(let host, let port):
                 bootstrap.channelOption(.tcpOption(.tcp_nodelay), value: 1).connect(host: host, port: port)
             case .unixSocket(let path):
                 bootstrap.connect(unixDomainSocketPath: path)

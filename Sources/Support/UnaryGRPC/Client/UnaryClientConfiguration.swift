@@ -5,14 +5,16 @@ package import Transport
 package enum UnaryTarget: Sendable {
     /// TCP with mutual TLS 1.3. `accepts` judges the server's URI name.
     case tls(host: String, port: Int, credentials: TLSCredentials, accepts: @Sendable (String) -> Bool)
+    /// TCP with TLS to a server that is not part of a federation. Its certificate must name the host.
+    case foreignTLS(host: String, port: Int, credentials: TLSCredentials)
     case unixSocket(path: String)
-    /// TCP without TLS, which hides nothing and proves no one: for measuring servers that offer nothing else.
+    /// TCP without TLS, which hides nothing and proves no one: for servers that offer nothing else.
     case cleartext(host: String, port: Int)
 
     /// For messages.
     var address: String {
         switch self {
-        case .tls(let host, let port, _, _), .cleartext(let host, let port):
+        case .tls(let host, let port, _, _), .foreignTLS(let host, let port, _), .cleartext(let host, let port):
             ConnectionFailure.address(host, port)
         case .unixSocket(let path): path
         }
