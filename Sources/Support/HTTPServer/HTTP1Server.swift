@@ -47,6 +47,7 @@ package final class HTTP1Server: Sendable {
         var options = ListenerOptions(backlog: configuration.backlog)
         options.bytesPerRead = configuration.bytesPerRead
         options.readsPerWakeup = 1
+        options.silence = configuration.silence
         // Without TLS an evicted socket closes at once, so the limit on connections also limits the sockets.
         if tls != nil { options.maximumSockets = configuration.maximumSockets }
         listener = Listener(group: group, options: options)

@@ -1,5 +1,5 @@
 package import NIOCore
-import Transport
+package import Transport
 
 /// The limits of an HTTP server. The defaults suit an API port that callers reach without a certificate.
 package struct HTTPServerConfiguration: Sendable {
@@ -48,6 +48,8 @@ package struct HTTPServerConfiguration: Sendable {
     package var lingerTimeout = TimeAmount.seconds(2)
     /// How long requests may continue after a drain began.
     package var drainGrace = TimeAmount.seconds(10)
+    /// While it lasts, the server answers nobody.
+    package var silence: Silence?
 
     package init() {}
 

@@ -1,4 +1,5 @@
 package import Logging
+package import Transport
 
 /// The way to the other nodes over mutual TLS 1.3.
 ///
@@ -9,11 +10,14 @@ package final class TLSPeerNetwork: EnginePeerNetwork, @unchecked Sendable {
     private let tls: TLSTransport
 
     /// Throws `PeeringError.invalidConfiguration` for certificates, a hello or an address book that cannot work.
+    ///
+    /// - Parameter silence: while it lasts, nothing passes between this node and its peers.
     package init(
-        configuration: PeeringConfiguration, identity: TLSIdentity, peers: [PeerAddress], logger: Logger
+        configuration: PeeringConfiguration, identity: TLSIdentity, peers: [PeerAddress], silence: Silence? = nil,
+        logger: Logger
     ) throws(PeeringError) {
         try PeerEngine.validate(configuration, peers: peers)
-        tls = TLSTransport(timing: configuration.timing, contexts: try identity.contexts())
+        tls = TLSTransport(timing: configuration.timing, contexts: try identity.contexts(), silence: silence)
         super.init(configuration: configuration, transport: tls, peers: peers, logger: logger)
     }
 

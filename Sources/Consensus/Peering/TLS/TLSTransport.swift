@@ -12,10 +12,14 @@ final class TLSTransport: PeerTransport {
     private let timing: PeeringTiming
     private let contexts: Mutex<TLSContexts>
     private let listener: Listener
+    private let silence: Silence?
 
-    init(timing: PeeringTiming, contexts: TLSContexts) {
+    init(timing: PeeringTiming, contexts: TLSContexts, silence: Silence?) {
         loop = group.next()
-        listener = Listener(group: loop, options: ListenerOptions(backlog: 256))
+        var options = ListenerOptions(backlog: 256)
+        options.silence = silence
+        listener = Listener(group: loop, options: options)
+        self.silence = silence
         self.timing = timing
         self.contexts = Mutex(contexts)
     }
@@ -41,12 +45,16 @@ final class TLSTransport: PeerTransport {
     /// Unlike an accepted connection, a dialed one keeps reading while its output waits. If both ends stopped reading,
     /// each would wait for the other forever.
     func dial(_ address: PeerAddress, for connection: PeerConnection) {
+        guard silence?.isActive != true else {
+            return loop.execute { connection.pipeEnded(.unreachable(.timedOut)) }
+        }
         ClientBootstrap(group: loop)
             .connectTimeout(TimeAmount(timing.handshake))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelOption(Self.userTimeout, value: userTimeoutMilliseconds)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
+                    try self.silence?.cover(channel)
                     let tls = self.contexts.withLock { $0.client }
                     try channel.pipeline.syncOperations.addHandlers(
                         NIOSSLClientHandler(context: tls.ssl, serverHostname: nil),

@@ -75,7 +75,8 @@ private enum RecordedMethod {
         "ApplyTopology": .applyTopology, "RemoveNode": .applyTopology, "TransferLeadership": .transferLeadership,
         "DrainNode": .manageNodes, "RejoinNode": .manageNodes, "IsolateNode": .manageNodes,
         "UpgradeCluster": .manageNodes, "Revoke": .manageNodes, "Unrevoke": .manageNodes,
-        "RehearseRevocations": .manageNodes,
+        "RehearseRevocations": .manageNodes, "PrepareSilence": .manageNodes, "BeginSilence": .manageNodes,
+        "EndSilence": .manageNodes, "SignDrillReport": .manageNodes,
     ]
 }
 

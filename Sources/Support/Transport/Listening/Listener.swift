@@ -108,6 +108,7 @@ package final class Listener: Sendable {
             .childChannelOption(.maxMessagesPerRead, value: options.readsPerWakeup)
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
+                    try self.options.silence?.cover(channel)
                     try self.countSocket(of: channel)
                     try channel.pipeline.syncOperations.addHandler(BackPressureHandler())
                     try accept(channel)

@@ -9,6 +9,8 @@ package struct ListenerOptions: Sendable {
     package var bytesPerRead: Int?
     /// The number of reads from one socket before the event loop serves the next socket.
     package var readsPerWakeup: UInt = 4
+    /// While it lasts, accepted sockets send nothing and ignore what they receive.
+    package var silence: Silence?
 
     package init(backlog: Int32) { self.backlog = backlog }
 

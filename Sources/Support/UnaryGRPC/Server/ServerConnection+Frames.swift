@@ -24,7 +24,11 @@ extension ServerConnection {
             greeted()
         case .ping(let data, let isAck):
             try countControlFrame()
-            if isAck { receivePingAck(data) } else { output.frames.ping(data, isAck: true) }
+            if isAck {
+                receivePingAck(data)
+            } else if !withholdsAnswer(to: nil) {
+                output.frames.ping(data, isAck: true)
+            }
         case .ignored:
             try countControlFrame()
         }
@@ -60,6 +64,7 @@ extension ServerConnection {
             return try receiveTrailers(headers ?? HPACKHeaders(), on: stream, isLast: isLast)
         }
         highestStream = stream
+        guard !withholdsAnswer(to: headers?.first(name: ":path")) else { return }
         try open(stream, headers, isLast: isLast)
     }
 

@@ -1,4 +1,5 @@
 import NIOCore
+import Transport
 
 /// Times and the drain of one connection.
 struct ConnectionLifetime {
@@ -10,6 +11,8 @@ struct ConnectionLifetime {
     /// Nothing was read since the last keepalive check.
     var isSilent = false
     var isAwaitingKeepalive = false
+    /// The caller waits for an answer that fell into a silence of the server.
+    var hasWithheldAnswers = false
     var lastActive = NIODeadline.now()
     var expiry: (at: NIODeadline, timer: Scheduled<Void>)?
     var timers: [Scheduled<Void>] = []
@@ -78,6 +81,18 @@ extension ServerConnection {
         output.frames.ping(ConnectionLifetime.keepalivePing, isAck: false)
         flush()
         armKeepalive(configuration.keepaliveTimeout)
+    }
+
+    /// Whether the server's silence forbids an answer to a call of this method, or with nil to a PING. The connection
+    /// is then drained after the silence, so that a caller without a deadline does not wait for ever.
+    func withholdsAnswer(to method: @autoclosure () -> String?) -> Bool {
+        guard let silence = configuration.silence, silence.isActive else { return false }
+        if let method = method(), configuration.methodsDuringSilence.contains(method) { return false }
+        if !lifetime.hasWithheldAnswers, let channel = context?.channel {
+            lifetime.hasWithheldAnswers = true
+            silence.whenOver(on: channel) { channel.requestDrain() }
+        }
+        return true
     }
 
     // MARK: - Deadlines of calls

@@ -24,6 +24,7 @@ extension ServerConnection {
     func write(_ reply: UnaryReply, to call: UnaryCall) {
         guard context != nil, !call.isReplied, isOpen(call) else { return }
         call.isReplied = true
+        guard !withholdsAnswer(to: call.method) else { return streamClosed(call.stream.id) }
         controlFrames.forget()
         markDirty()
         switch reply {

@@ -102,6 +102,7 @@ package final class UnaryServer: Sendable {
         on channel: any Channel, serving methods: MethodTable, secured: SecuredConnection? = nil,
         jurisdiction: String? = nil, process: UnaryPeer.Credentials? = nil
     ) throws {
+        try configuration.silence?.cover(channel, of: secured?.uri)
         let number = try connections.admitUntilClosed(channel)
         let peer = UnaryPeer(
             identity: secured?.uri, address: channel.remoteAddress, credentials: process, number: number,

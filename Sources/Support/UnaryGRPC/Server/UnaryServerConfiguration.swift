@@ -1,5 +1,5 @@
 package import NIOCore
-import Transport
+package import Transport
 
 /// Limits and times of a server. The defaults suit a node's API port.
 package struct UnaryServerConfiguration: Sendable {
@@ -40,6 +40,11 @@ package struct UnaryServerConfiguration: Sendable {
     package var maximumAge: TimeAmount? = nil
     /// How long running calls may go on after a drain began.
     package var drainGrace = TimeAmount.seconds(10)
+    /// While it lasts, the server completes TLS to learn who calls. It then answers only callers that the silence
+    /// hears, and only their calls of `methodsDuringSilence`.
+    package var silence: Silence?
+    /// Full paths.
+    package var methodsDuringSilence: Set<String> = []
 
     package init() {}
 
