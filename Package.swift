@@ -132,7 +132,7 @@ let package = Package(
         .target(
             name: "LocalDeployment",
             dependencies: ["Bytes", "Sovereignty", "Addressing", "Files", "Topology", "Identity", "Authority"]),
-        .target(name: "Verification", dependencies: ["Bytes", "Files", "Topology"]),
+        .target(name: "Verification", dependencies: ["Sovereignty", "Bytes", "Files", "Topology"]),
 
         // 3: disk and network
         .target(
@@ -227,7 +227,8 @@ let package = Package(
         .target(
             name: "Simulation",
             dependencies: [
-                "CCrashDisk", "Raft", "KeyModel", "Wire", "KeyCrypto", "Audit", "Storage", "Peering", "Cluster",
+                "Sovereignty", "CCrashDisk", "Raft", "KeyModel", "Wire", "KeyCrypto", "Audit", "Storage", "Peering",
+                "Cluster",
                 "KeyReplication", "Bytes",
             ]),
 
@@ -241,7 +242,8 @@ let package = Package(
         .target(
             name: "NodeEndpoints",
             dependencies: [
-                "Bytes", "Addressing", "UnaryGRPC", "KeyModel", "ClientAPI", "Telemetry", "Files", "Identity",
+                "Sovereignty", "Bytes", "Addressing", "UnaryGRPC", "KeyModel", "ClientAPI", "Telemetry", "Files",
+                "Identity",
                 "KeyOperations", "AuditFormats", "Compliance", "StrictJSON", "Raft", "Verification", "AccessOperations",
                 "AuditOperations", "ComplianceOperations", "EpochOperations", "FederationOperations",
                 "RecoveryOperations", "ServiceCore", "Serving", "HTTPServer", "LoginOperations", "MountOperations",
@@ -463,7 +465,8 @@ let package = Package(
         .testTarget(
             name: "KeyReplicationTests",
             dependencies: [
-                "Bytes", "Raft", "KeyModel", "Storage", "Cluster", "KeyReplication", "InMemoryTables", "Identity",
+                "Sovereignty", "Bytes", "Raft", "KeyModel", "Storage", "Cluster", "KeyReplication", "InMemoryTables",
+                "Identity",
             ]),
         .testTarget(
             name: "KeyOperationsTests",
@@ -477,7 +480,8 @@ let package = Package(
         .testTarget(
             name: "NodeEndpointsTests",
             dependencies: [
-                "UnaryGRPC", "Raft", "KeyModel", "ClientAPI", "Telemetry", "Wire", "KeyCrypto", "Audit", "Storage",
+                "Sovereignty", "UnaryGRPC", "Raft", "KeyModel", "ClientAPI", "Telemetry", "Wire", "KeyCrypto", "Audit",
+                "Storage",
                 "Peering", "Cluster", "KeyReplication", "KeyOperations", "NodeEndpoints", "TestSupport",
                 "AccessOperations", "EpochOperations", "FederationOperations", "ServiceCore", "Serving", "Transport",
                 nio, nioPosix, protobuf, logging,

@@ -7,4 +7,4 @@ regions: {dublin: {cloud: aws, jurisdictions: [EU]}, frankfurt: {cloud: gcp, jur
 nodes: [{name: eu-1, number: 1, region: dublin, host: eu-1.keys.example},
         {name: eu-2, number: 2, region: frankfurt, host: eu-2.keys.example},
         {name: eu-3, number: 3, region: paris, host: eu-3.keys.example}]
-placements: {eu: {jurisdictions: [EU], leaderPreference: [frankfurt]}}
+placements: {eu: {jurisdictions: [EU], leaderPreference: [frankfurt], survive: cloud}}

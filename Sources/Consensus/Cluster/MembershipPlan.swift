@@ -15,14 +15,22 @@ package struct MembershipPlan: Hashable, Sendable {
     package var learners: [ReplicaID]
     /// Members that may not become voters yet, and that the group must not depend on.
     package var waiting: [ReplicaID]
+    /// The members' failure domains, by node number. If the present and the wanted voters both survive the loss of any
+    /// domain, so do all voters in between.
+    package var domains: [UInt16: String]
 
     /// Entries that a learner may lack when it becomes a voter.
     private static let slack: UInt64 = 64
+    /// The most changes whose combinations are tried: those that replace seven voters with seven others.
+    private static let maximumCombined = 14
 
-    package init(voters: [ReplicaID], learners: [ReplicaID] = [], waiting: [ReplicaID] = []) {
+    package init(
+        voters: [ReplicaID], learners: [ReplicaID] = [], waiting: [ReplicaID] = [], domains: [UInt16: String] = [:]
+    ) {
         self.voters = voters
         self.learners = learners
         self.waiting = waiting
+        self.domains = domains
     }
 
     /// The step from the members that the leader has.
@@ -60,11 +68,34 @@ package struct MembershipPlan: Hashable, Sendable {
             guard successors.isEmpty else { return .handOver(successors) }
             released.removeAll { $0 == leader }
         }
-        // A configuration without a working majority could never be left again.
-        let result = members.voters.filter { !released.contains($0) } + ready
-        guard result.count(where: isFit) > result.count / 2, !(ready + released).isEmpty else { return .wait }
-        return .change(
+        let changes: [MembershipChange.Change] =
             ready.map { .init(.addVoter, $0) }
-                + released.map { .init(learners.contains($0) ? .addLearner : .removeReplica, $0) })
+            + released.map { .init(learners.contains($0) ? .addLearner : .removeReplica, $0) }
+        let safe = safePart(of: changes, from: members.voters, isFit: isFit)
+        return safe.isEmpty ? .wait : .change(safe)
+    }
+
+    /// All changes, or else the most of them that keep the voters spread over the domains. Empty if none is safe.
+    private func safePart(
+        of changes: [MembershipChange.Change], from present: [ReplicaID], isFit: @escaping (ReplicaID) -> Bool
+    ) -> [MembershipChange.Change] {
+        let result = { (changes: [MembershipChange.Change]) in
+            present.filter { voter in !changes.contains { $0.replica == voter } }
+                + changes.filter { $0.kind == .addVoter }.map(\.replica)
+        }
+        // A configuration without a working majority could never be left again.
+        let works = { (voters: [ReplicaID]) in voters.count(where: isFit) > voters.count / 2 }
+        guard isSpread(present), isSpread(voters), !isSpread(result(changes)) else {
+            return works(result(changes)) ? changes : []
+        }
+        var parts: [[MembershipChange.Change]] = [[]]
+        for change in changes.prefix(Self.maximumCombined) { parts += parts.map { $0 + [change] } }
+        return parts.filter { isSpread(result($0)) && works(result($0)) }.max { $0.count < $1.count } ?? []
+    }
+
+    /// Whether the loss of any one domain leaves a majority of the voters.
+    private func isSpread(_ voters: [ReplicaID]) -> Bool {
+        let places = voters.compactMap { domains[$0.node] }
+        return places.allSatisfy { place in 2 * places.count { $0 == place } < voters.count }
     }
 }

@@ -3,9 +3,6 @@ package enum PlacementLimits {
     /// How old a replica's confirmed state may be before it refuses to serve: 5 s to 24 h, in milliseconds. A shorter
     /// time would refuse at every hiccup, a longer one would keep a revoked key in use.
     package static let staleness: ClosedRange<Int64> = 5_000...86_400_000
-
-    /// How many of the replicas one region may hold so that a majority outlives it.
-    package static func replicasInOneRegion(of replicas: Int) -> Int { (replicas - 1) / 2 }
 }
 
 /// Rules for lists of jurisdictions.

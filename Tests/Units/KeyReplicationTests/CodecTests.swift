@@ -3,6 +3,7 @@ import Cluster
 import KeyModel
 import KeyReplication
 import Raft
+import Sovereignty
 import Testing
 
 @Suite struct CodecTests {

@@ -17,6 +17,7 @@ import Peering
 import Raft
 import ServiceCore
 import Serving
+import Sovereignty
 import Storage
 import SwiftProtobuf
 import Synchronization

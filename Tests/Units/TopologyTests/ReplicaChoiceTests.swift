@@ -1,4 +1,5 @@
 import Files
+import Sovereignty
 import Testing
 import Topology
 

@@ -55,7 +55,7 @@ struct TopologyErrorsTests {
         Mistake(
             "maxStaleness: 60s}", "maxStaleness: 1 minute}",
             "placements.eu.maxStaleness: '1 minute' is not a duration; write it as 250ms, 10s, 5m or 24h"),
-        Mistake("survive: region", "survive: cloud", "placements.eu.survive: 'cloud' is neither 'region' nor 'node'"),
+        Mistake("survive: region", "survive: zone", "placements.eu.survive: 'zone' is not 'cloud', 'region' or 'node'"),
         Mistake(
             "[aws, gcp, azure]", "[aws, gcp, azuer]",
             "regions.eu-north.cloud: 'azure' is not in clouds: aws, gcp, azuer", on: "eu-north: {cloud"),

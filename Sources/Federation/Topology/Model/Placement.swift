@@ -1,11 +1,8 @@
-import Sovereignty
+package import Sovereignty
 
 extension FederationTopology {
     /// A named rule: where keys under it may exist and be used, how many replicas, which region leads.
     package struct Placement: Sendable, Equatable {
-        /// The largest failure after which the placement must still have a majority.
-        package enum Survival: String, Sendable, CaseIterable { case region, node }
-
         package let name: String
         /// Never empty. Replicas stay in regions that belong to at least one of them.
         package let jurisdictions: [String]
@@ -15,7 +12,8 @@ extension FederationTopology {
         package let regions: [String]
         /// Regions that should lead, the first one first.
         package let leaderPreference: [String]
-        package let survive: Survival
+        /// The largest failure after which the placement must still have a majority.
+        package let survive: FailureDomain
         /// How old a replica's confirmed state may be before it refuses to serve: 5 s … 24 h.
         package let maxStaleness: Duration
         /// Where plaintext may be given out: at replicas in regions of these jurisdictions.
@@ -32,7 +30,7 @@ extension FederationTopology {
         package init(
             name: String, jurisdictions: [String], replicas: Int = 3, regions: [String] = [],
             leaderPreference: [String] = [],
-            survive: Survival = .region, maxStaleness: Duration = .seconds(60), servePlaintextAt: [String]? = nil,
+            survive: FailureDomain = .region, maxStaleness: Duration = .seconds(60), servePlaintextAt: [String]? = nil,
             policy: String? = nil
         ) {
             self.name = name

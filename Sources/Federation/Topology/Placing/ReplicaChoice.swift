@@ -7,9 +7,14 @@ struct ReplicaChoice {
     /// The nodes that hold it now: among equals they stay.
     var holders: [String] = []
 
-    /// How many replicas one region may hold, so that its loss leaves a majority if the placement asks for that.
-    private var regionLimit: Int {
-        placement.survive == .region ? PlacementLimits.replicasInOneRegion(of: placement.replicas) : placement.replicas
+    private var goal: FailureDomain { placement.survive }
+
+    /// Whether the loss of the node's domain would still leave a majority with a replica on it.
+    private func hasRoom(for node: FederationTopology.Node, beside others: some Sequence<FederationTopology.Node>)
+        -> Bool
+    {
+        goal.hasRoom(
+            at: topology.location(of: node), beside: others.map(topology.location(of:)), replicas: placement.replicas)
     }
 
     private var candidates: [FederationTopology.Node] {
@@ -17,17 +22,19 @@ struct ReplicaChoice {
         return topology.nodes.filter { regions.contains($0.region) }
     }
 
-    /// Nodes in the order of choice. Each next one is taken from the region with the fewest replicas so far; among
-    /// those the preferred leaders' regions come first, then holders, then the cloud with the fewest replicas, then the
-    /// order of the file. Shorter than `placement.replicas` if there is a shortage.
+    /// Nodes in the order of choice. Of those that the survival goal has room for, each next one is taken from the
+    /// region with the fewest replicas so far; among those the preferred leaders' regions come first, then holders,
+    /// then the cloud with the fewest replicas, then the order of the file. Shorter than `placement.replicas` if there
+    /// is a shortage.
     var nodes: [FederationTopology.Node] {
         var open = candidates
         var chosen: [FederationTopology.Node] = []
         while chosen.count < placement.replicas {
+            open.removeAll { !hasRoom(for: $0, beside: chosen) }
             let ranked = open.enumerated().map { (offset, node) in
                 (rank: rank(node, after: chosen) + [offset], offset: offset)
             }
-            let best = ranked.filter { $0.rank[0] < regionLimit }.min { $0.rank.lexicographicallyPrecedes($1.rank) }
+            let best = ranked.min { $0.rank.lexicographicallyPrecedes($1.rank) }
             guard let best else { break }
             chosen.append(open.remove(at: best.offset))
         }
@@ -50,7 +57,7 @@ struct ReplicaChoice {
         let regions = Set(holders.map(\.region))
         return holders.count == placement.replicas
             && holders.allSatisfy { holder in candidates.contains { $0.name == holder.name } }
-            && regions.allSatisfy { region in holders.count { $0.region == region } <= regionLimit }
+            && goal.critical(among: holders.map(topology.location(of:))).isEmpty
             && nodes.allSatisfy { !placement.leaderPreference.contains($0.region) || regions.contains($0.region) }
     }
 
@@ -58,6 +65,30 @@ struct ReplicaChoice {
     var shortage: String? {
         guard nodes.count < placement.replicas else { return nil }
         let place = placement.regions.isEmpty ? JurisdictionText.list(placement.jurisdictions) : "its list of regions"
+        switch goal {
+        case .node: return shortageOfRegions(in: place, limit: placement.replicas)
+        case .region: return shortageOfRegions(in: place, limit: FailureDomain.limit(among: placement.replicas))
+        case .cloud: return shortageOfClouds(in: place)
+        }
+    }
+
+    private func shortageOfClouds(in place: String) -> String {
+        let limit = FailureDomain.limit(among: placement.replicas)
+        let clouds = goal.census(of: candidates.map(topology.location(of:))).map { "\($0.count) in \($0.name)" }
+        let present =
+            clouds.isEmpty
+            ? "there is no node in \(place)" : "the nodes in \(place) are \(clouds.joined(separator: ", "))"
+        let missing = placement.replicas - nodes.count
+        let remedy =
+            switch (limit, missing) {
+            case (1, 1): "add a node in another cloud"
+            case (1, _): "add a node in each of \(missing) other clouds"
+            default: "add \(missing) \(missing == 1 ? "node" : "nodes") in clouds that then have at most \(limit)"
+            }
+        return "to survive the loss of a cloud, one cloud may hold at most \(limit), and \(present); \(remedy)"
+    }
+
+    private func shortageOfRegions(in place: String, limit regionLimit: Int) -> String {
         let regions = topology.regions(allowedFor: placement)
         let needed = (placement.replicas + regionLimit - 1) / regionLimit
         if regions.count < needed {
@@ -67,7 +98,7 @@ struct ReplicaChoice {
         if inhabited < needed {
             return "only \(inhabited) of the regions in \(place) \(inhabited == 1 ? "has" : "have") a node"
         }
-        if placement.survive == .region, candidates.count >= placement.replicas {
+        if goal.covers(.region), candidates.count >= placement.replicas {
             return
                 "more than \(regionLimit) replicas would be in one region, and the placement must survive the loss of "
                 + "a region"

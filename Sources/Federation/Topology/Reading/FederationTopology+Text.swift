@@ -1,4 +1,5 @@
 import Bytes
+import Sovereignty
 
 extension FederationTopology {
     /// The text of a file that reads as this value. Comments and the order of fields of the file it came from are lost.

@@ -1,5 +1,6 @@
 import Bytes
 package import Files
+import Sovereignty
 import YAMLGuard
 
 extension FederationTopology {
@@ -106,10 +107,10 @@ extension FederationTopology {
             policy: try fields.optional("policy")?.text())
     }
 
-    private static func survival(_ value: YAMLValue) throws(DocumentError) -> Placement.Survival {
+    private static func survival(_ value: YAMLValue) throws(DocumentError) -> FailureDomain {
         let text = try value.text()
-        guard let survival = Placement.Survival(rawValue: text) else {
-            throw value.error("'\(text)' is neither 'region' nor 'node'")
+        guard let survival = FailureDomain(rawValue: text) else {
+            throw value.error("'\(text)' is not 'cloud', 'region' or 'node'")
         }
         return survival
     }

@@ -204,11 +204,34 @@ extension Diagnosis {
         }
         for cloud in Set(nodes.map(\.cloud)).sorted() where !cloud.isEmpty {
             let lost = nodes.filter { $0.cloud == cloud }
+            guard !examineGoals(atLossOf: cloud, lost.map(\.name), in: groups) else { continue }
             if Set(lost.map(\.region)).count > 1 { examineLoss(of: "cloud \(cloud)", lost, in: groups) }
         }
         guard !planned.isEmpty else { return }
         let lost = nodes.filter { planned.contains($0.region) }
         examineLoss(of: planned.joined(separator: " + "), lost, in: groups, isPlanned: true)
+    }
+
+    /// Warns where the voters, even if all work, contradict `survive: cloud`. Returns whether they do.
+    private mutating func examineGoals(atLossOf cloud: String, _ lost: [String], in groups: [GroupHealth]) -> Bool {
+        guard groups.contains(where: \.hasCloudGoal) else { return false }
+        let broken = groups.filter {
+            ($0.hasCloudGoal || $0.isDirectory) && $0.hasMajority && $0.margin(without: lost) < 0
+        }
+        for group in broken where group.isDirectory {
+            add(
+                .warning, .loss, "cloud \(cloud)",
+                "if it failed now, the directory would have no majority: placements with 'survive: cloud' would keep "
+                    + "working, but no node could be replaced, no replica moved and no certificate revoked",
+                advice: "use 'claviger topology apply' to spread directory.voters over three clouds")
+        }
+        for group in broken where !group.isDirectory {
+            add(
+                .warning, .loss, "cloud \(cloud)",
+                "if it failed now, no majority would be left in \(group.name), although it has 'survive: cloud'",
+                advice: "start the placement's other holders, so that they vote again")
+        }
+        return !broken.isEmpty
     }
 
     private mutating func examineLoss(

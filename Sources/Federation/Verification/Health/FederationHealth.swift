@@ -1,3 +1,5 @@
+package import Sovereignty
+
 /// What the nodes of a federation said of themselves at one moment. Times are milliseconds since 1970.
 package struct FederationHealth: Sendable {
     /// A node's clock, which was read between two readings of the asker's.
@@ -55,11 +57,14 @@ package struct FederationHealth: Sendable {
         let placement: String
         /// They count as its voters where no replica names those.
         let holders: [String]
+        /// Nil for the directory, and where an older node does not tell it.
+        let survive: FailureDomain?
 
-        package init(id: UInt64, placement: String, holders: [String]) {
+        package init(id: UInt64, placement: String, holders: [String], survive: FailureDomain? = nil) {
             self.id = id
             self.placement = placement
             self.holders = holders
+            self.survive = survive
         }
     }
 
@@ -115,6 +120,7 @@ struct GroupHealth {
             }.first
     }
 
+    var hasCloudGoal: Bool { group.survive?.covers(.cloud) == true }
     var isDirectory: Bool { group.placement.isEmpty }
     var name: String { isDirectory ? "directory" : group.placement }
 

@@ -1,7 +1,7 @@
 /// A way in which a placement can depart from what was declared. The raw values stand in metrics, logs and reports.
 package enum Check: String, Hashable, Sendable, CaseIterable {
-    case holderOutside, epochKeyOutside, destinationOutside, tooFewHolders, regionHasMajority, epochKeyMissing
-    case turnoverOverdue, sharesNotWiped, backupOverdue, rotationOverdue, destructionOverdue
+    case holderOutside, epochKeyOutside, destinationOutside, tooFewHolders, regionHasMajority, cloudHasMajority
+    case epochKeyMissing, turnoverOverdue, sharesNotWiped, backupOverdue, rotationOverdue, destructionOverdue
     /// This and what follows is looked at by reports only.
     case formerHolderNotWiped, backupTooOld, tooFewApprovers, grantTooLong
     case algorithmNotAllowed, tooWeak, notPostQuantum, versionTooOld, exportable, compromised
@@ -17,6 +17,7 @@ package enum Check: String, Hashable, Sendable, CaseIterable {
         case .destinationOutside: "backup destinations under a jurisdiction that the placement does not allow"
         case .tooFewHolders: "fewer holders than the placement has replicas"
         case .regionHasMajority: "regions whose loss leaves no majority"
+        case .cloudHasMajority: "clouds whose loss leaves no majority"
         case .epochKeyMissing: "holders that lack an epoch key in use"
         case .turnoverOverdue: "an epoch key that wraps for longer than its period"
         case .sharesNotWiped: "shares of epoch keys that are past their date and not confirmed as wiped"

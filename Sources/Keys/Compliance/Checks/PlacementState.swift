@@ -1,4 +1,5 @@
 package import KeyModel
+import Sovereignty
 
 /// What says where a placement's keys are, without the keys.
 package struct PlacementState: Sendable {
@@ -46,11 +47,10 @@ package struct PlacementState: Sendable {
         }
         if holders.count < rule.replicas { found.add(.tooFewHolders, "\(holders.count) of \(rule.replicas)") }
         // While a replica moves, or one is missing, the numbers say nothing about the spread.
-        guard rule.survive == .region, holders.count == rule.replicas else { return }
-        for region in Set(holders.map(\.region)).sorted() {
-            if holders.count(where: { $0.region == region }) * 2 >= holders.count {
-                found.add(.regionHasMajority, region)
-            }
+        guard holders.count == rule.replicas else { return }
+        for (domain, check) in [(FailureDomain.region, Check.regionHasMajority), (.cloud, .cloudHasMajority)]
+        where rule.survive.covers(domain) {
+            for critical in domain.critical(among: record.locations(of: holders)) { found.add(check, critical.name) }
         }
     }
 

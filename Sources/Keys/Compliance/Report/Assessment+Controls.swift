@@ -17,7 +17,7 @@ enum Topic: String, CaseIterable {
     var checks: [Check] {
         switch self {
         case .location: [.holderOutside, .epochKeyOutside, .destinationOutside, .formerHolderNotWiped]
-        case .redundancy: [.tooFewHolders, .regionHasMajority, .epochKeyMissing]
+        case .redundancy: [.tooFewHolders, .regionHasMajority, .cloudHasMajority, .epochKeyMissing]
         case .backup: [.backupOverdue, .backupTooOld]
         case .custody: [.sharesNotWiped]
         case .inventory: [.exportable]

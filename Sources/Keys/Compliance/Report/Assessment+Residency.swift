@@ -1,4 +1,5 @@
 import KeyModel
+import Sovereignty
 
 /// Where keys and secrets are and have been.
 extension Assessment {

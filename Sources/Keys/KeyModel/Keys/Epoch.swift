@@ -1,3 +1,5 @@
+import Sovereignty
+
 /// One epoch of a placement. Its key goes from holder to holder outside the log; here is only what proves where it is.
 package struct Epoch: Hashable, Sendable {
     /// Announced, wrapping, or no longer needed. The numbers are in rows.
@@ -53,23 +55,23 @@ package struct Epoch: Hashable, Sendable {
     }
 
     /// Why the epoch may not become active yet, or nil. Receipts count for holders of now only: a majority of them (and
-    /// of the number of replicas that the placement asks for), in at least two failure domains. Losing the only holders
-    /// of an epoch key loses every key under it, so this is the one rule that availability never bends.
-    package func obstacle(holders: [Holder], placement: Placement) -> Refusal? {
+    /// of the number of replicas that the placement asks for), in at least two of the failure domains that its goal
+    /// names. Losing the only holders of an epoch key loses every key under it, so this is the one rule that
+    /// availability never bends.
+    package func obstacle(holders: [Holder], in record: PlacementRecord) -> Refusal? {
+        let placement = record.placement
         let present = holders.filter { holder in receipts.contains { $0.replica == holder.replica } }
         let needed = max(holders.count, placement.replicas) / 2 + 1
         guard present.count >= needed else {
             return Refusal(.tooFewReceipts, .epoch(number), .count(present.count), .count(needed))
         }
-        guard placement.replicas > 1 else { return nil }
-        var domains: [String] = []
-        for holder in present {
-            let domain = placement.survive == .region ? holder.region : holder.node
-            if !domains.contains(domain) { domains.append(domain) }
+        let domains = placement.survive.census(of: record.locations(of: present))
+        guard placement.replicas > 1, domains.count < 2 else { return nil }
+        return switch placement.survive {
+        case .node: Refusal(.receiptsFromOneNode, .epoch(number))
+        case .region: Refusal(.receiptsFromOneRegion, .epoch(number))
+        case .cloud: Refusal(.receiptsFromOneCloud, .epoch(number))
         }
-        guard domains.count < 2 else { return nil }
-        return placement.survive == .region
-            ? Refusal(.receiptsFromOneRegion, .epoch(number)) : Refusal(.receiptsFromOneNode, .epoch(number))
     }
 }
 

@@ -31,7 +31,13 @@ extension Placement {
         if permitted.count < replicas {
             problems.append(Refusal(.tooFewPermittedNodes, .count(replicas), .count(permitted.count)))
         }
-        return problems + [problemOfSurvival(on: permitted)].compactMap(\.self)
+        let locations = permitted.compactMap { NodeLocation(node: $0.node, region: $0.region, among: regions) }
+        return problems + [problemOfSurvival(on: locations)].compactMap(\.self)
+    }
+
+    /// Throws if the programs of this feature level do not know the survival goal.
+    func validateGoal(atLevel level: UInt32) throws(Refusal) {
+        if survive.covers(.cloud) { try FeatureLevel.validate(FeatureLevel.cloudSurvival, inForce: level) }
     }
 
     /// A leader is a replica, so it may stand where replicas may.
@@ -43,19 +49,15 @@ extension Placement {
     }
 
     /// After the largest failure that the owner wants to survive, a majority of replicas must still be there.
-    private func problemOfSurvival(on nodes: [PlacementCandidate]) -> Refusal? {
+    private func problemOfSurvival(on nodes: [NodeLocation]) -> Refusal? {
+        let hasRoom = survive.room(on: nodes, replicas: replicas) >= replicas
+        let domains = survive.census(of: nodes).count
         switch survive {
         case .node:
             // With a single node there is nothing to survive: that is a federation for development.
             return replicas > 1 || nodes.count == 1 ? nil : Refusal(.nodeLossNotSurvived)
-        case .region:
-            var regions: [String] = []
-            for node in nodes where !regions.contains(node.region) { regions.append(node.region) }
-            let limit = PlacementLimits.replicasInOneRegion(of: replicas)
-            let room = regions.reduce(0) { room, region in room + min(nodes.count { $0.region == region }, limit) }
-            return room >= replicas
-                ? nil
-                : Refusal(.regionLossNotSurvived, .count(replicas), .count(regions.count))
+        case .region: return hasRoom ? nil : Refusal(.regionLossNotSurvived, .count(replicas), .count(domains))
+        case .cloud: return hasRoom ? nil : Refusal(.cloudLossNotSurvived, .count(replicas), .count(domains))
         }
     }
 }

@@ -1,10 +1,7 @@
-import Sovereignty
+package import Sovereignty
 
 /// A named rule: where keys under it may exist and be used, how many replicas, which region leads.
 package struct Placement: Hashable, Sendable {
-    /// The largest failure after which the placement must still have a majority.
-    package enum Survival: String, Hashable, Sendable, CaseIterable { case region, node }
-
     package let name: PlacementName
     /// Counts the changes of the rule from 1.
     package var version: UInt64
@@ -14,7 +11,9 @@ package struct Placement: Hashable, Sendable {
     package var replicas: Int
     /// Regions that should lead, the first one first.
     package var leaderPreference: [String]
-    package var survive: Survival
+    /// The largest failure after which the placement must still have a majority. `cloud` from feature level
+    /// `cloudSurvival` on.
+    package var survive: FailureDomain
     /// How old a replica's confirmed state may be before it refuses to serve, in milliseconds.
     package var maxStaleness: Int64
     /// Sorted. Nodes take plaintext from callers in regions whose jurisdictions are all here.
@@ -26,7 +25,7 @@ package struct Placement: Hashable, Sendable {
     /// `servePlaintextAt` is `allowedJurisdictions` if absent.
     package init(
         name: PlacementName, version: UInt64 = 1, allowedJurisdictions: [String], replicas: Int = 3,
-        leaderPreference: [String] = [], survive: Survival = .region, maxStaleness: Int64 = 60_000,
+        leaderPreference: [String] = [], survive: FailureDomain = .region, maxStaleness: Int64 = 60_000,
         servePlaintextAt: [String]? = nil
     ) {
         self.name = name

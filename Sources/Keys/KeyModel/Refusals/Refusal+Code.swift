@@ -15,6 +15,8 @@ extension Refusal.Reason {
         case .deletionNotAllowed, .nameTakenSinceDeletion, .latestVersionNotFromVault, .keyFromVault,
             .rotationLooserThanTenant, .keyHalfMoved:
             .invalidKeyState
+        case .receiptsFromOneCloud, .replicasStillMoving: .invalidKeyState
+        case .cloudLossNotSurvived, .cloudHoldsTooMany, .cloudChangeRefused: .invalidRequest
         case .unknownResourceKind: .unsupported
         case .malformedResourceName, .malformedResource, .resourceBodyTooLarge, .resourceEntrySize,
             .resourceChangedTwice:

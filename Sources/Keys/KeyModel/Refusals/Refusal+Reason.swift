@@ -378,5 +378,12 @@ extension Refusal {
         case keyFromVault = 2513
         case rotationLooserThanTenant = 2514
         case keyHalfMoved = 2515
+
+        // Survival of a cloud's loss
+        case receiptsFromOneCloud = 2516
+        case cloudLossNotSurvived = 2517
+        case cloudHoldsTooMany = 2518
+        case cloudChangeRefused = 2519
+        case replicasStillMoving = 2520
     }
 }

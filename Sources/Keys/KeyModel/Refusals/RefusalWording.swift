@@ -57,6 +57,17 @@ enum RefusalWording {
             "a period above the default of tenant {0} needs approval: create the key, then configure it",
         .keyHalfMoved:
             "the key's move from Vault has not reached version {0}: run `claviger migrate vault` again to complete it",
+        .receiptsFromOneCloud: "the key of epoch {0} is in one cloud only: it waits for a holder in another cloud",
+        .cloudLossNotSurvived:
+            "{0} replicas on the permitted nodes of {1} clouds do not survive the loss of a cloud: add a node in "
+            + "another cloud",
+        .cloudHoldsTooMany:
+            "placement {0} must survive the loss of a cloud, but {1} would hold {2} of its {3} replicas: first move a "
+            + "replica to another cloud, or set `survive: region`",
+        .cloudChangeRefused: "the cloud of region {0} cannot change, because {1}",
+        .replicasStillMoving:
+            "the replicas of placement {0} are still moving: retry when `claviger federation status` shows its new "
+            + "voters",
         .malformedFingerprint: "the fingerprint of imported material has 32 bytes",
         .placementHasApprovers: "placement {0} has approvers, who must agree to its removal",
         .pruneWithoutApprovers:

@@ -1,4 +1,5 @@
 import Raft
+import Sovereignty
 
 extension DirectoryStateMachine {
     static func put<Table: DirectoryTable>(
@@ -132,7 +133,8 @@ extension DirectoryStateMachine {
         return .accepted
     }
 
-    /// Every replica must be a node's present incarnation, in a region that the placement permits.
+    /// Every replica must be a node's present incarnation, in a region that the placement permits, and no cloud
+    /// may hold too many.
     private static func check<Table: DirectoryTable>(
         _ replicas: [UInt64], placement name: PlacementName, in table: inout Table, _ enforcement: PlacementEnforcement
     ) throws(Refusal) -> Placement {
@@ -156,6 +158,9 @@ extension DirectoryStateMachine {
             else {
                 throw Refusal(.nodeOutsidePlacement, .name(node.name), .placement(name))
             }
+        }
+        if placement.survive.covers(.cloud), let problem = table.layout().problem(assigning: replicas, to: placement) {
+            throw problem
         }
         return placement
     }

@@ -1,3 +1,5 @@
+import Sovereignty
+
 /// Applies the directory's commands. Pure, as `KeyStateMachine`. Every command may be repeated: the second time it
 /// finds what it wanted and is accepted.
 package enum DirectoryStateMachine {
@@ -45,8 +47,8 @@ package enum DirectoryStateMachine {
         case .bootstrap: return .accepted
         case .registerNode(let node): return try register(node, in: &table)
         case .renewNode(let node): return try renew(node, in: &table)
-        case .putRegion(let region): return try put(region, in: &table)
-        case .putPlacement(let placement): return try put(placement, in: &table)
+        case .putRegion(let region): return try put(region, record: record, in: &table)
+        case .putPlacement(let placement): return try put(placement, record: record, in: &table)
         case .putGroup(let group): return try put(group, record: record, in: &table, enforcement)
         case .setGroupReplicas(let id, let replicas):
             return try setReplicas(replicas, group: id, record: record, in: &table, enforcement)
@@ -111,14 +113,17 @@ package enum DirectoryStateMachine {
         return .accepted
     }
 
-    private static func put<Table: DirectoryTable>(_ region: Region, in table: inout Table) throws(Refusal)
-        -> DirectoryOutcome
-    {
+    private static func put<Table: DirectoryTable>(
+        _ region: Region, record: ClusterRecord, in table: inout Table
+    ) throws(Refusal) -> DirectoryOutcome {
         if let problem = region.problem { throw problem }
         if let present = table.region(named: region.name) {
             // Groups were admitted under the old ones.
             guard present.jurisdictions == region.jurisdictions else {
                 throw Refusal(.regionJurisdictionsFixed, .name(region.name))
+            }
+            if present.cloud != region.cloud, record.featureLevel >= FeatureLevel.cloudSurvival {
+                try changeCloud(of: region, in: &table)
             }
         } else if table.regions().count >= maximumRegions {
             throw Refusal(.tooManyRegions, .count(maximumRegions))
@@ -127,9 +132,21 @@ package enum DirectoryStateMachine {
         return .accepted
     }
 
+    /// A group copies the regions with each version of its rule, so the rules that the region concerns get a new one.
+    private static func changeCloud<Table: DirectoryTable>(of region: Region, in table: inout Table) throws(Refusal) {
+        if let problem = table.layout().problem(changingCloudOf: region) { throw problem }
+        let concerned = table.placements().filter { $0.permits(region: region) }
+        guard concerned.allSatisfy({ $0.version < .max }) else { throw Refusal(.placementVersionExhausted) }
+        for var placement in concerned {
+            placement.version += 1
+            table.put(placement)
+        }
+    }
+
     private static func put<Table: DirectoryTable>(
-        _ placement: Placement, in table: inout Table
+        _ placement: Placement, record: ClusterRecord, in table: inout Table
     ) throws(Refusal) -> DirectoryOutcome {
+        try placement.validateGoal(atLevel: record.featureLevel)
         let candidates = DirectoryState(nodes: table.nodes()).candidates
         if let problem = placement.problems(regions: table.regions(), nodes: candidates).first {
             throw Refusal(.invalidPlacement, .placement(placement.name), .detail(problem))
@@ -145,6 +162,9 @@ package enum DirectoryStateMachine {
         }
         guard present.allowedJurisdictions == placement.allowedJurisdictions else {
             throw Refusal(.directoryJurisdictionsFixed, .placement(placement.name))
+        }
+        if placement.survive.covers(.cloud), let problem = table.layout().problem(raisingGoalTo: placement) {
+            throw problem
         }
         var next = placement
         next.version = present.version

@@ -30,6 +30,13 @@ package protocol DirectoryTable {
     mutating func removePolicy(named name: String)
 }
 
+extension DirectoryTable {
+    /// The rows that say where replicas are and should be.
+    mutating func layout() -> DirectoryState {
+        DirectoryState(nodes: nodes(), regions: regions(), placements: placements(), groups: groups())
+    }
+}
+
 /// What the cluster is, and the directory's counters.
 package struct ClusterRecord: Hashable, Sendable {
     /// 16 bytes.

@@ -29,6 +29,8 @@ package enum FeatureLevel {
     package static let longContexts = codedRefusals
     /// Actions on secrets, mounts and secret ids, and the selector of secrets in policies.
     package static let secretRights = codedRefusals
+    /// Placements that survive the loss of a cloud. A change of a region's cloud reaches the placements' own rows.
+    package static let cloudSurvival = codedRefusals
     /// Settings of transit keys, deleted keys that give up their names, and versions from Vault.
     package static let transitKeys = codedRefusals
     /// The newest behaviour which this program knows.

@@ -50,7 +50,7 @@ extension KeyStateMachine {
         case .retired: throw Refusal(.epochRetired, .epoch(number))
         case .pending: break
         }
-        if let obstacle = epoch.obstacle(holders: table.holders(), placement: record.placement) {
+        if let obstacle = epoch.obstacle(holders: table.holders(), in: record) {
             throw obstacle
         }
         if table.featureLevel() >= FeatureLevel.keyLifecycle {

@@ -171,7 +171,7 @@ extension KeyStateMachine {
         let epochs = table.openEpochs()
         for epoch in epochs where epoch.state == .active && epoch.isNeeded {
             if staying.isEmpty || staying.contains(where: { epoch.isMissing(at: $0.replica) }),
-                let obstacle = epoch.obstacle(holders: staying, placement: placement.placement)
+                let obstacle = epoch.obstacle(holders: staying, in: placement)
             {
                 throw Refusal(.holderStillNeeded, .name(holder.node), .detail(obstacle))
             }

@@ -127,6 +127,7 @@ extension KeyStateMachine {
         let record = present.adopting(record)
         if present == record { return .accepted }
         try check(record)
+        try record.placement.validateGoal(atLevel: table.featureLevel())
         guard record.placement.name == present.placement.name else {
             throw Refusal(.otherPlacement, .placement(present.placement.name))
         }

@@ -1,6 +1,7 @@
 import Cluster
 package import KeyModel
 import Raft
+import Sovereignty
 import Storage
 
 /// A placement's state machine on rows in memory, without a log: where a restore is rehearsed.

@@ -1,13 +1,11 @@
 import FoundationEssentials
 package import KeyModel
+import Sovereignty
 
 extension Placement: StoredRow {
     package init(_ proto: ProtoPlacementRow) throws(CodecError) {
-        let survive: Survival
-        switch proto.survive {
-        case 1: survive = .region
-        case 2: survive = .node
-        default: throw CodecError("a placement's survival is out of range")
+        guard let survive = FailureDomain.allCases.first(where: { $0.storedNumber == proto.survive }) else {
+            throw CodecError("a placement's survival is out of range")
         }
         self.init(
             name: try legal(proto.name, PlacementName.init(_:)), version: proto.version,
@@ -24,11 +22,21 @@ extension Placement: StoredRow {
         row.allowedJurisdictions = allowedJurisdictions
         row.replicas = UInt32(clamping: replicas)
         row.leaderPreference = leaderPreference
-        row.survive = survive == .region ? 1 : 2
+        row.survive = survive.storedNumber
         row.maxStalenessMs = maxStaleness
         row.servePlaintextAt = servePlaintextAt
         row.regions = regions
         return row
+    }
+}
+
+extension FailureDomain {
+    fileprivate var storedNumber: UInt32 {
+        switch self {
+        case .region: 1
+        case .node: 2
+        case .cloud: 3
+        }
     }
 }
 

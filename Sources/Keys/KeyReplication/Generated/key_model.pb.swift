@@ -40,7 +40,7 @@ package nonisolated struct ProtoPlacementRow: Sendable {
 
   package var leaderPreference: [String] = []
 
-  /// 1 region, 2 node
+  /// 1 region, 2 node, 3 cloud (from feature level 5 on)
   package var survive: UInt32 = 0
 
   package var maxStalenessMs: Int64 = 0

@@ -1,6 +1,7 @@
 package import Cluster
 package import KeyModel
 package import Raft
+import Sovereignty
 
 /// What the leader of a placement's group does next to make the group what the directory says. It follows from
 /// replicated state alone, so another leader goes on where one stopped.
@@ -33,7 +34,9 @@ package enum LeaderStep: Hashable, Sendable {
         }
         let epochs = view.openEpochs
         let waiting = group.replicas.filter { replica in epochs.contains { $0.isMissing(at: replica) } }
-        let plan = MembershipPlan(voters: group.replicas.map { ReplicaID($0) }, waiting: waiting.map { ReplicaID($0) })
+        let plan = MembershipPlan(
+            voters: group.replicas.map { ReplicaID($0) }, waiting: waiting.map { ReplicaID($0) },
+            domains: state.domains(placement.survive, of: status.membership))
         let step = plan.next(from: status)
         guard step != .wait else { return nil }
         if step != .done {
@@ -97,6 +100,18 @@ extension MembershipPlan {
         let all = Set((members.replicas + state.nodes.map { ReplicaID($0.replica) }).compactMap(present))
         self.init(
             voters: voters, learners: all.subtracting(voters).sorted(),
-            waiting: voters.filter { state.node(replica: $0.rawValue)?.hasJoined == false })
+            waiting: voters.filter { state.node(replica: $0.rawValue)?.hasJoined == false },
+            domains: state.hasCloudGoal ? state.domains(.cloud, of: members) : [:])
+    }
+}
+
+extension DirectoryState {
+    /// The members' failure domains of one kind, by node number. Empty for nodes, since any three voters survive the
+    /// loss of one.
+    fileprivate func domains(_ kind: FailureDomain, of members: Membership) -> [UInt16: String] {
+        guard kind.covers(.region) else { return [:] }
+        var domains: [UInt16: String] = [:]
+        for member in members.replicas { domains[member.node] = location(of: member.node)?[kind] }
+        return domains
     }
 }

@@ -41,7 +41,7 @@ package enum EpochStep: Hashable, Sendable {
     }
 
     private static func leading(_ view: KeyView, _ epochs: [Epoch], lacking: [EpochNumber], now: Int64) -> [EpochStep] {
-        guard let placement = view.placement?.placement else { return [] }
+        guard let placement = view.placement else { return [] }
         let holders = view.holders
         let needed = epochs.filter(\.isNeeded)
         var steps: [EpochStep] = []
@@ -55,7 +55,7 @@ package enum EpochStep: Hashable, Sendable {
             for holder in holders where !epoch.receipts.contains(where: { $0.replica == holder.replica }) {
                 steps.append(.deliver(epoch.number, to: holder))
             }
-            if epoch.state == .pending, epoch.obstacle(holders: holders, placement: placement) == nil {
+            if epoch.state == .pending, epoch.obstacle(holders: holders, in: placement) == nil {
                 steps.append(.propose(.activateEpoch(epoch.number)))
             }
         }

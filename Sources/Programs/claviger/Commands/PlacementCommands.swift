@@ -77,6 +77,8 @@ struct PlacementRow: Encodable {
     let name: String
     let jurisdictions: [String]
     let replicas: UInt32
+    /// Nil if the answering node is older than 0.3.
+    @Nullable var survive: String?
     let holders: [String]
     @Nullable var leader: String?
     @Nullable var preferredRegion: String?
@@ -87,6 +89,7 @@ struct PlacementRow: Encodable {
         name = placement.name
         jurisdictions = placement.jurisdictions
         replicas = placement.replicas
+        survive = placement.survive.unlessEmpty
         holders = placement.holders
         leader = survey.leader(of: placement).unlessEmpty
         preferredRegion = placement.preferredRegion.unlessEmpty
@@ -98,7 +101,7 @@ struct PlacementRow: Encodable {
         Column("placement") { $0.name }, Column("jurisdictions") { $0.jurisdictions.joined(separator: ",") },
         Column("replicas") { "\($0.replicas)" }, Column("holders") { $0.holders.joined(separator: ",") },
         Column("leader") { $0.leader ?? "-" }, Column("group") { "\($0.group)" },
-        Column("staleness") { "\($0.maximumStalenessMilliseconds) ms" },
+        Column("staleness") { "\($0.maximumStalenessMilliseconds) ms" }, Column("survives") { $0.survive ?? "-" },
     ]
 
     /// The text for one placement.
@@ -112,6 +115,7 @@ struct PlacementRow: Encodable {
         preferred      \(preferredRegion ?? "-")
         group          \(group)
         max staleness  \(maximumStalenessMilliseconds) ms
+        survives       \(survive ?? "-")
         """
     }
 }

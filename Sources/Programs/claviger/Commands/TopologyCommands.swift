@@ -2,6 +2,7 @@ import ArgumentParser
 import ClientAPI
 import Files
 import NIOCore
+import ProgramSupport
 import Topology
 
 /// `claviger topology`
@@ -81,7 +82,9 @@ struct TopologyOptions: ParsableArguments {
     /// Finds a mistake in the file before any node sees it, with its place in the file.
     fileprivate func read() throws -> TopologyFile {
         let text = try TextFile.read(file, limit: FederationTopology.fileLimit)
-        return TopologyFile(path: file, text: text, topology: try FederationTopology.parse(text, source: file))
+        let topology = try FederationTopology.parse(text, source: file)
+        for warning in topology.warnings { Console.complain("warning: \(warning)") }
+        return TopologyFile(path: file, text: text, topology: topology)
     }
 }
 

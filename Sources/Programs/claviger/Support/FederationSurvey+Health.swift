@@ -1,6 +1,7 @@
 import ClientAPI
 import Files
 import FoundationEssentials
+import Sovereignty
 import Verification
 
 /// The answers of a survey as the facts that `doctor` and `federation status` judge.
@@ -11,7 +12,8 @@ extension FederationSurvey {
         let directory = FederationHealth.Group(
             id: Self.directoryGroup, placement: "", holders: described ?? federation.nodes.map(\.name))
         let placements = federation.placements.map {
-            FederationHealth.Group(id: $0.group, placement: $0.name, holders: $0.holders)
+            FederationHealth.Group(
+                id: $0.group, placement: $0.name, holders: $0.holders, survive: FailureDomain(rawValue: $0.survive))
         }
         return FederationHealth(
             nodes: federation.nodes.map(health(of:)), groups: [directory] + placements, featureLevel: featureLevel)

@@ -8,6 +8,7 @@ package import KeyModel
 package import NIOCore
 package import ServiceCore
 package import Serving
+import Sovereignty
 package import UnaryGRPC
 
 /// Serves calls about the federation: its state, its topology, and what this node holds.
@@ -132,6 +133,7 @@ package struct FederationHandler: NativeHandler {
             message.name = placement.name.rawValue
             message.jurisdictions = placement.allowedJurisdictions
             message.replicas = UInt32(placement.replicas)
+            message.survive = placement.survive.rawValue
             message.preferredRegion = placement.leaderPreference.first ?? ""
             message.maximumStalenessMilliseconds = UInt64(max(0, placement.maxStaleness))
             if let group = state.groups(of: placement.name).first {

@@ -28,8 +28,10 @@ extension FederationService {
             if !isRehearsal { await self.beginWithCommonLevel(in: context) }
             let caller = TopologySteps.Caller(
                 principal: context.principal, repeats: repeats, abandoned: abandoning, wording: wording)
-            let plan = try await self.plan {
-                try TopologySteps(from: $0, to: topology, for: caller, policyProblem: policyProblem)
+            let plan = try await self.plan { seen in
+                var seen = seen
+                seen.awaitsFirstLevel = isRehearsal && seen.state.groups.isEmpty
+                return try TopologySteps(from: seen, to: topology, for: caller, policyProblem: policyProblem)
             }
             call.record.effect = isRehearsal ? "rehearsal" : "\(plan.lines.count) changes"
             if let allowedRemovals { try plan.checkRemovals(among: allowedRemovals) }

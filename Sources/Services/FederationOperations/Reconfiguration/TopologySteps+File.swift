@@ -1,4 +1,5 @@
 package import KeyModel
+import Sovereignty
 package import Topology
 
 /// The steps to what a topology file says.
@@ -18,6 +19,7 @@ extension TopologySteps {
         if let operators, isCallerKept { add(.prepare, "set the operators", .propose(operators)) }
         // A region that is missing in the file stays known, so that its name never gets other jurisdictions.
         for region in topology.regions { compare(region) }
+        compareClouds(of: topology)
         for node in topology.nodes { compare(node) }
         remove(
             state.nodes.filter { !$0.isRemoved && topology.node(named: $0.name) == nil }
@@ -60,8 +62,6 @@ extension TopologySteps {
                 "\(path).jurisdictions", from: Self.list(present.jurisdictions), to: Self.list(region.jurisdictions),
                 because: "a region's jurisdictions never change")
         }
-        guard change("\(path).cloud", from: present.cloud, to: region.cloud) else { return }
-        add(.prepare, "change region \(region.name)", .propose(.putRegion(wanted)))
     }
 
     // MARK: Nodes
@@ -131,6 +131,7 @@ extension TopologySteps {
         var wanted = try Self.placement(placement)
         if state.canReconfigure { wanted.regions = placement.regions.sorted() }
         for problem in wanted.problemsInItself() { refuse(path, because: problem.message) }
+        checkLevel(for: wanted)
         let group = state.groups(of: wanted.name).first
         guard group?.replicas.isEmpty != true else {
             return refuse(path, because: "it is being removed: finish that first")
@@ -141,21 +142,30 @@ extension TopologySteps {
         let absent = nodes.filter { state.node($0)?.hasJoined != true }
         // A placement does not wait for nodes that only others need.
         let phase: Phase = (group == nil ? !absent.isEmpty : isMoved) ? .move : .prepare
-        if differs(wanted) {
-            add(phase, "store the rule of placement \(wanted.name)", .propose(.putPlacement(wanted)))
+        let interim = interimRule(before: wanted, isMoved: isMoved)
+        if differs(wanted), !isStored(interim) {
+            add(phase, "store the rule of placement \(wanted.name)", .propose(.putPlacement(interim ?? wanted)))
         }
         if let group {
             let regions = holders.compactMap { topology.region(named: $0.region) }
             if isMoved, !regions.contains(where: { $0.liesWithin(placement.servePlaintextAt) }) {
                 refuse("\(path) replicas at: [\(names(nodes))]", because: "none of them may serve plaintext")
             }
-            return move(group, to: nodes)
+            move(group, to: nodes)
+            if interim != nil { raiseGoalAfterMove(to: wanted) }
+            return
         }
         let text = "group of placement \(placement.name) on \(holders.map(\.name).joined(separator: ", "))"
         lines.append("+ \(text)")
         if let reason = placement.policy.flatMap(policyProblem) { refuse("\(path).policy", because: reason) }
         awaitNodes(absent)
         add(phase, "create the \(text)", .createGroup(wanted.name, replicas: nodes.map(replica)))
+    }
+
+    private func isStored(_ rule: KeyModel.Placement?) -> Bool {
+        guard var rule, let present = state.placement(rule.name) else { return false }
+        rule.version = present.version
+        return rule == present
     }
 
     private mutating func differs(_ wanted: KeyModel.Placement) -> Bool {
@@ -189,7 +199,7 @@ extension TopologySteps {
         KeyModel.Placement(
             name: try PlacementName(source.name), version: 0, allowedJurisdictions: source.jurisdictions,
             replicas: source.replicas,
-            leaderPreference: source.leaderPreference, survive: source.survive == .region ? .region : .node,
+            leaderPreference: source.leaderPreference, survive: source.survive,
             maxStaleness: Int64(source.maxStaleness / .milliseconds(1)), servePlaintextAt: source.servePlaintextAt)
     }
 }

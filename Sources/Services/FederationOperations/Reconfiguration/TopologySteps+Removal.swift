@@ -32,6 +32,13 @@ extension TopologySteps {
 
     private func count(_ nodes: [UInt16], in region: String) -> Int { nodes.count { state.node($0)?.region == region } }
 
+    private func hasRoom(
+        for candidate: DirectoryNode, beside others: [UInt16], of total: Int, surviving goal: FailureDomain
+    ) -> Bool {
+        guard let location = state.location(of: candidate.number) else { return false }
+        return goal.hasRoom(at: location, beside: others.compactMap(state.location(of:)), replicas: total)
+    }
+
     /// The candidate in the region with the fewest of `others`; then one in the same region as the node that leaves,
     /// then the one that holds least.
     private func best(of candidates: [DirectoryNode], for node: DirectoryNode, beside others: [UInt16]) -> UInt16? {
@@ -48,10 +55,18 @@ extension TopologySteps {
         let others = voters.filter { $0 != node.number }
         guard others != voters else { return setVoters(voters) }
         let spread = candidates.filter { $0.region == node.region || count(others, in: $0.region) == 0 }
-        if let heir = best(of: spread, for: node, beside: others) {
+        // Where a placement survives the loss of a cloud, the directory should too.
+        let acrossClouds = spread.filter {
+            state.hasCloudGoal && hasRoom(for: $0, beside: others, of: voters.count, surviving: .cloud)
+        }
+        if let heir = best(of: acrossClouds, for: node, beside: others) ?? best(of: spread, for: node, beside: others) {
             setVoters(others + [heir])
         } else if mayShrink, others.count > 3 {
-            let surplus = others.last(where: seen.unreachable.contains) ?? others.last
+            let crowded = FailureDomain.cloud.critical(among: others.compactMap(state.location(of:))).map(\.name)
+            let inCrowdedCloud = others.last {
+                state.hasCloudGoal && crowded.contains(state.location(of: $0)?.cloud ?? "")
+            }
+            let surplus = others.last(where: seen.unreachable.contains) ?? inCrowdedCloud ?? others.last
             setVoters(others.filter { $0 != surplus })
         } else {
             refuse(
@@ -69,13 +84,14 @@ extension TopologySteps {
             name.flatMap(state.region(named:)).map(placement.permitsPlaintext(region:)) ?? false
         }
         let isServed = others.contains { servesPlaintext(state.node($0)?.region) }
-        let limit = placement.survive == .region ? PlacementLimits.replicasInOneRegion(of: placement.replicas) : .max
         let suitable = candidates.filter { candidate in
             let isPermitted = state.region(named: candidate.region).map(placement.permits(region:)) == true
             let isInChosenRegion = placement.regions.isEmpty || placement.regions.contains(candidate.region)
-            let hasRoomInRegion = count(others, in: candidate.region) < limit
+            let isSpread =
+                !placement.survive.covers(.region)
+                || hasRoom(for: candidate, beside: others, of: placement.replicas, surviving: placement.survive)
             let keepsPlaintextServed = isServed || servesPlaintext(candidate.region)
-            return isPermitted && isInChosenRegion && hasRoomInRegion && keepsPlaintextServed
+            return isPermitted && isInChosenRegion && isSpread && keepsPlaintextServed
         }
         guard let heir = best(of: suitable, for: node, beside: others) else {
             let places = placement.regions.isEmpty ? placement.allowedJurisdictions : placement.regions

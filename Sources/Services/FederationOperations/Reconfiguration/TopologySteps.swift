@@ -50,6 +50,8 @@ package struct TopologySteps: Sendable {
         package var unreachable: [UInt16] = []
         /// The reports of the groups in `groupsToAsk` that answered, by group.
         package var reports: [UInt64: GroupReport] = [:]
+        /// Whether this rehearses a federation's first topology. The real call raises the feature level first.
+        package var awaitsFirstLevel = false
 
         package init(state: DirectoryState, members: Members) {
             self.state = state

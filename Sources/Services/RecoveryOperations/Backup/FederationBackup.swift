@@ -70,7 +70,7 @@ package struct FederationBackup: Sendable {
         FederationTopology.Placement(
             name: rule.name.rawValue, jurisdictions: rule.allowedJurisdictions, replicas: rule.replicas,
             regions: rule.regions, leaderPreference: rule.leaderPreference,
-            survive: rule.survive == .region ? .region : .node, maxStaleness: .milliseconds(rule.maxStaleness),
+            survive: rule.survive, maxStaleness: .milliseconds(rule.maxStaleness),
             servePlaintextAt: rule.servePlaintextAt, policy: file.placement(named: rule.name.rawValue)?.policy)
     }
 }

@@ -2,6 +2,7 @@ import Cluster
 import KeyModel
 import KeyReplication
 import Raft
+import Sovereignty
 
 /// Commands of the key state machine, `key NODE VERB …`, and of the directory's, `directory NODE VERB …`.
 extension ShardCommand {

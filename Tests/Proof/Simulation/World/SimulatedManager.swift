@@ -3,6 +3,7 @@ import Cluster
 import KeyModel
 import KeyReplication
 import Raft
+import Sovereignty
 
 /// The operators and controllers: they set the federation up, move replicas, bring lost nodes back and ask for one last
 /// write. One request per group at a time, repeated until it is answered.

@@ -1,4 +1,5 @@
 import KeyModel
+import Sovereignty
 import Testing
 
 @Suite struct PlacementTests {
@@ -13,7 +14,7 @@ import Testing
 
     func placement(
         jurisdictions: [String] = ["EU"], replicas: Int = 3, preference: [String] = [],
-        survive: Placement.Survival = .region,
+        survive: FailureDomain = .region,
         staleness: Int64 = 60_000, serve: [String]? = nil
     ) throws -> Placement {
         Placement(

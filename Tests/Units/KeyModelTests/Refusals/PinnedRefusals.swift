@@ -369,5 +369,10 @@ enum PinnedRefusals {
         2513 keyFromVault(key) invalidKeyState
         2514 rotationLooserThanTenant(tenant) invalidKeyState
         2515 keyHalfMoved(version) invalidKeyState
+        2516 receiptsFromOneCloud(epoch) invalidKeyState
+        2517 cloudLossNotSurvived(count,count) invalidRequest
+        2518 cloudHoldsTooMany(placement,name,count,count) invalidRequest
+        2519 cloudChangeRefused(name,detail) invalidRequest
+        2520 replicasStillMoving(placement) invalidKeyState
         """
 }
