@@ -77,6 +77,7 @@ let package = Package(
         .target(
             name: "Transport", dependencies: ["Addressing", "Files", "TimeFormats", nio, nioPosix, nioSSL, nioTLS]),
         .target(name: "HTTPServer", dependencies: ["Addressing", "Transport", nio, nioHTTP1, deque]),
+        .target(name: "MetricsPort", dependencies: ["Addressing", "HTTPServer", nio, nioHTTP1]),
         .target(
             name: "UnaryGRPC",
             dependencies: [
@@ -246,8 +247,8 @@ let package = Package(
                 "Identity",
                 "KeyOperations", "AuditFormats", "Compliance", "StrictJSON", "Raft", "Verification", "AccessOperations",
                 "AuditOperations", "ComplianceOperations", "EpochOperations", "FederationOperations",
-                "RecoveryOperations", "ServiceCore", "Serving", "HTTPServer", "LoginOperations", "MountOperations",
-                "SecretOperations", "TransitOperations", nio, nioHTTP1, protobuf, deque,
+                "RecoveryOperations", "ServiceCore", "Serving", "MetricsPort", "LoginOperations", "MountOperations",
+                "SecretOperations", "TransitOperations", nio, protobuf, deque,
             ]),
         .target(
             name: "HTTPFormats", dependencies: ["HTTPServer", "StrictJSON", "TimeFormats", "Transport", nio, nioHTTP1]),
@@ -288,9 +289,10 @@ let package = Package(
             name: "KubernetesKMS",
             dependencies: [
                 "Bytes", "Sovereignty", "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "Telemetry",
-                "YAMLGuard", "TimeFormats", nio, nioPosix, protobuf, crypto, logging,
+                "YAMLGuard", "TimeFormats", "MetricsPort", nio, nioPosix, protobuf, crypto, logging,
             ],
             exclude: ["Protos"]),
+        .target(name: "KubernetesSetup", dependencies: ["Addressing", "Bytes", "Sovereignty", "Topology", crypto]),
         .target(
             name: "Enrollment",
             dependencies: [
@@ -353,6 +355,7 @@ let package = Package(
         .executableTarget(
             name: "clavigerd",
             dependencies: [
+                "MetricsPort",
                 "CPlatform", "Bytes", "Addressing", "Files", "UnaryGRPC", "Raft", "KeyModel", "Telemetry",
                 "ProgramSupport", "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Storage", "Peering",
                 "Cluster", "KeyReplication", "KeyOperations", "NodeEndpoints", "Enrollment", "Sealing", "SealControl",
@@ -364,6 +367,7 @@ let package = Package(
         .executableTarget(
             name: "claviger",
             dependencies: [
+                "KubernetesSetup",
                 "Bytes", "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "ProgramSupport", "Topology",
                 "Identity", "Authority", "LocalDeployment", "Verification", "Sovereignty", "Telemetry", "Enrollment",
                 "Signer", "KeyCrypto", "SealControl", "AuditFormats", "Backup", "Compliance", "KeyModel",
@@ -374,7 +378,8 @@ let package = Package(
         .executableTarget(
             name: "claviger-kms-plugin",
             dependencies: [
-                "CPlatform", "Telemetry", "ProgramSupport", "KubernetesKMS", logging, lifecycle, signals, arguments,
+                "Addressing", "CPlatform", "Telemetry", "ProgramSupport", "KubernetesKMS", logging, lifecycle, signals,
+                arguments,
             ]),
         .executableTarget(name: "claviger-sim", dependencies: ["ProgramSupport", "Simulation", arguments]),
         .executableTarget(name: "claviger-fuzz", dependencies: ["Bytes", "ProgramSupport", "Fuzzing", arguments]),
@@ -484,18 +489,18 @@ let package = Package(
                 "Storage",
                 "Peering", "Cluster", "KeyReplication", "KeyOperations", "NodeEndpoints", "TestSupport",
                 "AccessOperations", "EpochOperations", "FederationOperations", "ServiceCore", "Serving", "Transport",
-                nio, nioPosix, protobuf, logging,
+                "MetricsPort", nio, nioPosix, protobuf, logging,
             ]),
         .testTarget(
             name: "KubernetesKMSTests",
             dependencies: [
                 "Transport", "UnaryGRPC", "ClientAPI", "YAMLGuard", "Topology", "Identity", "Authority",
-                "KubernetesKMS", "Telemetry", "TestSupport", nio, nioPosix, protobuf, crypto, logging,
+                "KubernetesKMS", "Telemetry", "TestSupport", "Addressing", nio, nioPosix, protobuf, crypto, logging,
             ],
             exclude: ["interop"]),
         .testTarget(
             name: "AdversaryTests",
-            dependencies: ["Transport", "UnaryGRPC", "NodeEndpoints", "Adversary", nio, nioPosix]),
+            dependencies: ["Transport", "UnaryGRPC", "MetricsPort", "NodeEndpoints", "Adversary", nio, nioPosix]),
         .testTarget(
             name: "IntegrationTests",
             dependencies: [
@@ -543,7 +548,7 @@ let rooms: KeyValuePairs = [
     "Sources/Support": [
         "Addressing", "Bytes", "CPlatform", "CSQLite", "CYAML", "Files", "HTTPClient", "HTTPServer", "ObjectStorage",
         "ProgramSupport", "RequestSigning", "SQLite", "StrictJSON", "Telemetry", "TimeFormats", "Transport",
-        "UnaryGRPC", "YAMLGuard",
+        "UnaryGRPC", "YAMLGuard", "MetricsPort",
     ],
     "Sources/Federation": ["Authority", "Identity", "LocalDeployment", "Sovereignty", "Topology", "Verification"],
     "Sources/Consensus": ["CRocksDB", "Cluster", "Peering", "Raft", "Storage", "Wire"],
@@ -558,6 +563,7 @@ let rooms: KeyValuePairs = [
     ],
     "Sources/Protocols": [
         "EtcdAPI",
+        "KubernetesSetup",
         "ClavigerClient", "ClientAPI", "Enrollment", "KubernetesKMS", "NodeEndpoints", "SealControl", "Signer",
         "ClientSigning", "Serving", "AWSKMS", "FailoverProxy", "HTTPEndpoints", "HTTPFormats", "VaultAPI",
         "VaultMigration",

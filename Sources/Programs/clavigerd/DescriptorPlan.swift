@@ -1,4 +1,5 @@
 import HTTPServer
+import MetricsPort
 import NodeEndpoints
 import UnaryGRPC
 

@@ -5,6 +5,7 @@ import FederationOperations
 import Files
 import KeyModel
 import KeyReplication
+import MetricsPort
 import NodeEndpoints
 import Raft
 import Sealing

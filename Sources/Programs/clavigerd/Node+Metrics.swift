@@ -7,6 +7,7 @@ import Files
 import KeyModel
 import KeyOperations
 import KeyReplication
+import MetricsPort
 import NodeEndpoints
 import Peering
 import Raft

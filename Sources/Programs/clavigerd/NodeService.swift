@@ -8,6 +8,7 @@ import HTTPServer
 import KeyModel
 import KeyReplication
 import Logging
+import MetricsPort
 import NIOCore
 import NIOPosix
 import NodeEndpoints

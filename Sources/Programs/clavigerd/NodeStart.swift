@@ -1,6 +1,7 @@
 import Files
 import KeyCrypto
 import Logging
+import MetricsPort
 import NIOPosix
 import NodeEndpoints
 import ProgramSupport

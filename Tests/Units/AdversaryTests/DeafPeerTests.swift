@@ -1,4 +1,5 @@
 import Adversary
+import MetricsPort
 import NIOCore
 import NIOPosix
 import NodeEndpoints

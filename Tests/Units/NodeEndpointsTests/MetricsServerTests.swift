@@ -1,4 +1,5 @@
 import Dispatch
+import MetricsPort
 import NIOCore
 import NIOPosix
 import NodeEndpoints

@@ -98,12 +98,7 @@ struct FederationOptions: ParsableArguments {
         let isWhole = directory != nil
         let identity = global.identity ?? (isWhole ? nil : EnvironmentVariable.identity.value)
         var endpoints = try global.endpoint.map { try ClientEndpoint(typed: $0, in: "--endpoint") }
-        if endpoints.isEmpty, !isWhole, let variable = EnvironmentVariable.endpoint.value {
-            // An empty part is a mistake: without any endpoint the command would be about the local federation.
-            endpoints = try variable.split(separator: ",", omittingEmptySubsequences: false).map {
-                try ClientEndpoint(typed: String($0), in: EnvironmentVariable.endpoint.rawValue)
-            }
-        }
+        if endpoints.isEmpty, !isWhole { endpoints = try EnvironmentVariable.endpoints() }
         return (endpoints, identity.map(IdentityDirectory.init))
     }
 }
@@ -124,6 +119,13 @@ enum EnvironmentVariable: String, CaseIterable {
 
     /// A line for each, for the help.
     static var list: String { allCases.map { "  \($0.rawValue): \($0.meaning)" }.joined(separator: "\n") }
+
+    /// The addresses in `CLAVIGER_ENDPOINT`; none if it is not set.
+    static func endpoints() throws -> [ClientEndpoint] {
+        // An empty part is a mistake: without any endpoint the command would be about the local federation.
+        let parts = endpoint.value?.split(separator: ",", omittingEmptySubsequences: false) ?? []
+        return try parts.map { try ClientEndpoint(typed: String($0), in: endpoint.rawValue) }
+    }
 
     /// Nil where it is not set, or empty.
     var value: String? { getenv(rawValue).flatMap { String(cString: $0).unlessEmpty } }

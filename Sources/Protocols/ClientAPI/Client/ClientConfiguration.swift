@@ -22,6 +22,8 @@ package struct ClientConfiguration: Sendable {
     package var avoidance = TimeAmount.milliseconds(500)
     package var refreshInterval = TimeAmount.seconds(10)
     package var connection = UnaryClientConfiguration()
+    /// Called on the client's loop for each call about a key that was served by another node than the first one asked.
+    package var onFailover: (@Sendable () -> Void)?
 
     package init(endpoints: [ClientEndpoint], credentials: TLSCredentials, preferredRegions: [String] = []) {
         self.endpoints = endpoints

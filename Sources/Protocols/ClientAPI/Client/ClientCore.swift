@@ -45,6 +45,13 @@ final class ClientCore {
     /// The links to all known nodes.
     var knownLinks: [NodeLink] { map.nodes.compactMap { links[$0] } }
 
+    /// Nil until the federation has described the placement.
+    func holderCount(of placement: String) -> FailoverClient.HolderCount? {
+        guard let holders = map.placements[placement]?.endpoints else { return nil }
+        let reachable = holders.compactMap { links[$0] }.count { !$0.isAvoided && $0.client.failure == nil }
+        return FailoverClient.HolderCount(all: holders.count, reachable: reachable)
+    }
+
     private var describeError: ClientError {
         guard let refreshError, refreshError.failures.isEmpty else {
             return refreshError ?? ClientError(.unreachable, "no node returned a description of the federation")

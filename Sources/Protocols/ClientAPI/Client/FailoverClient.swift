@@ -43,6 +43,20 @@ package final class FailoverClient: Sendable {
         try? await eventLoop.submit { core.value.close() }.get()
     }
 
+    /// How many nodes hold a placement.
+    package struct HolderCount: Sendable {
+        package let all: Int
+        /// Those whose connection has not failed, and that the client does not avoid.
+        package let reachable: Int
+    }
+
+    /// What the client knows now, without a call. Nil until the federation has described the key's placement.
+    package func holderCount(ofKey name: String) async -> HolderCount? {
+        guard let placement = CiphertextRoute.placement(ofKey: name) else { return nil }
+        let core = core
+        return try? await eventLoop.submit { core.value.holderCount(of: placement) }.get()
+    }
+
     /// One call: encodes, races, decodes.
     func send<Request: Message, Response: Message>(
         _ method: String, _ request: Request, route: CallRoute, mayHedge: Bool, timeout: TimeAmount?,

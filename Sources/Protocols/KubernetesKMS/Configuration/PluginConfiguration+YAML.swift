@@ -1,19 +1,13 @@
 import Addressing
-import ClientAPI
 import Files
 import Logging
 import Sovereignty
 import Telemetry
-import TimeFormats
 import Transport
-import UnaryGRPC
 import YAMLGuard
 
 extension PluginConfiguration {
-    private static let keys = [
-        "socket", "socketMode", "socketOwner", "socketGroup", "key", "endpoints", "regions", "identity", "trustDomain",
-        "statusRefresh", "proofInterval", "allowedUIDs", "logLevel",
-    ]
+    private static let keys = SocketConfiguration.keys + ["logLevel", "sockets", "metricsAddress", "healthAddress"]
 
     /// Reads and checks a configuration file.
     package static func load(from path: String) throws(ConfigurationError) -> PluginConfiguration {
@@ -29,16 +23,9 @@ extension PluginConfiguration {
     /// Reads and checks the text of a configuration file. `source` names it in errors.
     package static func parse(_ text: String, source: String) throws(ConfigurationError) -> PluginConfiguration {
         let file = try YAMLValue(parsing: text, source: source).fields(known: keys)
-        var result = PluginConfiguration(
-            socket: try socket(file), key: try key(file), endpoints: try endpoints(file),
-            identity: try path("identity", file))
-        result.regions = try file.optional("regions")?.texts() ?? []
-        result.trustDomain = try file.optional("trustDomain")?.text() ?? result.trustDomain
-        result.statusRefresh =
-            try duration("statusRefresh", .milliseconds(100) ... .seconds(60), file) ?? result.statusRefresh
-        result.proofInterval =
-            try duration("proofInterval", .seconds(1) ... .seconds(600), file) ?? result.proofInterval
-        result.allowedUsers = try users(file)
+        var result = PluginConfiguration(sockets: try sockets(file))
+        result.metricsAddress = try address("metricsAddress", file)
+        result.healthAddress = try address("healthAddress", file)
         if let name = try file.optional("logLevel")?.text() {
             guard let level = LogBootstrap.level(named: name) else {
                 throw file.owner.error(
@@ -49,92 +36,44 @@ extension PluginConfiguration {
         return result
     }
 
-    private static func socket(_ file: YAMLFields) throws(ConfigurationError) -> UnixSocketOptions {
-        var options = UnixSocketOptions(path: try path("socket", file))
-        guard options.path.utf8.count <= 107 else {
-            throw file.owner.error(at: "socket", "is longer than the limit of 107 bytes for a socket's path")
+    private static func sockets(_ file: YAMLFields) throws(ConfigurationError) -> [SocketConfiguration] {
+        guard let list = file.optional("sockets") else {
+            return [try SocketConfiguration.read(SocketConfiguration.Fields(entry: file, top: file))]
         }
-        if let text = try file.optional("socketMode")?.text() {
-            guard text.utf8.count <= 4, let mode = UInt32(text, radix: 8), mode & ~0o770 == 0, mode != 0 else {
-                throw file.owner.error(
-                    at: "socketMode", "'\(text)' is not an octal mode without access for others, such as 0660")
+        if let single = file.optional("socket") ?? file.optional("key") {
+            throw single.error("cannot stand beside 'sockets'; move it into an entry of that list")
+        }
+        let items = try list.items()
+        guard (1...maximumSockets).contains(items.count) else {
+            throw list.error("has \(items.count) entries; a plugin serves 1 to \(maximumSockets) sockets")
+        }
+        var sockets: [SocketConfiguration] = []
+        for item in items {
+            let entry = try item.fields(known: ["name"] + SocketConfiguration.keys)
+            let fields = SocketConfiguration.Fields(entry: entry, top: file)
+            var new = try SocketConfiguration.read(fields)
+            new.name = try entry.required("name").text()
+            guard NameRules.isName(new.name) else {
+                throw fields.error(at: "name", "'\(new.name)' is not a name of 1 to 63 characters of a-z, 0-9 and -")
             }
-            options.mode = mode
-        }
-        options.owner = try number("socketOwner", file)
-        options.group = try number("socketGroup", file)
-        return options
-    }
-
-    private static func path(_ name: String, _ file: YAMLFields) throws(ConfigurationError) -> String {
-        let path = try file.required(name).text()
-        guard path.hasPrefix("/"), !path.utf8.contains(0) else {
-            throw file.owner.error(at: name, "'\(path)' is not an absolute path")
-        }
-        return path
-    }
-
-    private static func number(_ name: String, _ file: YAMLFields) throws(ConfigurationError) -> UInt32? {
-        guard let text = try file.optional(name)?.text() else { return nil }
-        return try identifier(text, name, file)
-    }
-
-    private static func identifier(
-        _ text: String, _ name: String, _ file: YAMLFields
-    ) throws(ConfigurationError) -> UInt32 {
-        // The largest value means "leave as it is" to the kernel.
-        guard let number = UInt32(text), number < .max else {
-            throw file.owner.error(at: name, "'\(text)' is not a user or group number")
-        }
-        return number
-    }
-
-    private static func users(_ file: YAMLFields) throws(ConfigurationError) -> Set<UInt32>? {
-        guard let texts = try file.optional("allowedUIDs")?.texts() else { return nil }
-        guard !texts.isEmpty else {
-            throw file.owner.error(
-                at: "allowedUIDs", "is empty; omit the field to let the socket's mode control access")
-        }
-        var users: Set<UInt32> = []
-        for text in texts { users.insert(try identifier(text, "allowedUIDs", file)) }
-        return users
-    }
-
-    private static func key(_ file: YAMLFields) throws(ConfigurationError) -> String {
-        let name = try file.required("key").text()
-        let parts = name.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
-        guard parts.count == 3, parts.dropLast().allSatisfy(NameRules.isName), NameRules.isKeyPart(parts[2]) else {
-            throw file.owner.error(at: "key", "'\(name)' is not a key's name, which has the form placement/tenant/key")
-        }
-        return name
-    }
-
-    private static func endpoints(_ file: YAMLFields) throws(ConfigurationError) -> [ClientEndpoint] {
-        guard let texts = try file.optional("endpoints")?.texts(), !texts.isEmpty else {
-            throw file.owner.error(at: "endpoints", "at least one host:port is required")
-        }
-        var endpoints: [ClientEndpoint] = []
-        for text in texts {
-            do {
-                let place = try HostPort(parsing: text)
-                endpoints.append(ClientEndpoint(host: place.host, port: place.port))
-            } catch {
-                throw file.owner.error(at: "endpoints", "\(error)")
+            guard !sockets.contains(where: { $0.name == new.name }) else {
+                throw fields.error(at: "name", "'\(new.name)' is the name of an earlier socket; give each its own")
             }
+            if let twin = sockets.first(where: { $0.socket.path == new.socket.path }) {
+                throw fields.error(at: "socket", "is also the path of the socket '\(twin.name)'; give each its own")
+            }
+            sockets.append(new)
         }
-        return endpoints
+        return sockets
     }
 
-    private static func duration(
-        _ name: String, _ range: ClosedRange<Duration>, _ file: YAMLFields
-    ) throws(ConfigurationError) -> Duration? {
-        guard let text = try file.optional(name)?.text() else { return nil }
-        let milliseconds = DurationFormat.milliseconds(
-            text, inOneOf: [.milliseconds, .seconds, .minutes], allowsPlusSign: true)
-        guard let milliseconds, range.contains(.milliseconds(milliseconds)) else {
-            throw file.owner.error(
-                at: name, "'\(text)' is not a duration from \(range.lowerBound) to \(range.upperBound), such as 2s")
+    private static func address(_ name: String, _ file: YAMLFields) throws(ConfigurationError) -> HostPort? {
+        guard let value = file.optional(name) else { return nil }
+        let text = try value.text()
+        do {
+            return try HostPort(parsing: text)
+        } catch {
+            throw value.error("\(error); write it as 127.0.0.1:7311, or as 0.0.0.0:7311 for all addresses")
         }
-        return .milliseconds(milliseconds)
     }
 }

@@ -1,3 +1,4 @@
+package import Addressing
 package import ClientAPI
 package import Logging
 package import Transport
@@ -5,6 +6,22 @@ package import YAMLGuard
 
 /// What `claviger-kms-plugin` reads from its file.
 package struct PluginConfiguration: Sendable {
+    /// Each socket has its own connections to the nodes, so their number is bounded.
+    static let maximumSockets = 16
+
+    /// At least one.
+    package var sockets: [SocketConfiguration]
+    /// Where the metrics and the probes are served; nil for nowhere.
+    package var metricsAddress: HostPort?
+    /// Where only the probes are served; nil for nowhere.
+    package var healthAddress: HostPort?
+    package var logLevel = Logger.Level.info
+}
+
+/// One socket of the plugin, its key, and its way to the federation.
+package struct SocketConfiguration: Sendable {
+    /// What metrics, probes and logs call the socket.
+    package var name = "default"
     package var socket: UnixSocketOptions
     /// The full name of the key: `placement/tenant/key`.
     package var key: String
@@ -19,7 +36,6 @@ package struct PluginConfiguration: Sendable {
     package var proofInterval = Duration.seconds(30)
     /// Nil: the socket's owner and mode alone decide.
     package var allowedUsers: Set<UInt32>?
-    package var logLevel = Logger.Level.info
 }
 
 /// What is wrong with a configuration.

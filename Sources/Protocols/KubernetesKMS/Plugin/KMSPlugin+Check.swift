@@ -9,7 +9,7 @@ extension KMSPlugin {
     /// quorum confirms, so that a restarted plugin never gives out the key_id of a holder that lags.
     package func prepare() async throws(CancellationError) {
         while !Task.isCancelled {
-            await check(confirmed: true)
+            await measuredCheck(confirmed: true)
             if case .good = condition.withLock({ $0.health }) { return }
             try? await Task.sleep(for: timing.patience)
         }
@@ -20,8 +20,15 @@ extension KMSPlugin {
     package func run() async {
         while !Task.isCancelled {
             try? await Task.sleep(for: timing.refresh)
-            if !Task.isCancelled { await check(confirmed: false) }
+            if !Task.isCancelled { await measuredCheck(confirmed: false) }
         }
+    }
+
+    /// An API server hardly ever calls Encrypt or Decrypt, so only these checks show early that the nodes are slow.
+    private func measuredCheck(confirmed: Bool) async {
+        let started = ContinuousClock.now
+        await check(confirmed: confirmed)
+        metrics.checkDuration.observe(.now - started)
     }
 
     /// Looks at the key, and proves it if it changed or if the last proof is old or failed.
@@ -102,6 +109,7 @@ extension KMSPlugin {
             "do not restart any API server: wait until each one has called Encrypt for a new seed, "
             + "then rewrite all encrypted objects"
         let identifier = KeyIdentifier.make(lost)
+        metrics.lostVersions.add()
         logger.error(
             "the key version in use is lost; objects written with it are readable only until their API server restarts",
             metadata: [

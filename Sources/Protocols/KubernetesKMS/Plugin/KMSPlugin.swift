@@ -34,6 +34,7 @@ package final class KMSPlugin: Sendable {
     let upstream: any KeyUpstream
     let timing: PluginTiming
     let logger: Logger
+    let metrics: SocketMetrics
     let condition = Mutex(PluginCondition())
     let random: @Sendable () -> [UInt8]
     private let decrypts = SingleFlight<[UInt8], Result<[UInt8], UpstreamError>>()
@@ -43,12 +44,13 @@ package final class KMSPlugin: Sendable {
     /// - Parameter width: most Encrypts and Decrypts that nodes are asked for at a time. The others wait.
     package init(
         upstream: any KeyUpstream, timing: PluginTiming = PluginTiming(), logger: Logger = Logger(label: "kms"),
-        width: Int = 128,
+        metrics: SocketMetrics = SocketMetrics(), width: Int = 128,
         random: @escaping @Sendable () -> [UInt8] = { (0..<32).map { _ in UInt8.random(in: .min ... .max) } }
     ) {
         self.upstream = upstream
         self.timing = timing
         self.logger = logger
+        self.metrics = metrics
         self.random = random
         gate = CallGate(width: width)
     }

@@ -26,18 +26,24 @@ package struct KMSService: UnaryService {
     }
 
     package func handle(_ call: UnaryCall) {
+        let started = ContinuousClock.now
+        let method = SocketMetrics.Method.allCases[call.methodIndex]
         if let allowedUsers, call.peer.credentials.map({ allowedUsers.contains($0.uid) }) != true {
+            plugin.metrics.record(method, refusal: .denied, since: started)
             return call.fail(GRPCStatus(.permissionDenied, "this user may not use the plugin"))
         }
-        guard call.methodIndex == 0 else { return calls.handle(call) }
+        guard method == .status else { return calls.handle(call) }
         do throws(PluginRefusal) {
             let status = try plugin.status()
             var response = V2_StatusResponse()
             response.version = "v2"
             response.healthz = status.healthz
             response.keyID = status.keyID
-            call.respond(try KMSCalls.encoded(response))
+            let encoded = try KMSCalls.encoded(response)
+            plugin.metrics.record(method, refusal: nil, since: started)
+            call.respond(encoded)
         } catch {
+            plugin.metrics.record(method, refusal: error.kind, since: started)
             call.fail(GRPCStatus(error))
         }
     }
@@ -52,10 +58,16 @@ struct KMSCalls: AsyncUnaryService {
 
     func handle(_ call: UnaryCall) async throws -> ByteBuffer {
         let deadline = deadline(of: call)
+        let started = ContinuousClock.now
+        let method: SocketMetrics.Method = call.method == KMSService.encrypt ? .encrypt : .decrypt
         do throws(PluginRefusal) {
-            if call.method == KMSService.encrypt { return try await encrypt(call.message, deadline) }
-            return try await decrypt(call.message, deadline)
+            let answer =
+                method == .encrypt
+                ? try await encrypt(call.message, deadline) : try await decrypt(call.message, deadline)
+            plugin.metrics.record(method, refusal: nil, since: started)
+            return answer
         } catch {
+            plugin.metrics.record(method, refusal: error.kind, since: started)
             throw GRPCStatus(error)
         }
     }

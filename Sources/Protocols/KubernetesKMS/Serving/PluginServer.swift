@@ -5,7 +5,7 @@ import Telemetry
 package import Transport
 package import UnaryGRPC
 
-/// The plugin's unix socket.
+/// One unix socket of the plugin.
 package struct PluginServer: Sendable {
     private let server: UnaryServer
 
@@ -36,6 +36,9 @@ package struct PluginServer: Sendable {
         try await server.listen(unixSocket: socket)
     }
 
+    /// Whether callers reach this server at the path.
+    func isFound(at path: String) -> Bool { server.isFound(atUnixSocket: path) }
+
     /// Makes the socket anew whenever its file or directory was taken away, until cancelled. Throws once that has
     /// failed for `patience`: nobody can call a plugin without a socket, and whoever starts it again may make the
     /// directory.
@@ -47,7 +50,7 @@ package struct PluginServer: Sendable {
         while true {
             try? await Task.sleep(for: lookInterval)
             guard !Task.isCancelled else { return }
-            guard !server.isFound(atUnixSocket: socket.path) else {
+            guard !isFound(at: socket.path) else {
                 lostSince = nil
                 continue
             }

@@ -42,6 +42,8 @@ package final class ClientUpstream: KeyUpstream {
 
     package var certificateProblem: String? { term.problem()?.description }
 
+    func holderCount() async -> FailoverClient.HolderCount? { await client.holderCount(ofKey: configuredName) }
+
     /// Ends all connections.
     package func close() async { await client.close() }
 

@@ -7,8 +7,9 @@ package import Transport
 /// The plugin's connections to the federation, made anew when the identity on disk changes.
 package final class FederationAccess: Sendable {
     package let upstream: ClientUpstream
-    private let configuration: PluginConfiguration
+    private let configuration: SocketConfiguration
     private let logger: Logger
+    private let metrics: SocketMetrics
     private let first: IdentityFiles?
 
     private let lookInterval: Duration
@@ -23,24 +24,28 @@ package final class FederationAccess: Sendable {
     ///   - lookInterval: between two looks at the identity's files.
     ///   - closingDelay: longer than any call: after this the connections of a former identity carry nothing.
     package init(
-        _ configuration: PluginConfiguration, logger: Logger, lookInterval: Duration = .seconds(5),
-        closingDelay: Duration = .seconds(35)
+        _ configuration: SocketConfiguration, logger: Logger, metrics: SocketMetrics = SocketMetrics(),
+        lookInterval: Duration = .seconds(5), closingDelay: Duration = .seconds(35)
     ) async throws(TransportError) {
         self.configuration = configuration
         self.logger = logger
+        self.metrics = metrics
         self.lookInterval = lookInterval
         self.closingDelay = closingDelay
         first = IdentityFiles(directory: configuration.identity)
-        upstream = try await Self.upstream(configuration)
+        upstream = try await Self.upstream(configuration, metrics: metrics)
     }
 
-    private static func upstream(_ configuration: PluginConfiguration) async throws(TransportError) -> ClientUpstream {
+    private static func upstream(
+        _ configuration: SocketConfiguration, metrics: SocketMetrics
+    ) async throws(TransportError) -> ClientUpstream {
         var client = try ClientConfiguration(
             endpoints: configuration.endpoints, identityDirectory: configuration.identity,
             preferredRegions: configuration.regions)
         client.trustDomain = configuration.trustDomain
         // All connections change to a new identity together, after it has used the key.
         client.credentials.files = nil
+        client.onFailover = { metrics.failovers.add() }
         do {
             return ClientUpstream(
                 key: configuration.key, client: try await FailoverClient(client), term: client.credentials.term)
@@ -60,14 +65,29 @@ package final class FederationAccess: Sendable {
                 let term = upstream.term
                 if let left = reminder.due(term) { remind(term, left) }
                 try? await Task.sleep(for: lookInterval)
-                guard let now = IdentityFiles(directory: configuration.identity), now != inUse else { continue }
+                guard let now = IdentityFiles(directory: configuration.identity), now != inUse else {
+                    metrics.identityRefused.set(0)
+                    continue
+                }
                 guard let former = await reload(isQuiet: now == refused) else {
                     refused = now
+                    metrics.identityRefused.set(1)
                     continue
                 }
                 inUse = now
+                metrics.identityRefused.set(0)
                 closings.addTask { await self.closeLater(former) }
             }
+        }
+    }
+
+    /// Keeps the numbers of holders in the metrics true until cancelled.
+    func countHolders() async {
+        while !Task.isCancelled {
+            let count = await upstream.holderCount()
+            metrics.holders.set(Int64(count?.all ?? 0))
+            metrics.reachableHolders.set(Int64(count?.reachable ?? 0))
+            try? await Task.sleep(for: configuration.statusRefresh)
         }
     }
 
@@ -77,7 +97,7 @@ package final class FederationAccess: Sendable {
     /// - Parameter isQuiet: whether a failure is not logged, because it was before.
     package func reload(isQuiet: Bool = false) async -> FailoverClient? {
         do {
-            let new = try await Self.upstream(configuration)
+            let new = try await Self.upstream(configuration, metrics: metrics)
             do throws(UpstreamError) {
                 try await Self.useKey(through: new)
             } catch {

@@ -15,6 +15,24 @@ package struct UnixSocketOptions: Sendable {
         self.owner = owner
         self.group = group
     }
+
+    /// Throws if a socket could not be created at the path now. It creates none, but removes one that a crash has left.
+    package func checkPlace() throws(TransportError) {
+        try DirectoryLock.holding(directoryOf: path) { () throws(TransportError) in try UnixSocket.reclaim(path) }
+        guard faccessat(AT_FDCWD, directory, W_OK | X_OK, AT_EACCESS) == 0 else {
+            throw TransportError("cannot write to the directory \(directory): \(SystemError.phrase)")
+        }
+    }
+
+    /// The path without symbolic links and dots, as far as its directory exists.
+    package var resolvedPath: String {
+        guard let resolved = realpath(directory, nil) else { return path }
+        defer { free(resolved) }
+        return String(cString: resolved) + "/" + path.dropFirst(directory.count)
+    }
+
+    /// With its last slash.
+    private var directory: String { path.lastIndex(of: "/").map { String(path[...$0]) } ?? "" }
 }
 
 /// A listening Unix socket, and the identity of the file that was created for it.
@@ -96,7 +114,7 @@ struct UnixSocket {
     }
 
     /// Removes a socket on which no process listens. Throws if anything else is at the path.
-    private static func reclaim(_ path: String) throws(TransportError) {
+    fileprivate static func reclaim(_ path: String) throws(TransportError) {
         guard let status = fileStatus(path) else {
             guard errno == ENOENT else { throw failure("stat", path) }
             return

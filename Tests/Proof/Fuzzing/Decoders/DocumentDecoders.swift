@@ -158,15 +158,25 @@ enum DocumentDecoders {
                 proofInterval: 1m
                 allowedUIDs: [0, 1000]
                 logLevel: info
+                """,
                 """
+                endpoints: [127.0.0.1:7201]
+                identity: /etc/claviger/identity
+                metricsAddress: 127.0.0.1:7311
+                sockets:
+                  - {name: a, socket: /run/a.sock, key: eu/acme/a}
+                  - {name: b, socket: /run/b.sock, key: us/acme/b, regions: [us-east]}
+                """,
             ].map { Array($0.utf8) }
         },
         examine: { input in
             guard let text = file(input),
                 let plugin = FuzzedDecoder.decoded(input, { _ in try PluginConfiguration.parse(text, source: "p") })
             else { return .refused }
-            guard plugin.endpoints.allSatisfy({ (1...65_535).contains($0.port) && !$0.host.isEmpty }),
-                plugin.key.utf8.split(separator: UInt8(ascii: "/")).count == 3
+            let endpoints = plugin.sockets.flatMap(\.endpoints)
+            guard !endpoints.isEmpty, endpoints.allSatisfy({ (1...65_535).contains($0.port) && !$0.host.isEmpty }),
+                plugin.sockets.allSatisfy({ $0.key.utf8.split(separator: UInt8(ascii: "/")).count == 3 }),
+                Set(plugin.sockets.map(\.name)).count == plugin.sockets.count
             else { throw FuzzFinding("a configuration that says nothing") }
             return .accepted
         })

@@ -1,3 +1,4 @@
+import Addressing
 import ClientAPI
 import KubernetesKMS
 import Logging
@@ -19,7 +20,10 @@ import YAMLGuard
     }
 
     @Test func `a short file has the standard values for the rest`() throws {
-        let found = try parse(Self.good)
+        let file = try parse(Self.good)
+        let found = try #require(file.sockets.first)
+        #expect(file.sockets.map(\.name) == ["default"])
+        #expect(file.metricsAddress == nil && file.healthAddress == nil)
         #expect(found.socket.path == "/run/claviger/kms.sock")
         #expect(found.socket.mode == 0o660)
         #expect(found.endpoints.map(\.host) == ["127.0.0.1", "::1"])
@@ -27,11 +31,11 @@ import YAMLGuard
         #expect(found.trustDomain == "claviger.local")
         #expect(found.statusRefresh == .seconds(2))
         #expect(found.allowedUsers == nil)
-        #expect(found.logLevel == .info)
+        #expect(file.logLevel == .info)
     }
 
     @Test func `a full file is taken as written`() throws {
-        let found = try parse(
+        let file = try parse(
             Self.good + """
 
                 socketMode: 0600
@@ -44,6 +48,7 @@ import YAMLGuard
                 allowedUIDs: [0, 1000]
                 logLevel: debug
                 """)
+        let found = try #require(file.sockets.first)
         #expect(found.socket.mode == 0o600)
         #expect(found.socket.owner == 0)
         #expect(found.socket.group == 12)
@@ -52,7 +57,7 @@ import YAMLGuard
         #expect(found.statusRefresh == .milliseconds(500))
         #expect(found.proofInterval == .seconds(60))
         #expect(found.allowedUsers == [0, 1000])
-        #expect(found.logLevel == .debug)
+        #expect(file.logLevel == .debug)
     }
 
     @Test(arguments: [

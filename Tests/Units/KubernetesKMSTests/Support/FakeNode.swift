@@ -71,7 +71,7 @@ final class FakeNode: Sendable {
 
     func access(closingDelay: Duration = .milliseconds(1)) async throws -> FederationAccess {
         let access = try await FederationAccess(
-            try configuration, logger: Logger(label: "test"), lookInterval: .milliseconds(20),
+            try configuration.sockets[0], logger: Logger(label: "test"), lookInterval: .milliseconds(20),
             closingDelay: closingDelay)
         accesses.withLock { $0.append(access) }
         return access

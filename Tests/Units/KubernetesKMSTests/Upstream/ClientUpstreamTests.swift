@@ -28,9 +28,9 @@ import UnaryGRPC
         node.service.failure.withLock { $0 = .keyNotFound }
         let configuration = try node.configuration
         let running = Task { try await PluginRuntime(configuration, logger: Logger(label: "test")).run() }
-        let caller = try Caller(path: configuration.socket.path)
+        let caller = try Caller(path: configuration.sockets[0].socket.path)
         await #expect(throws: GRPCStatus.self) { try await caller.status() }
-        #expect(!FileManager.default.fileExists(atPath: configuration.socket.path))
+        #expect(!FileManager.default.fileExists(atPath: configuration.sockets[0].socket.path))
         node.service.failure.withLock { $0 = nil }
         #expect(await eventually { (try? await caller.status().healthz) == "ok" })
         let old = try await caller.encrypt(seed)
@@ -43,7 +43,7 @@ import UnaryGRPC
         #expect(await code { _ = try await caller.decrypt(old.ciphertext, keyID: new.keyID) } == .invalidArgument)
         running.cancel()
         try await running.value
-        #expect(!FileManager.default.fileExists(atPath: configuration.socket.path))
+        #expect(!FileManager.default.fileExists(atPath: configuration.sockets[0].socket.path))
     }
 
     @Test func `a runtime without a federation can be stopped`() async throws {
@@ -53,12 +53,12 @@ import UnaryGRPC
         try await Task.sleep(for: .milliseconds(50))
         running.cancel()
         try await running.value
-        #expect(!FileManager.default.fileExists(atPath: configuration.socket.path))
+        #expect(!FileManager.default.fileExists(atPath: configuration.sockets[0].socket.path))
     }
 
     @Test func `an identity that cannot be read ends the runtime`() async throws {
         var configuration = try node.configuration
-        configuration.identity += "/nothing"
+        configuration.sockets[0].identity += "/nothing"
         let runtime = PluginRuntime(configuration, logger: Logger(label: "test"))
         await #expect(throws: TransportError.self) { try await runtime.run() }
     }
@@ -134,7 +134,7 @@ import UnaryGRPC
     @Test func `the uid of the API server's call names the calls to the nodes`() async throws {
         let configuration = try node.configuration
         let running = Task { try await PluginRuntime(configuration, logger: Logger(label: "test")).run() }
-        let socket = try KMSSocket(placement: "eu", path: configuration.socket.path)
+        let socket = try KMSSocket(placement: "eu", path: configuration.sockets[0].socket.path)
         #expect(await eventually { (try? await socket.status().healthz) == "ok" })
         let uid = "3b0e7a5e-6a0c-4d4e-9e0a-0f4c5d6e7f80"
         let seed = [UInt8](repeating: 7, count: 32)

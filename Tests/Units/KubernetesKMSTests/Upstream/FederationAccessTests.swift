@@ -95,7 +95,7 @@ import UnaryGRPC
     private struct Fault: CustomTestStringConvertible {
         var testDescription: String
         var expected: String
-        var make: @Sendable (FakeNode, inout PluginConfiguration) async throws -> Void
+        var make: @Sendable (FakeNode, inout SocketConfiguration) async throws -> Void
     }
 
     private static let faults = [
@@ -121,7 +121,7 @@ import UnaryGRPC
     ]
 
     @Test(arguments: faults) private func `each fault has a sentence of its own in Status`(fault: Fault) async throws {
-        var configuration = try node.configuration
+        var configuration = try node.configuration.sockets[0]
         try await fault.make(node, &configuration)
         let access = try await FederationAccess(configuration, logger: Logger(label: "test"))
         var timing = PluginTiming()

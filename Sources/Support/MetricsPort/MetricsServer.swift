@@ -1,11 +1,10 @@
-import Addressing
+package import Addressing
 import HTTPServer
-package import KeyModel
 package import NIOCore
 import NIOHTTP1
 import Synchronization
 
-/// Whether the node can take calls, and why not. The text may be shown to anyone who reaches the metrics port.
+/// Whether a program can take calls, and why not. The text may be shown to anyone who reaches the metrics port.
 package struct Readiness: Sendable {
     package var isReady: Bool
     package var reasons: [String]
@@ -16,8 +15,27 @@ package struct Readiness: Sendable {
     }
 }
 
-/// Serves `/metrics`, `/livez`, `/readyz` and `/healthz/PLACEMENT` over plain HTTP/1.1, for scrapers and probes. No
-/// response contains the name of a tenant or a key.
+/// Answers `/healthz/NAME` for the parts of a program that can fail alone, such as placements or sockets.
+package struct PartProbe: Sendable {
+    /// The texts may be shown to anyone who reaches the port, and must not repeat a malformed name.
+    package enum Answer: Sendable {
+        case serves
+        case refuses(String)
+        case unknown(String)
+    }
+
+    let placeholder: String
+    let answer: @Sendable (String) -> Answer
+
+    /// - Parameter placeholder: what the list of paths calls a part's name, such as `PLACEMENT`.
+    package init(placeholder: String, answer: @escaping @Sendable (String) -> Answer) {
+        self.placeholder = placeholder
+        self.answer = answer
+    }
+}
+
+/// Serves `/metrics`, `/livez`, `/readyz` and `/healthz/NAME` over plain HTTP/1.1, for scrapers and probes. No response
+/// contains the name of a tenant or a key.
 package final class MetricsServer: Sendable {
     /// The number of open connections. One more closes the oldest.
     package static let maximumConnections = 64
@@ -25,26 +43,21 @@ package final class MetricsServer: Sendable {
     private let server: HTTP1Server
     package let port: Int?
 
-    /// Listens on `host:port`. `/livez` returns 200 while the event loops run tasks. `/readyz` returns 200, or 503 with
+    /// Listens at the address. `/livez` returns 200 while the event loops run tasks. `/readyz` returns 200, or 503 with
     /// the reasons.
     ///
     /// - Parameters:
     ///   - group: preferably a loop of its own, because anybody who reaches the port can keep it busy.
-    ///   - watched: the loops that serve callers. The node is alive while they run tasks.
-    ///   - refusal: returns why the node would not serve an Encrypt in a placement, or nil if it would. Without this
-    ///     function the node serves no placement, as while it is sealed.
+    ///   - watched: the loops that serve callers. The program is alive while they run tasks.
+    ///   - metrics: nil for a port that serves only the probes.
     package static func open(
-        on group: any EventLoopGroup, watching watched: [any EventLoop] = [], host: String, port: Int,
-        metrics: @escaping @Sendable () -> String, readiness: @escaping @Sendable () -> Readiness,
-        refusal: (@Sendable (PlacementName) -> String?)? = nil
+        at place: HostPort, on group: any EventLoopGroup, watching watched: [any EventLoop],
+        metrics: (@Sendable () -> String)?, readiness: @escaping @Sendable () -> Readiness, parts: PartProbe
     ) async throws -> MetricsServer {
-        let refuseAll: @Sendable (PlacementName) -> String? = { _ in
-            readiness().reasons.first ?? "this node serves no placement"
-        }
         let service = ProbeService(
-            metrics: CachedText(metrics), readiness: readiness, refusal: refusal ?? refuseAll, watched: watched)
+            metrics: metrics.map(CachedText.init), readiness: readiness, parts: parts, watched: watched)
         let server = HTTP1Server(service: service, configuration: configuration, group: group)
-        let address = try await server.listen(at: HostPort(host: host, port: port))
+        let address = try await server.listen(at: place)
         return MetricsServer(server: server, port: address.port)
     }
 
@@ -99,9 +112,9 @@ private struct ProbeService: HTTPService {
     private static let healthPrefix = "/healthz/"
     private static let metricsContentType = "text/plain; version=0.0.4; charset=utf-8"
 
-    let metrics: CachedText
+    let metrics: CachedText?
     let readiness: @Sendable () -> Readiness
-    let refusal: @Sendable (PlacementName) -> String?
+    let parts: PartProbe
     let watched: [any EventLoop]
 
     func handle(_ exchange: HTTPExchange) {
@@ -113,6 +126,7 @@ private struct ProbeService: HTTPService {
         }
         switch request.path {
         case "/metrics":
+            guard let metrics else { return respondWithPaths(to: exchange) }
             exchange.respond(HTTPResponse(status: .ok, text: metrics.current, contentType: Self.metricsContentType))
         case "/livez":
             respondWhenAlive(to: exchange)
@@ -123,8 +137,7 @@ private struct ProbeService: HTTPService {
         case let path where path.hasPrefix(Self.healthPrefix):
             respondWithHealth(of: String(path.dropFirst(Self.healthPrefix.count)), to: exchange)
         default:
-            let text = "served here: /metrics /livez /readyz /healthz/PLACEMENT\n"
-            exchange.respond(HTTPResponse(status: .notFound, text: text))
+            respondWithPaths(to: exchange)
         }
     }
 
@@ -136,15 +149,18 @@ private struct ProbeService: HTTPService {
         }
     }
 
-    /// The response does not repeat a malformed name.
+    private func respondWithPaths(to exchange: HTTPExchange) {
+        let paths = (metrics == nil ? "" : "/metrics ") + "/livez /readyz \(Self.healthPrefix)\(parts.placeholder)"
+        exchange.respond(HTTPResponse(status: .notFound, text: "served here: \(paths)\n"))
+    }
+
     private func respondWithHealth(of name: String, to exchange: HTTPExchange) {
-        guard let placement = try? PlacementName(name) else {
-            let text = "a placement's name has 1 to 63 characters of a-z, 0-9 and -\n"
-            return exchange.respond(HTTPResponse(status: .notFound, text: text))
+        switch parts.answer(name) {
+        // A program whose loops hang serves nothing, so it must not report that it does.
+        case .serves: respondWhenAlive(to: exchange)
+        case .refuses(let reason): exchange.respond(HTTPResponse(status: .serviceUnavailable, text: "\(reason)\n"))
+        case .unknown(let reason): exchange.respond(HTTPResponse(status: .notFound, text: "\(reason)\n"))
         }
-        // A node whose loops hang serves nothing, so it must not report that it does.
-        guard let reason = refusal(placement) else { return respondWhenAlive(to: exchange) }
-        exchange.respond(HTTPResponse(status: .serviceUnavailable, text: "\(reason)\n"))
     }
 
     /// Responds once every watched loop has run a task.

@@ -1,0 +1,107 @@
+import Authority
+import Files
+import Glibc
+import Identity
+import KubernetesSetup
+import Topology
+
+/// Writes the files of `claviger kubernetes setup`. It adds what is missing, and never changes a file or a key.
+struct SetupFolder {
+    struct Entry: Encodable {
+        let path: String
+        /// False if an equal file was there.
+        let written: Bool
+    }
+
+    struct Result {
+        let files: [Entry]
+        /// The fingerprint of the key that waits for its certificate; nil if the identity is complete.
+        let requestedKey: String?
+    }
+
+    private static let fileLimit = 1 << 20
+
+    let setup: ClusterSetup
+
+    private var directory: IdentityDirectory { IdentityDirectory(setup.identityFolder) }
+
+    func write() throws -> Result {
+        let files = setup.files
+        let missing = try missing(among: files)
+        let needsRequest = try needsRequest()
+        for folder in [setup.settings.folder, setup.apiServerFolder] { try Self.makePublicFolder(folder) }
+        var drafts = missing.map { PrivateFile.Draft($0.text, at: $0.path, mode: 0o644) }
+        var entries = files.map { file in Entry(path: file.path, written: missing.contains { $0.path == file.path }) }
+        var requestedKey: String?
+        if needsRequest {
+            let request = try directory.request(for: setup.identity)
+            requestedKey = try fingerprint(of: request)
+            let earlier = try earlierRequest()
+            guard earlier == nil || earlier == requestedKey else {
+                throw LocatedError(setup.requestPath, "is for a key that is not in its folder; remove the file")
+            }
+            if earlier == nil { drafts.append(PrivateFile.Draft(request, at: setup.requestPath, mode: 0o644)) }
+            entries.insert(Entry(path: setup.requestPath, written: earlier == nil), at: 0)
+        }
+        try PrivateFile.write(drafts)
+        return Result(files: entries, requestedKey: requestedKey)
+    }
+
+    /// Throws if a file exists with another text: an API server may depend on what it says.
+    private func missing(among files: [ClusterSetup.File]) throws -> [ClusterSetup.File] {
+        let present = files.filter { TextFile.exists($0.path) }
+        let changed = try present.filter {
+            try Self.lines(TextFile.read($0.path, limit: Self.fileLimit, droppingMark: true)) != Self.lines($0.text)
+        }
+        guard changed.isEmpty else {
+            throw CommandFailure(
+                "nothing was written, because these files differ from what the options give: "
+                    + "\(changed.map(\.path).joined(separator: ", ")); repeat the earlier options, or move the files "
+                    + "away and compare them with the new ones. Keep every provider that has encrypted an object")
+        }
+        return files.filter { !TextFile.exists($0.path) }
+    }
+
+    /// Throws if the folder has another identity, or a key that a new certificate would replace.
+    private func needsRequest() throws -> Bool {
+        if TextFile.exists(directory.certificatePath) {
+            let present = try directory.summary().identity
+            guard present == setup.identity else {
+                throw LocatedError(
+                    directory.path,
+                    "contains the identity \(present?.uri ?? "of another program"), not \(setup.identity); repeat the "
+                        + "earlier cluster and --machine, or use another --out")
+            }
+            if directory.isComplete { return false }
+        }
+        guard !TextFile.exists(directory.keyPath) || TextFile.exists(directory.pendingKeyPath) else {
+            throw LocatedError(directory.path, "contains a key of an incomplete identity; restore or move the folder")
+        }
+        _ = try earlierRequest()
+        return true
+    }
+
+    /// The fingerprint of the key in the request of an earlier run. Throws if that is for another identity.
+    private func earlierRequest() throws -> String? {
+        guard TextFile.exists(setup.requestPath) else { return nil }
+        return try fingerprint(of: TextFile.read(setup.requestPath, limit: CertificateFile.limit, droppingMark: true))
+    }
+
+    private func fingerprint(of request: String) throws -> String {
+        KeyFingerprint.of(
+            try CertificateRequest(pem: request, for: setup.identity, source: setup.requestPath).publicKey)
+    }
+
+    /// An editor may change the line ends of a file without changing what it says.
+    private static func lines(_ text: String) -> [Substring] { text.split(whereSeparator: \.isNewline) }
+
+    /// An API server that is not root must be able to read its file, whatever the umask is.
+    private static func makePublicFolder(_ path: String) throws {
+        guard !path.isEmpty, !TextFile.exists(path) else { return }
+        try makePublicFolder(String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)]))
+        try PrivateFile.makeDirectory(path)
+        guard chmod(path, 0o755) == 0 else {
+            throw LocatedError(path, "cannot be made readable: \(SystemError.phrase)")
+        }
+    }
+}
