@@ -71,7 +71,7 @@ let package = Package(
         .target(name: "Files"),
         .target(name: "TimeFormats"),
         .target(name: "StrictJSON", dependencies: ["Bytes"]),
-        .target(name: "RequestSigning", dependencies: ["Bytes", crypto]),
+        .target(name: "RequestSigning", dependencies: ["Bytes", "TimeFormats", crypto]),
         .target(name: "HTTPClient", dependencies: ["Addressing", "Transport", nio, nioHTTP1, nioPosix, nioSSL]),
         .target(name: "SQLite", dependencies: ["CSQLite"]),
         .target(
@@ -99,7 +99,7 @@ let package = Package(
         .target(
             name: "ObjectStorage",
             dependencies: [
-                "Files", "HTTPClient", "RequestSigning", "TimeFormats", crypto, nio, nioHTTP1, nioPosix, nioSSL,
+                "Files", "HTTPClient", "RequestSigning", crypto, nio, nioHTTP1, nioPosix, nioSSL,
             ]),
         .target(name: "ProgramSupport", dependencies: ["TimeFormats", arguments]),
 
@@ -283,7 +283,7 @@ let package = Package(
             name: "VaultMigration",
             dependencies: [
                 "Addressing", "Bytes", "ClientAPI", "Files", "HTTPClient", "KeyCrypto", "KeyFormats", "KeyModel",
-                "StrictJSON", "TimeFormats", "Transport", nio, nioHTTP1, nioPosix, nioSSL,
+                "StrictJSON", "TimeFormats", "Transport", nio, nioHTTP1, nioSSL,
             ]),
         .target(
             name: "KubernetesKMS",
@@ -441,7 +441,7 @@ let package = Package(
         .testTarget(name: "BackupTests", dependencies: ["Backup", "KeyCrypto", "TestSupport"]),
         .testTarget(
             name: "ComplianceTests", dependencies: ["Compliance", "KeyCrypto", "KeyModel", "TestSupport", "YAMLGuard"]),
-        .testTarget(name: "ObjectStorageTests", dependencies: ["Files", "ObjectStorage", "TestSupport"]),
+        .testTarget(name: "ObjectStorageTests", dependencies: ["Files", "ObjectStorage", "RequestSigning", "TestSupport"]),
         .testTarget(name: "TelemetryTests", dependencies: ["Telemetry", logging]),
         .testTarget(name: "TopologyTests", dependencies: ["Sovereignty", "Files", "Topology", "TestSupport"]),
         .testTarget(name: "StorageTests", dependencies: ["CPlatform", "Raft", "Storage", "TestSupport"]),

@@ -1,6 +1,7 @@
 import Files
 import FoundationEssentials
 import Glibc
+import RequestSigning
 
 /// Where objects are: a directory of one machine, or a prefix in a bucket of one server. Its text names the place
 /// wherever it is read, so it can be signed for.

@@ -1,6 +1,7 @@
 import Files
 import Glibc
 import ObjectStorage
+import RequestSigning
 import TestSupport
 import Testing
 
@@ -71,7 +72,8 @@ struct ObjectStoreTests {
     /// "GET Object" and "GET Bucket (List Objects)" of Amazon S3's page on signatures in the Authorization header.
     @Test func signaturesAreThoseOfAmazonsExamples() {
         let signer = SignatureV4(
-            accessKey: "AKIAIOSFODNN7EXAMPLE", secret: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", region: "us-east-1")
+            accessKey: "AKIAIOSFODNN7EXAMPLE", secret: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", region: "us-east-1",
+            service: "s3")
         let (host, time) = ("examplebucket.s3.amazonaws.com", 1_369_353_600)
         let object = signer.sign("GET", path: "/test.txt", headers: ["host": host, "range": "bytes=0-9"], at: time)
         #expect(

@@ -8,7 +8,7 @@ package enum AuditVocabulary {
     /// What a node notes about its seals, its own log and unknown callers. These records belong to no placement.
     package static let nodeActions = [
         "start", "unseal", "proveSeals", "addSeal", "removeSeals", "rotateRootKey", "audit.resume",
-        failedAuthentication,
+        "rewrapSeals", failedAuthentication,
     ]
 
     /// What a node notes about a placement. These records name no tenant and no key.

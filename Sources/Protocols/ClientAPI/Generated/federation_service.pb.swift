@@ -596,6 +596,31 @@ package nonisolated struct Claviger_V1_HealthReport: Sendable {
 
   package var findings: [Claviger_V1_HealthFinding] = []
 
+  /// The seals that open the node without a person.
+  package var seals: [Claviger_V1_HealthSeal] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// All fields but the name are empty unless the seal is a key of a key service.
+package nonisolated struct Claviger_V1_HealthSeal: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  /// What fails as one, such as "AWS KMS in eu-central-2".
+  package var service: String = String()
+
+  /// Equal for seals with the same key. It does not tell the key's name.
+  package var keyDigest: Data = Data()
+
+  /// The version of the key that the node's root key is under; empty if the service has no versions.
+  package var keyVersion: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1754,7 +1779,7 @@ nonisolated extension Claviger_V1_HealthFinding: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Claviger_V1_HealthReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".HealthReport"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}standing\0\u{1}findings\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}standing\0\u{1}findings\0\u{1}seals\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1764,6 +1789,7 @@ nonisolated extension Claviger_V1_HealthReport: SwiftProtobuf.Message, SwiftProt
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularEnumField(value: &self.standing) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.findings) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.seals) }()
       default: break
       }
     }
@@ -1776,12 +1802,61 @@ nonisolated extension Claviger_V1_HealthReport: SwiftProtobuf.Message, SwiftProt
     if !self.findings.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.findings, fieldNumber: 2)
     }
+    if !self.seals.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.seals, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_HealthReport, rhs: Claviger_V1_HealthReport) -> Bool {
     if lhs.standing != rhs.standing {return false}
     if lhs.findings != rhs.findings {return false}
+    if lhs.seals != rhs.seals {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_HealthSeal: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".HealthSeal"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}service\0\u{3}key_digest\0\u{3}key_version\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.service) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.keyDigest) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.keyVersion) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.service.isEmpty {
+      try visitor.visitSingularStringField(value: self.service, fieldNumber: 2)
+    }
+    if !self.keyDigest.isEmpty {
+      try visitor.visitSingularBytesField(value: self.keyDigest, fieldNumber: 3)
+    }
+    if !self.keyVersion.isEmpty {
+      try visitor.visitSingularStringField(value: self.keyVersion, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_HealthSeal, rhs: Claviger_V1_HealthSeal) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.service != rhs.service {return false}
+    if lhs.keyDigest != rhs.keyDigest {return false}
+    if lhs.keyVersion != rhs.keyVersion {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -61,7 +61,7 @@ package nonisolated struct Claviger_V1_NodeSeal: Sendable {
 
   package var name: String = String()
 
-  /// pkcs11, passphrase, escrow or dev-file
+  /// pkcs11, passphrase, escrow, dev-file, transit, awsKMS, googleKMS or azureKeyVault
   package var kind: String = String()
 
   /// False for a seal that is only named in a file.
@@ -77,6 +77,15 @@ package nonisolated struct Claviger_V1_NodeSeal: Sendable {
   package var publicKey: Data = Data()
 
   package var wrappedRootKey: Data = Data()
+
+  /// Of a key service: the version of its key that the root key is under; empty if the service has no versions.
+  package var keyVersion: String = String()
+
+  /// When the node last found that version to be the present one, in milliseconds since 1970; 0 if it has not.
+  package var rewrappedAt: Int64 = 0
+
+  /// Why its last attempt to wrap under the present version failed.
+  package var rewrapProblem: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -159,7 +168,7 @@ nonisolated extension Claviger_V1_SealResponse: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Claviger_V1_NodeSeal: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeSeal"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}kind\0\u{1}added\0\u{1}problem\0\u{3}proved_at\0\u{3}public_key\0\u{3}wrapped_root_key\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}kind\0\u{1}added\0\u{1}problem\0\u{3}proved_at\0\u{3}public_key\0\u{3}wrapped_root_key\0\u{3}key_version\0\u{3}rewrapped_at\0\u{3}rewrap_problem\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -174,6 +183,9 @@ nonisolated extension Claviger_V1_NodeSeal: SwiftProtobuf.Message, SwiftProtobuf
       case 5: try { try decoder.decodeSingularInt64Field(value: &self.provedAt) }()
       case 6: try { try decoder.decodeSingularBytesField(value: &self.publicKey) }()
       case 7: try { try decoder.decodeSingularBytesField(value: &self.wrappedRootKey) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.keyVersion) }()
+      case 9: try { try decoder.decodeSingularInt64Field(value: &self.rewrappedAt) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.rewrapProblem) }()
       default: break
       }
     }
@@ -201,6 +213,15 @@ nonisolated extension Claviger_V1_NodeSeal: SwiftProtobuf.Message, SwiftProtobuf
     if !self.wrappedRootKey.isEmpty {
       try visitor.visitSingularBytesField(value: self.wrappedRootKey, fieldNumber: 7)
     }
+    if !self.keyVersion.isEmpty {
+      try visitor.visitSingularStringField(value: self.keyVersion, fieldNumber: 8)
+    }
+    if self.rewrappedAt != 0 {
+      try visitor.visitSingularInt64Field(value: self.rewrappedAt, fieldNumber: 9)
+    }
+    if !self.rewrapProblem.isEmpty {
+      try visitor.visitSingularStringField(value: self.rewrapProblem, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -212,6 +233,9 @@ nonisolated extension Claviger_V1_NodeSeal: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.provedAt != rhs.provedAt {return false}
     if lhs.publicKey != rhs.publicKey {return false}
     if lhs.wrappedRootKey != rhs.wrappedRootKey {return false}
+    if lhs.keyVersion != rhs.keyVersion {return false}
+    if lhs.rewrappedAt != rhs.rewrappedAt {return false}
+    if lhs.rewrapProblem != rhs.rewrapProblem {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1,7 +1,6 @@
 import HTTPClient
 import NIOCore
 import NIOHTTP1
-import NIOPosix
 import NIOSSL
 import StrictJSON
 import Transport
@@ -139,7 +138,7 @@ package final class SourceConnection: Sendable {
                 throw MigrationFailure("TLS with \(address) failed: \(advice)")
             }
             guard isLast else { return nil }
-            throw MigrationFailure("\(address) cannot be reached: \(Self.cause(of: error))")
+            throw MigrationFailure("\(address) cannot be reached: \(ConnectionFailure.Cause(exchanging: error))")
         }
     }
 
@@ -149,12 +148,6 @@ package final class SourceConnection: Sendable {
         guard case NIOSSLError.handshakeFailed(.sslError) = error else { return nil }
         return "check that it serves HTTPS with a valid certificate, and name that certificate's authority with "
             + "--ca-file"
-    }
-
-    private static func cause(of error: any Error) -> ConnectionFailure.Cause {
-        if case HTTPFailure.tooSlow = error { return .silent }
-        let isOfSocket = error is NIOConnectionError || error is IOError || error is ChannelError
-        return isOfSocket ? ConnectionFailure.Cause(connecting: error) : .closed
     }
 
     private func redirection(_ answer: HTTPAnswer) -> MigrationFailure {

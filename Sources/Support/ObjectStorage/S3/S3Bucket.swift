@@ -1,4 +1,5 @@
 import Glibc
+import RequestSigning
 
 /// A bucket of one server, as a location names it.
 struct S3Bucket: Hashable {

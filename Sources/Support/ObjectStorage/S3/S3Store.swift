@@ -7,6 +7,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import NIOSSL
+import RequestSigning
 
 /// Objects below a prefix of a bucket.
 struct S3Store: ObjectStore {
@@ -34,7 +35,7 @@ struct S3Store: ObjectStore {
         self.credentials = credentials
         signature = SignatureV4(
             accessKey: credentials.accessKey, secret: credentials.secret, sessionToken: credentials.sessionToken,
-            region: bucket.region)
+            region: bucket.region, service: "s3")
         let authorities = environment["AWS_CA_BUNDLE"].flatMap { $0.isEmpty ? nil : $0 }
         let lacksRoots = authorities == nil && !Self.rootFiles.contains(where: TextFile.exists)
         self.lacksRoots = lacksRoots

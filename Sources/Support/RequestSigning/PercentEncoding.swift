@@ -1,6 +1,6 @@
 /// The percent-encoding of RFC 3986, in the one spelling that Signature Version 4 takes.
-enum PercentEncoding {
-    static func encode(_ text: String) -> String {
+package enum PercentEncoding {
+    package static func encode(_ text: String) -> String {
         text.utf8.map { byte in
             let character = Character(Unicode.Scalar(byte))
             if character.isASCII, character.isLetter || character.isNumber || "-._~".contains(character) {
@@ -11,12 +11,13 @@ enum PercentEncoding {
     }
 
     /// Keeps the slashes.
-    static func encode(path: String) -> String {
-        ObjectName.parts(of: path).map { encode($0) }.joined(separator: "/")
+    package static func encode(path: String) -> String {
+        path.utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
+            .map { encode(String(decoding: $0, as: UTF8.self)) }.joined(separator: "/")
     }
 
     /// Nil for a `%` without two hexadecimal digits, and for bytes that are not UTF-8.
-    static func decode(_ text: some StringProtocol) -> String? {
+    package static func decode(_ text: some StringProtocol) -> String? {
         var bytes: [UInt8] = []
         var input = text.utf8.makeIterator()
         func digit(_ byte: UInt8?) -> Int? { byte.flatMap { Character(Unicode.Scalar($0)).hexDigitValue } }

@@ -1,11 +1,11 @@
-/// What stands between two tags of S3's answers, in which no element contains one of its own name.
-struct XMLContent {
+/// What stands between two tags of AWS's answers, in which no element contains one of its own name.
+package struct XMLContent {
     private let bytes: ArraySlice<UInt8>
 
-    init(_ bytes: ArraySlice<UInt8>) { self.bytes = bytes }
+    package init(_ bytes: ArraySlice<UInt8>) { self.bytes = bytes }
 
     /// The content of each element of this name, at any depth. One that does not end is left out.
-    func elements(_ name: String) -> [XMLContent] {
+    package func elements(_ name: String) -> [XMLContent] {
         let opening = Array("<\(name)".utf8)
         let closing = Array("</\(name)>".utf8)
         var found: [XMLContent] = []
@@ -24,7 +24,7 @@ struct XMLContent {
     }
 
     /// The text of the first element of this name; nil if there is none, or it has a reference that XML does not know.
-    subscript(name: String) -> String? {
+    package subscript(name: String) -> String? {
         guard let content = elements(name).first?.bytes else { return nil }
         let pieces = content.split(separator: UInt8(ascii: "&"), omittingEmptySubsequences: false)
         var text = String(decoding: pieces[0], as: UTF8.self)

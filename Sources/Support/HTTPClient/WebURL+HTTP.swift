@@ -1,0 +1,3 @@
+package import Addressing
+
+extension WebURL: HTTPEndpoint {}
