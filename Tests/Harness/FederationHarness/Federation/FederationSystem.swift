@@ -44,6 +44,10 @@ extension FederationSystem {
         case .region(let name):
             try check(region: name)
             return FaultTargets(nodes: topology.nodes.filter { $0.region == name }.map(\.name))
+        case .cloud(let name):
+            let found = topology.nodes.filter { topology.region(named: $0.region)?.cloud == name }.map(\.name)
+            guard !found.isEmpty else { throw TestFailure(name, "no node is in such a cloud") }
+            return FaultTargets(nodes: found)
         case .clients(let name):
             try check(region: name)
             return FaultTargets(clients: [name])

@@ -30,7 +30,7 @@ package enum Fault: Sendable, Equatable {
     case resume([Target])
     /// Ends and starts one after the other, each when the one before is ready again.
     case roll([Target])
-    /// Kills the nodes of a region and cuts its network; clients there stay and reach the other regions.
+    /// Kills the nodes of a region or a cloud and cuts their network; clients there stay and reach the other regions.
     case loseRegion(Target)
     /// SIGKILL for all at the same moment, and what their stores had not synced is gone.
     case losePower([Target])
@@ -129,6 +129,8 @@ package enum Target: Sendable, Hashable {
     case node(String)
     /// All nodes of a region.
     case region(String)
+    /// All nodes in the regions of a cloud.
+    case cloud(String)
     /// The clients of a region, for faults of the network.
     case clients(String)
     /// Who leads the placement; `directory` is a name here too.

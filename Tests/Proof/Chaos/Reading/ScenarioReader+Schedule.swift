@@ -191,13 +191,15 @@ extension ScenarioReader {
     private func lost(_ value: YAMLValue) throws(DocumentError) -> Target {
         let target = try target(value)
         switch target {
-        case .region: return target
+        case .region, .cloud: return target
         case .leader(let group), .followers(let group, count: 1):
             for holder in holders(of: group) where nodes(in: holder.region).count > 1 {
                 throw value.error("region '\(holder.region)' has several nodes; write 'region R'")
             }
             return target
-        default: throw value.error("'\(try value.text())' is not one region; write 'region R' or 'leader of P'")
+        default:
+            throw value.error(
+                "'\(try value.text())' is no region or cloud; write 'region R', 'cloud C' or 'leader of P'")
         }
     }
 

@@ -42,6 +42,12 @@ struct ScenarioReader: Sendable {
         return try known(name, value, "region", topology.regions.map(\.name).filter(inhabited.contains))
     }
 
+    private func cloud(_ name: String, _ value: YAMLValue) throws(DocumentError) -> String {
+        guard subject == .claviger else { throw value.error("the members of etcd are in no cloud; write 'region R'") }
+        let clouds = Set(running.compactMap { topology.region(named: $0.region)?.cloud })
+        return try known(name, value, "cloud", clouds.sorted())
+    }
+
     private func known(
         _ name: String, _ value: YAMLValue, _ what: String, _ names: [String]
     ) throws(DocumentError) -> String {
@@ -68,8 +74,8 @@ struct ScenarioReader: Sendable {
     // MARK: - Targets
 
     private static let forms =
-        "a node, 'region R', 'clients of R', 'leader of P', 'follower of P', '2 followers of P', 'holders of P', "
-        + "'all', 'same'"
+        "a node, 'region R', 'cloud C', 'clients of R', 'leader of P', 'follower of P', '2 followers of P', "
+        + "'holders of P', 'all', 'same'"
 
     /// Reads one target or a list of them. `hasClients` allows clients, which only faults of the network affect.
     func targets(_ value: YAMLValue, hasClients: Bool) throws(DocumentError) -> [Target] {
@@ -94,6 +100,7 @@ struct ScenarioReader: Sendable {
             }
             return .node(name)
         case (2, "region"): return .region(try region(words[1], value))
+        case (2, "cloud"): return .cloud(try cloud(words[1], value))
         case (3, "clients") where words[1] == "of":
             guard hasClients else { throw value.error("clients are not hurt; only the network may be about them") }
             return .clients(try region(words[2], value))

@@ -108,6 +108,7 @@ extension EtcdUnderTest {
             let found = members.filter { $0.region == name }.map(\.name)
             guard !found.isEmpty else { throw TestFailure(name, "no member is there") }
             return FaultTargets(nodes: found)
+        case .cloud(let name): throw TestFailure(name, "the members of etcd are in no cloud")
         case .clients(let name):
             guard members.contains(where: { $0.region == name }) else { throw TestFailure(name, "no client is there") }
             return FaultTargets(clients: [name])

@@ -29,6 +29,7 @@ extension SimulatedFederation {
         if plan.hasDisaster { followRestores(of: known) }
         guard history.isFollowed else { return }
         checkActivation(in: group, history)
+        if plan.hasClouds { checkEpochClouds(in: group, history) }
         let holders = view.holders.map { ReplicaID($0.replica) }
         if view.featureLevel >= FeatureLevel.keyLifecycle { history.holders.formUnion(holders) }
         // An abandoned history gives the same epoch numbers to other keys.

@@ -2,6 +2,7 @@ import Cluster
 import KeyModel
 import KeyReplication
 import Raft
+import Sovereignty
 import Storage
 
 /// What must hold while a federation changes. Changes are counted here, when they have taken effect.
@@ -13,6 +14,7 @@ extension SimulatedFederation {
             if members.voters.map(\.node) != known.value.voters.map(\.node) { events.note(.votersChanged) }
             return
         }
+        if plan.hasClouds { checkCloudGoal(of: group, with: members) }
         // A group that was founded for a restore has no epoch at first.
         guard checker.groups[group]?.wraps.view.epochStatus.current != nil else { return }
         for voter in members.voters where !known.value.allVoters.contains(voter) {
@@ -58,6 +60,7 @@ extension SimulatedFederation {
             for entry in target.directory.nodes { count(from: before.node(entry.number), to: entry) }
         }
         for node in nodes where node.condition == .running { checkNothingIsLeft(at: node) }
+        if plan.hasClouds { checkCloudGoals() }
     }
 
     /// I30: a node that the directory takes to be rid of a placement has neither its replica nor its epoch key. Nodes
@@ -85,6 +88,7 @@ extension SimulatedFederation {
             events.note(new.replicas.count > old.previous.count ? .replicasGrown : .replicasShrunk)
         } else if new.replicas.map({ ReplicaID($0).node }) != old.previous.map({ ReplicaID($0).node }) {
             events.note(.replicaMoved)
+            if rule(of: GroupID(new.id))?.survive == .cloud { events.note(.movedWithinCloudGoal) }
         }
     }
 

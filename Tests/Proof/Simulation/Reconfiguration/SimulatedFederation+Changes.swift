@@ -15,6 +15,7 @@ extension SimulatedFederation {
         if target.isUpgrading { upgrade() }
         let kinds = plan.faults.intersection(.reconfigurations).subtracting(.upgrades).elements
         for kind in kinds { repeatChange(kind, every: kind == .replicaChanges ? 1000 : 4000) }
+        if plan.hasClouds { operateClouds() }
     }
 
     private func repeatChange(_ kind: Faults, every milliseconds: Int) {
@@ -49,7 +50,7 @@ extension SimulatedFederation {
         return (0..<min(count, numbers.count)).map { _ in rest.remove(at: random.draw(below: rest.count)) }
     }
 
-    private func candidates(for group: GroupID, among numbers: [Int]) -> [Int] {
+    func candidates(for group: GroupID, among numbers: [Int]) -> [Int] {
         numbers.filter { plan.permits(group, region: node($0).region) && !manager.desired(group).contains($0) }
     }
 

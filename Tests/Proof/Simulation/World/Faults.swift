@@ -76,6 +76,8 @@ package struct Faults: OptionSet, Hashable, Sendable {
     /// Services write and delete resources, some of which expire. They also use attachments, credentials, grants and
     /// partial changes of keys.
     package static let resources = Faults(rawValue: 1 << 38)
+    /// With `replicaChanges`: placements survive the loss of a cloud, regions change their clouds, and clouds are lost.
+    package static let clouds = Faults(rawValue: 1 << 42)
     package static let disasters: Faults = [.recoveries, .restores, .returningDisks, .rivalOperators]
     /// What a disaster switches off: all else that takes disks away, moves replicas or changes feature levels.
     static let notInDisasters: Faults = [
@@ -97,6 +99,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
         (.bitRot, "bit-rot"), (.forgetfulDisks, "forgetful-disks"), (.mixedPrograms, "mixed-programs"),
         (.replicaChanges, "replica-changes"), (.nodeChanges, "node-changes"), (.voterChanges, "voter-changes"),
         (.addressChanges, "address-changes"), (.placementRemovals, "placement-removals"), (.upgrades, "upgrades"),
+        (.clouds, "clouds"),
         (.certificateChanges, "certificate-changes"), (.turnover, "turnover"), (.clockJumps, "clock-jumps"),
         (.recoveries, "recoveries"), (.restores, "restores"), (.returningDisks, "returning-disks"),
         (.rivalOperators, "rival-operators"), (.auditRecords, "audit-records"), (.approvals, "approvals"),

@@ -67,7 +67,7 @@ struct SimulatedManager {
     }
 
     static func bootstrap(_ nodes: [SimulatedNode], _ plan: SimulationPlan) -> [UInt8] {
-        let regions = plan.regions.map { Region(name: $0.name, cloud: "aws", jurisdictions: [$0.jurisdiction]) }
+        let regions = plan.regions.map { Region(name: $0.name, cloud: $0.cloud, jurisdictions: [$0.jurisdiction]) }
         return DirectoryCommandCodec.encode(
             DirectoryCommand(
                 .bootstrap(
@@ -79,10 +79,10 @@ struct SimulatedManager {
     static func directorySetup(_ plan: SimulationPlan) -> [[UInt8]] {
         guard plan.isReconfigured else { return [] }
         let usual = FeatureLevel.reconfiguration - (plan.faults.contains(.upgrades) ? 1 : 0)
-        let level = plan.hasDisaster ? FeatureLevel.highest : usual
+        let level = plan.hasDisaster || beginsWithClouds(plan) ? FeatureLevel.highest : usual
         var bodies: [DirectoryCommand.Body] = [.raiseFeatureLevel(level)]
         for placement in plan.placements {
-            guard let rule = rule(of: placement) else { continue }
+            guard let rule = rule(of: placement, plan) else { continue }
             let replicas = placement.holders.map { SimulatedNode.replica(of: $0, 1).rawValue }
             let group = DirectoryGroup(id: placement.group.rawValue, placement: rule.name, replicas: replicas)
             bodies += [.putPlacement(rule), .putGroup(group)]
@@ -98,11 +98,17 @@ struct SimulatedManager {
         KeyCommandCodec.encode(KeyCommand(body, header: header()))
     }
 
-    private static func rule(of placement: SimulationPlan.PlacementPlan) -> Placement? {
-        (try? PlacementName(placement.name)).map {
+    /// Whether the federation begins at a feature level that has `survive: cloud`.
+    private static func beginsWithClouds(_ plan: SimulationPlan) -> Bool {
+        plan.hasClouds && !plan.faults.contains(.upgrades)
+    }
+
+    private static func rule(of placement: SimulationPlan.PlacementPlan, _ plan: SimulationPlan) -> Placement? {
+        let survivesCloud = beginsWithClouds(plan) && placement == plan.placements.first
+        return (try? PlacementName(placement.name)).map {
             Placement(
                 name: $0, allowedJurisdictions: placement.jurisdictions, replicas: placement.holders.count,
-                survive: .node)
+                survive: survivesCloud ? .cloud : .node)
         }
     }
 
@@ -121,8 +127,8 @@ struct SimulatedManager {
     }
 
     private static func setup(_ placement: SimulationPlan.PlacementPlan, _ plan: SimulationPlan) -> [[UInt8]] {
-        guard let rule = rule(of: placement), let tenant = try? TenantName("acme") else { return [] }
-        let regions = plan.regions.map { Region(name: $0.name, cloud: "aws", jurisdictions: [$0.jurisdiction]) }
+        guard let rule = rule(of: placement, plan), let tenant = try? TenantName("acme") else { return [] }
+        let regions = plan.regions.map { Region(name: $0.name, cloud: $0.cloud, jurisdictions: [$0.jurisdiction]) }
         let receipts = placement.holders.map {
             KeyCommand.Body.recordReceipt(.first, replica: SimulatedNode.replica(of: $0, 1).rawValue, digest: [1])
         }

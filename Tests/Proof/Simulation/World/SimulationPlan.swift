@@ -51,7 +51,11 @@ package struct SimulationPlan: Hashable, Sendable {
     package struct RegionPlan: Hashable, Sendable {
         package var name: String
         package var jurisdiction: String
+        package var cloud = "aws"
     }
+
+    /// How many clouds a plan with the fault `clouds` begins with.
+    static let clouds = 3
 
     static let cluster: [UInt8] = Array(repeating: 0xC1, count: 16)
 
@@ -88,7 +92,9 @@ package struct SimulationPlan: Hashable, Sendable {
         distance = UInt64(1 + random.draw(below: 40)) * 1_000_000
         var drawn: Faults = []
         let share = 1 + random.draw(below: 8)
-        let drawnLater: Faults = [.reconfigurations, .lifecycle, .disasters, .auditRecords, .approvals, .resources]
+        let drawnLater: Faults = [
+            .clouds, .reconfigurations, .lifecycle, .disasters, .auditRecords, .approvals, .resources,
+        ]
         for (fault, _) in Faults.names where fault.isDisjoint(with: drawnLater) && random.draw(below: 8) < share {
             drawn.insert(fault)
         }
@@ -106,6 +112,7 @@ package struct SimulationPlan: Hashable, Sendable {
         if faults.contains(.turnover), random.draw(below: 2) == 0 { faults.insert(.auditRecords) }
         if random.draw(below: 4) == 0 { faults.insert(.approvals) }
         if faults.contains(.turnover), random.draw(below: 2) == 0 { faults.insert(.resources) }
+        if faults.contains(.replicaChanges), random.draw(below: 3) == 0 { faults.insert(.clouds) }
     }
 
     private mutating func drawDisaster(_ random: inout Randomness) {
@@ -117,6 +124,8 @@ package struct SimulationPlan: Hashable, Sendable {
     var isReconfigured: Bool { hasDisaster || !faults.isDisjoint(with: .reconfigurations) }
 
     var hasDisaster: Bool { !faults.isDisjoint(with: [.recoveries, .restores]) }
+
+    var hasClouds: Bool { faults.isSuperset(of: [.clouds, .replicaChanges]) }
 
     /// The nodes, and those that may be added.
     var machines: Int { nodes + (faults.contains(.nodeChanges) ? 3 : 0) }
@@ -147,7 +156,19 @@ package struct SimulationPlan: Hashable, Sendable {
             }
             (plan.placements[place].group, plan.placements[place].holders) = (GroupID(UInt64(place + 2)), holders)
         }
+        if plan.hasClouds { plan.regions = plan.regionsInClouds }
         return plan
+    }
+
+    /// A region for each machine, under the same law as before. The first placement is spread over the clouds.
+    private var regionsInClouds: [RegionPlan] {
+        let holders = placements.first?.holders ?? []
+        let order = holders + (1...machines).filter { !holders.contains($0) }
+        return (1...machines).map { number in
+            RegionPlan(
+                name: "r\(number)", jurisdiction: region(ofNode: number).jurisdiction,
+                cloud: "c\(1 + (order.firstIndex(of: number) ?? 0) % Self.clouds)")
+        }
     }
 
     var draws: UInt64 { seed ^ luck &* 0xD134_2543_DE82_EF95 }

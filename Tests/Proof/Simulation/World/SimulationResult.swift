@@ -119,6 +119,8 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case replicasGrown, replicasShrunk, replicaMoved, changeSuperseded, leaderLeft, replicaWiped, replicaReturned
     case nodeAdded, nodeRemoved, nodeReplaced, nodeAbandoned, votersChanged, portsChanged, hostChanged
     case placementRemoved, removalRefused, nodeUpgraded, nodeDowngraded, upgradeCompleted, connectionsReset
+    case cloudGoalRaised, cloudGoalRefused, cloudChanged, cloudChangeRefused, movedWithinCloudGoal
+    case cloudLost, writtenWithoutCloud
     case epochTurnedOver, tenantKeyReplaced, crashInTurnover, wipeAttested
     case destroyedAtDeadline, destroyedOnRequest, destructionCancelled, receiptCompleted, versionImported
     case versionExported

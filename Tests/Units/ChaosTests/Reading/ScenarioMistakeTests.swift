@@ -104,7 +104,9 @@ struct ScenarioMistakeTests {
         "at: 1s, wipe: eu-west": "schedule[0]: 'wipe' comes after one of 'kill', 'end', 'lose', 'losePower'",
         "at: 1s, losePower: clients of eu-west":
             "schedule[0].losePower: clients are not hurt; only the network may be about them",
-        "at: 1s, lose: all": "schedule[0].lose: 'all' is not one region; write 'region R' or 'leader of P'",
+        "at: 1s, lose: all":
+            "schedule[0].lose: 'all' is no region or cloud; write 'region R', 'cloud C' or 'leader of P'",
+        "at: 1s, lose: cloud ovh": "schedule[0].lose: there is no cloud 'ovh'; expected one of: aws, azure, gcp",
         "at: 1s, handOver: eu, to: 2 followers of eu":
             "schedule[0].to: '2 followers of eu' may be several nodes; name one",
         "at: 1s, pull: eu, from: eu-west": "schedule[0].from: 'eu-west' holds 'eu', so there is nothing to pull to it",
@@ -120,7 +122,8 @@ struct ScenarioMistakeTests {
 
     static let nobody =
         "there is no node 'us-east'; expected one of: eu-west, eu-central, eu-north; or write a node, 'region R', "
-        + "'clients of R', 'leader of P', 'follower of P', '2 followers of P', 'holders of P', 'all', 'same'"
+        + "'cloud C', 'clients of R', 'leader of P', 'follower of P', '2 followers of P', 'holders of P', 'all', "
+        + "'same'"
 
     @Test(arguments: inSchedule)
     func aMistakeInAScheduleIsNamedWithItsPlace(_ mistake: (key: String, value: String)) {

@@ -51,6 +51,7 @@ struct ScenarioReadingTests {
         "pause: 2 followers of eu": .pause([.followers("eu", count: 2)]),
         "roll: holders of directory": .roll([.holders("directory")]),
         "lose: region us-east": .loseRegion(.region("us-east")),
+        "lose: cloud gcp": .loseRegion(.cloud("gcp")),
         "lose: leader of us": .loseRegion(.leader("us")),
         "losePower: all": .losePower([.all]),
         "losePower: [leader of eu, eu-north]": .losePower([.leader("eu"), .node("eu-north")]),

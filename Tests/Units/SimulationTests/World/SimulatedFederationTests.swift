@@ -60,12 +60,14 @@ struct SimulatedFederationTests {
     }
 
     @Test("A second machine moves only when the other nodes know where the first one went") func secondMove() {
-        let result = SeedRun.result(of: 52955, faults: SimulationPlan(seed: 52955).faults.subtracting(.auditRecords))
+        let result = SeedRun.result(
+            of: 52955, faults: SimulationPlan(seed: 52955).faults.subtracting([.auditRecords, .clouds]))
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
 
     @Test("No disk is lost while it alone can tell a node where another one went") func lossAfterMove() {
-        let result = SeedRun.result(of: 900_000_000_010)
+        let result = SeedRun.result(
+            of: 900_000_000_010, faults: SimulationPlan(seed: 900_000_000_010).faults.subtracting(.clouds))
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
 
@@ -86,6 +88,13 @@ struct SimulatedFederationTests {
             [
                 .replicasGrown, .replicasShrunk, .replicaMoved, .changeSuperseded, .leaderLeft, .replicaWiped,
                 .replicaReturned,
+            ]
+        ),
+        (
+            [.clouds, .replicaChanges, .turnover],
+            [
+                .cloudGoalRaised, .cloudGoalRefused, .cloudChanged, .cloudChangeRefused, .movedWithinCloudGoal,
+                .cloudLost, .writtenWithoutCloud,
             ]
         ),
         (.nodeChanges, [.nodeAdded, .nodeRemoved, .nodeReplaced, .nodeAbandoned]),
