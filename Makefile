@@ -165,10 +165,10 @@ $(PROMTOOL):
 
 test-monitoring: $(PROMTOOL) ## check and test the alert rules, and parse the dashboard's queries
 	@tools/install-packages jq
-	$(PROMTOOL) check rules monitoring/alerts.yaml monitoring/jobs.yaml
-	$(PROMTOOL) test rules monitoring/alerts.test.yaml monitoring/jobs.test.yaml
-	jq '{groups: [{name: "dashboard", rules: [.panels[] | .id as $$id | .targets[] | {record: "p\($$id)\(.refId)", expr}]}]}' \
-		monitoring/dashboard.json | sed 's/$$__rate_interval/5m/g' | $(PROMTOOL) check rules /dev/stdin
+	$(PROMTOOL) check rules monitoring/alerts.yaml monitoring/jobs.yaml monitoring/plugin.yaml
+	$(PROMTOOL) test rules monitoring/*.test.yaml
+	jq -s '{groups: [.[] | .uid as $$name | {name: $$name, rules: [.panels[] | .id as $$id | .targets[] | {record: "p\($$id)\(.refId)", labels: {dashboard: $$name}, expr}]}]}' \
+		monitoring/*dashboard.json | sed 's/$$__rate_interval/5m/g' | $(PROMTOOL) check rules /dev/stdin
 
 up: quick-programs ## start the local federation
 	$(QUICK)/claviger local up --topology $(TOPOLOGY)

@@ -45,6 +45,32 @@ def pod(workload: Any) -> Any:
     return workload["spec"].get("jobTemplate", workload)["spec"]["template"]["spec"]
 
 
+class Plugin(unittest.TestCase):
+    def container(self, **values: int) -> Any:
+        (container,) = pod(render("DaemonSet", {"plugin": ON | values})["claviger-kms-plugin"])["containers"]
+        return container
+
+    def test_it_has_neither_ports_nor_probes_by_default(self) -> None:
+        container = self.container()
+        self.assertEqual(container["args"], ["--config=/etc/claviger/plugin.yaml"])
+        self.assertEqual({"ports", "livenessProbe", "readinessProbe"} & set(container), set())
+
+    def test_the_probes_ask_the_port_that_it_opens(self) -> None:
+        container = self.container(healthPort=7312)
+        self.assertIn("--health-address=127.0.0.1:7312", container["args"])
+        for probe, path in (("livenessProbe", "/livez"), ("readinessProbe", "/readyz")):
+            self.assertEqual(container[probe]["httpGet"], {"host": "127.0.0.1", "port": 7312, "path": path})
+
+    def test_its_metrics_are_at_the_address_of_the_host(self) -> None:
+        container = self.container(metricsPort=7311)
+        self.assertIn("--metrics-address=[$(HOST_IP)]:7311", container["args"])
+        self.assertEqual(named(container["env"], "HOST_IP")["valueFrom"]["fieldRef"]["fieldPath"], "status.hostIP")
+        self.assertEqual(named(container["ports"], "metrics")["containerPort"], 7311)
+
+    def test_one_number_for_both_ports_is_refused(self) -> None:
+        self.assertIn("must differ", helm({"plugin": ON | {"healthPort": 7311, "metricsPort": 7311}}).stderr)
+
+
 class Nodes(unittest.TestCase):
     def test_the_budget_requires_all_nodes_but_one(self) -> None:
         for count in (1, 2, 3, 5):

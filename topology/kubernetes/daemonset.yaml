@@ -27,7 +27,18 @@ spec:
         - name: plugin
           image: "registry.example/claviger:0.3.0"
           command: [claviger-kms-plugin]
-          args: [--config, /etc/claviger/plugin.yaml]
+          args:
+            - --config=/etc/claviger/plugin.yaml
+            - --health-address=127.0.0.1:7312
+          # This probe passes while the federation is away, because a restart would not help.
+          livenessProbe:
+            httpGet: {host: 127.0.0.1, port: 7312, path: /livez}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          # An update stops at the first plugin that cannot use its keys.
+          readinessProbe:
+            httpGet: {host: 127.0.0.1, port: 7312, path: /readyz}
+            timeoutSeconds: 5
           securityContext:
             # The files and the directory of the host belong to root.
             runAsUser: 0

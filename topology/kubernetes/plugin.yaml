@@ -18,3 +18,7 @@ trustDomain: claviger.local
 statusRefresh: 2s
 proofInterval: 30s
 logLevel: info
+
+# Both ports are closed unless they are named. They have no authentication.
+# metricsAddress: 10.0.0.5:7311
+# healthAddress: 127.0.0.1:7312

@@ -77,6 +77,10 @@ proxies: []
 # Reads plugin.yaml and its identity from /etc/claviger of each control-plane host.
 plugin:
   enabled: false
+  # A port on 127.0.0.1 of the host for liveness and readiness probes, such as 7312. No probes if null.
+  healthPort: null
+  # A port on the host's own address for Prometheus, such as 7311. It has no authentication. No metrics if null.
+  metricsPort: null
   nodeSelector: {node-role.kubernetes.io/control-plane: ""}
   resources:
     requests: {cpu: 50m, memory: 64Mi}

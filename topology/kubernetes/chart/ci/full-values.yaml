@@ -10,7 +10,7 @@ topology: |
 signer: admin:7401
 service: {type: LoadBalancer, annotations: {example.org/internal: "true"}}
 storage: {className: fast}
-plugin: {enabled: true}
+plugin: {enabled: true, healthPort: 7312, metricsPort: 7311}
 seals:
   definitions:
     hsm:

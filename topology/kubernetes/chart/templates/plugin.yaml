@@ -1,5 +1,8 @@
 {{- if .Values.plugin.enabled }}
 {{- $labels := printf "{app.kubernetes.io/name: claviger-kms-plugin, app.kubernetes.io/instance: %q}" .Release.Name }}
+{{- if and .Values.plugin.healthPort (eq (toString .Values.plugin.healthPort) (toString .Values.plugin.metricsPort)) }}
+{{- fail "plugin.healthPort and plugin.metricsPort must differ" }}
+{{- end }}
 # It uses no Secret, ConfigMap or cluster DNS: the API server may need the plugin to read them.
 apiVersion: apps/v1
 kind: DaemonSet
@@ -25,7 +28,30 @@ spec:
         - name: plugin
           image: {{ include "claviger.image" . }}
           command: [claviger-kms-plugin]
-          args: [--config, /etc/claviger/plugin.yaml]
+          args:
+            - --config=/etc/claviger/plugin.yaml
+            {{- with .Values.plugin.healthPort }}
+            - --health-address=127.0.0.1:{{ . }}
+            {{- end }}
+            {{- with .Values.plugin.metricsPort }}
+            # The brackets are required for an IPv6 address, and allowed for any other.
+            - --metrics-address=[$(HOST_IP)]:{{ . }}
+          env:
+            - {name: HOST_IP, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
+          ports:
+            - {name: metrics, containerPort: {{ . }}}
+            {{- end }}
+          {{- with .Values.plugin.healthPort }}
+          # This probe passes while the federation is away, because a restart would not help.
+          livenessProbe:
+            httpGet: {host: 127.0.0.1, port: {{ . }}, path: /livez}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          # An update stops at the first plugin that cannot use its keys.
+          readinessProbe:
+            httpGet: {host: 127.0.0.1, port: {{ . }}, path: /readyz}
+            timeoutSeconds: 5
+          {{- end }}
           securityContext:
             # The files and the directory of the host belong to root.
             runAsUser: 0
