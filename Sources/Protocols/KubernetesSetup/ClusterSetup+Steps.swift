@@ -52,7 +52,8 @@ extension ClusterSetup {
     private var keySteps: [Step] {
         [
             Step(
-                id: "keys", place: .operator, text: "Create each key that does not exist yet.",
+                id: "keys", place: .operator,
+                text: "Create each key that does not exist yet. A policy must give you `manage` for it.",
                 commands: keys.map { "claviger key create \($0.key)" }),
             Step(
                 id: "policies", place: .operator,
@@ -113,15 +114,19 @@ extension ClusterSetup {
     }
 
     private var finalSteps: [Step] {
-        [
+        let names = keys.map(\.key)
+        let recorded = names.map { "--record-key \($0)" }.joined(separator: " ")
+        return [
             Step(
                 id: "rewrite", place: .operator,
-                text: "When every API server uses the keys, encrypt the objects that were stored before.",
-                commands: ["claviger kubernetes rewrite"]),
+                text: "When every API server uses the keys, encrypt the objects that were stored before. The command "
+                    + "uses your kubeconfig. If it cannot find every API server, name each with --api-server URL.",
+                commands: ["claviger kubernetes rewrite \(names.joined(separator: " "))"]),
             Step(
                 id: "record", place: .operator,
-                text: "Check what etcd contains, and protect the key versions that the cluster needs.",
-                commands: ["claviger kubernetes inspect --record \(settings.cluster)"]),
+                text: "Check what etcd contains, and protect the key versions that the cluster needs. ETCD is the URL "
+                    + "of a member. For TLS, add --etcd-ca, --etcd-cert and --etcd-key.",
+                commands: ["claviger kubernetes inspect --etcd \"$ETCD\" --record \(settings.cluster) \(recorded)"]),
         ]
     }
 }

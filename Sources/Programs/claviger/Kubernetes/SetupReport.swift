@@ -42,13 +42,22 @@ struct SetupReport: Encodable {
                 providers.map { [$0.resources.joined(separator: ","), $0.key, $0.provider] }))
         lines += ["", "Run this command on each control-plane machine, with the same keys. The next steps are:"]
         for (index, step) in steps.enumerated() {
-            lines += ["", "\(index + 1). \(Self.heading(of: step.place)): \(step.text)"]
-            lines += step.files.map { "   copy there: \($0)" }
-            lines += step.commands.map { "   \($0)" }
-            lines += step.flags.map { "   flag: \($0)" }
-            lines += step.mounts.map { "   mount, read-only and at the same path: \($0)" }
+            lines += ["", "\(index + 1). \(Self.heading(of: step.place))"] + Self.wrapped(step.text)
+            lines += step.files.map { "     copy to the working directory: \($0)" }
+            lines += step.commands.map { "     \($0)" }
+            lines += step.flags.map { "     flag: \($0)" }
+            lines += step.mounts.map { "     mount, read-only and at the same path: \($0)" }
         }
         return lines.joined(separator: "\n")
+    }
+
+    private static func wrapped(_ text: String) -> [String] {
+        var lines = ["  "]
+        for word in text.split(separator: " ") {
+            if lines[lines.count - 1].count + word.count >= 100 { lines.append("  ") }
+            lines[lines.count - 1] += " \(word)"
+        }
+        return lines
     }
 
     private static func heading(of place: ClusterSetup.Step.Place) -> String {
