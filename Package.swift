@@ -140,6 +140,8 @@ let package = Package(
             name: "Sealing",
             dependencies: [
                 "CPKCS11", "CPlatform", "Bytes", "Sovereignty", "Files", "YAMLGuard", "KeyCrypto", "KeyFormats", asn1,
+                "Addressing", "HTTPClient", "RequestSigning", "StrictJSON", "TimeFormats", "Transport", nio, nioHTTP1,
+                nioSSL,
             ]),
         .target(name: "Storage", dependencies: ["CRocksDB", "CPlatform", "Bytes", "Raft", "Telemetry", crypto]),
         .target(
@@ -435,13 +437,16 @@ let package = Package(
         .testTarget(name: "WireTests", dependencies: ["Bytes", "Raft", "Wire"]),
         .testTarget(name: "KeyCryptoTests", dependencies: ["Bytes", "KeyCrypto", "TestSupport", crypto]),
         .testTarget(name: "StreamEncryptionTests", dependencies: ["Bytes", "StreamEncryption", "TestSupport"]),
-        .testTarget(name: "SealingTests", dependencies: ["Files", "YAMLGuard", "KeyCrypto", "Sealing", "TestSupport"]),
+        .testTarget(
+            name: "SealingTests",
+            dependencies: ["Addressing", "Files", "YAMLGuard", "KeyCrypto", "Sealing", "TestSupport"]),
         .testTarget(
             name: "AuditTests", dependencies: ["KeyModel", "Telemetry", "Audit", "TestSupport", "KeyCrypto", "SQLite"]),
         .testTarget(name: "BackupTests", dependencies: ["Backup", "KeyCrypto", "TestSupport"]),
         .testTarget(
             name: "ComplianceTests", dependencies: ["Compliance", "KeyCrypto", "KeyModel", "TestSupport", "YAMLGuard"]),
-        .testTarget(name: "ObjectStorageTests", dependencies: ["Files", "ObjectStorage", "RequestSigning", "TestSupport"]),
+        .testTarget(
+            name: "ObjectStorageTests", dependencies: ["Files", "ObjectStorage", "RequestSigning", "TestSupport"]),
         .testTarget(name: "TelemetryTests", dependencies: ["Telemetry", logging]),
         .testTarget(name: "TopologyTests", dependencies: ["Sovereignty", "Files", "Topology", "TestSupport"]),
         .testTarget(name: "StorageTests", dependencies: ["CPlatform", "Raft", "Storage", "TestSupport"]),

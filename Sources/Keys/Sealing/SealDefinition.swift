@@ -8,7 +8,10 @@ package struct SealDefinition: Hashable, Sendable {
     /// What protects the root key. The numbers are those of the keyring.
     package enum Kind: UInt8, Sendable {
         case passphrase = 1
-        case pkcs11, escrow
+        case pkcs11, escrow, transit, awsKMS, googleKMS, azureKeyVault
+
+        /// Whether the seal is a key that a service keeps.
+        package var isKeyService: Bool { ![.passphrase, .pkcs11, .escrow].contains(self) }
     }
 
     /// Where the protecting key is.
@@ -16,6 +19,7 @@ package struct SealDefinition: Hashable, Sendable {
         case passphrase(file: String)
         case pkcs11(PKCS11Key)
         case escrow(publicKeyFile: String)
+        case keyService(KeyServiceKey)
     }
 
     /// The name of the seal that `--seal-passphrase-file` gives.
@@ -38,7 +42,13 @@ package struct SealDefinition: Hashable, Sendable {
         case .passphrase: .passphrase
         case .pkcs11: .pkcs11
         case .escrow: .escrow
+        case .keyService(let key): key.kind
         }
+    }
+
+    /// Nil for a seal of another kind.
+    package var keyService: KeyServiceKey? {
+        if case .keyService(let key) = source { key } else { nil }
     }
 }
 
@@ -59,15 +69,25 @@ package struct PKCS11Key: Hashable, Sendable {
 }
 
 extension SealDefinition {
-    /// Reads and checks a seals file.
-    package static func load(from path: String) throws(DocumentError) -> [SealDefinition] {
+    /// Reads and checks the seals file of a node whose region is under these jurisdictions.
+    package static func load(from path: String, within jurisdictions: [String]) throws(DocumentError)
+        -> [SealDefinition]
+    {
         let text: String
         do throws(LocatedError) {
             text = try TextFile.read(path, limit: 64 << 10)
         } catch {
             throw DocumentError(error.place, error.problem)
         }
-        return try parse(text, source: path)
+        let definitions = try parse(text, source: path)
+        for seal in definitions {
+            guard let key = seal.keyService, !Jurisdictions.all(key.jurisdictions, in: jurisdictions) else { continue }
+            throw try YAMLValue(parsing: text, source: path).error(
+                at: "seals.\(seal.name).\(seal.kind).jurisdictions",
+                "the service sees the node's root key, so its jurisdictions must be among those of the node's region: "
+                    + jurisdictions.joined(separator: ", "))
+        }
+        return definitions
     }
 
     /// Reads and checks the text of a seals file. `source` names it in errors.
@@ -87,10 +107,15 @@ extension SealDefinition {
     }
 
     private static func source(_ value: YAMLValue) throws(DocumentError) -> Source {
-        let fields = try value.fields("pkcs11", "passphraseFile", "escrow")
+        let kinds = ["pkcs11", "passphraseFile", "escrow", "transit", "awsKMS", "googleKMS", "azureKeyVault"]
+        let fields = try value.fields(known: kinds)
         guard fields.members.count == 1 else {
-            throw value.error("a seal must have exactly one of the fields pkcs11, passphraseFile and escrow")
+            throw value.error("a seal must have exactly one of the fields \(kinds.joined(separator: ", "))")
         }
+        if let entry = fields.optional("transit") { return .keyService(try KeyServiceKey(transit: entry)) }
+        if let entry = fields.optional("awsKMS") { return .keyService(try KeyServiceKey(aws: entry)) }
+        if let entry = fields.optional("googleKMS") { return .keyService(try KeyServiceKey(google: entry)) }
+        if let entry = fields.optional("azureKeyVault") { return .keyService(try KeyServiceKey(azure: entry)) }
         if let file = fields.optional("passphraseFile") { return .passphrase(file: try path(file)) }
         if let file = fields.optional("escrow") { return .escrow(publicKeyFile: try path(file)) }
         let key = try fields.required("pkcs11").fields("module", "token", "key", "id", "pinFile", "environment")
@@ -123,7 +148,7 @@ extension SealDefinition {
         return id
     }
 
-    private static func path(_ value: YAMLValue) throws(DocumentError) -> String {
+    static func path(_ value: YAMLValue) throws(DocumentError) -> String {
         let path = try text(value, limit: 4096)
         guard path.hasPrefix("/") else { throw value.error("'\(path)' is not an absolute path") }
         return path

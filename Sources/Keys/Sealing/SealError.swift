@@ -12,6 +12,8 @@ package struct SealError: Error, Hashable, Sendable, CustomStringConvertible {
         case refused
         /// A change holds, and files are still to be written.
         case incomplete
+        /// A key service refuses until a person changes a right, a key or an address.
+        case denied
     }
 
     package let code: Code

@@ -29,7 +29,7 @@ struct Clavigerd: AsyncParsableCommand {
     @Option(help: "A directory with the cert.pem and key.pem that the HTTP port shows in place of the node's own.")
     var httpCertificate: String?
     @Option(help: "A file with the passphrase that seals this node's secrets.") var sealPassphraseFile: String?
-    @Option(help: "A file that defines further seals: HSMs, passphrases and escrows.") var seals: String?
+    @Option(help: "A file that defines further seals: key services, HSMs, passphrases and escrows.") var seals: String?
     @Option(
         help: "The profile: development or production. Production refuses the dev-file seal and an unoptimized build.")
     var profile: Profile = .development

@@ -57,7 +57,12 @@ extension Node {
                     + "\(finding.placement ?? "the federation")",
                 advice: "run the check as an operator", placement: finding.placement ?? "")
         }
-        return HealthReport(standing: facts.standing, findings: visible.findings)
+        let automatic = seals.keyring.status.filter { $0.isEnrolled && $0.kind != .escrow }.map { seal in
+            AutomaticSeal(
+                seal.name, service: seal.key?.failureDomain ?? "", keyDigest: (try? seal.key?.digest()) ?? [],
+                keyVersion: seal.keyVersion)
+        }
+        return HealthReport(standing: facts.standing, findings: visible.findings, seals: automatic)
     }
 
     func registerHealthMetric() {
@@ -208,6 +213,8 @@ extension NodeFacts.Seal {
     fileprivate init(_ status: SealStatus) {
         let proof: Proof = status.proof.problem != nil ? .failed : status.proof.provedAt == nil ? .notTried : .passed
         self.init(status.name, proof: proof, isEscrow: status.kind == .escrow)
+        keyVersion = status.keyVersion
+        isRewrapFailing = status.rewrap.problem != nil
     }
 }
 

@@ -89,7 +89,8 @@ final class Node: Sendable {
         backups = NodeBackups(settings, on: resources, federation: federation)
         auditing = try NodeAudit(settings, on: resources, core: core, metrics: metrics, logger: logger)
         compliance = try NodeCompliance(
-            settings, on: resources, core: core, lifecycle: keys.lifecycle, metrics: metrics, logger: logger)
+            settings, on: resources, core: core, lifecycle: keys.lifecycle, keyring: seals.keyring, metrics: metrics,
+            logger: logger)
         loops = MultiThreadedEventLoopGroup(numberOfThreads: settings.threads.eventLoops)
         let refusals = RefusalLog(logger: logger)
         certificateEnd = CertificateEnd(credentials)

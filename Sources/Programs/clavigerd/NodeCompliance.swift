@@ -1,3 +1,4 @@
+import Addressing
 import Compliance
 import ComplianceOperations
 import Glibc
@@ -6,8 +7,10 @@ import KeyModel
 import KeyOperations
 import Logging
 import NodeEndpoints
+import Peering
 import ProgramSupport
 import Raft
+import Sealing
 import SecretOperations
 import ServiceCore
 import Telemetry
@@ -41,13 +44,14 @@ struct NodeCompliance: Sendable {
 
     init(
         _ settings: NodeSettings, on resources: NodeResources, core: NodeCore, lifecycle: LifecycleService,
-        metrics: MetricsRegistry,
-        logger: Logger
+        keyring: Keyring, metrics: MetricsRegistry, logger: Logger
     ) throws {
         let timing = try Self.timing()
         pause = .milliseconds(timing.window / 4)
         let signingKey = try resources.nodeKeys.signingKey()
-        reports = ReportService(core: core, signingKey: signingKey, clusterName: settings.topology.clusterName)
+        let seals = SealSurvey(on: resources.network) { keyring.status.filter(\.isEnrolled).map(ReportedSeal.init) }
+        reports = ReportService(
+            core: core, signingKey: signingKey, clusterName: settings.topology.clusterName, seals: seals)
         receipts = ReceiptService(
             core: core, lifecycle: lifecycle, signingKey: signingKey, clusterName: settings.topology.clusterName)
         let secretService = SecretService(core: core)
@@ -121,5 +125,13 @@ struct NodeCompliance: Sendable {
                 "signals": "\(event.verdict.signals.map(\.rawValue).joined(separator: ","))",
                 "score": "\(event.verdict.score)",
             ])
+    }
+}
+
+extension ReportedSeal {
+    fileprivate init(_ status: SealStatus) {
+        self.init(
+            name: status.name, kind: status.kindName, key: status.key?.name ?? "",
+            endpoint: status.key?.endpoint.origin ?? "", jurisdictions: status.key?.jurisdictions ?? [])
     }
 }

@@ -11,6 +11,13 @@ import Topology
 import Transport
 import UnaryGRPC
 
+extension MetricName {
+    /// 1 for each key service under whose present key version the node last could wrap.
+    static let sealRewrapUp = "claviger_seal_rewrap_up"
+    /// The version of each key service's key that the root key is under.
+    static let sealKeyVersion = "claviger_seal_key_version_info"
+}
+
 /// A node's keyring at work: its control socket, its regular proofs, and what logs, metrics and the audit say of it.
 final class NodeSeals: Sendable {
     private struct State {
@@ -20,7 +27,7 @@ final class NodeSeals: Sendable {
         var waiting: [AuditRecord] = []
     }
 
-    /// Time between two proofs of each seal.
+    /// Time between two proofs of each seal. Key services are asked less often, as `SealPace` says.
     private static let proofInterval = Duration.seconds(15)
     private static let waitingLimit = 256
 
@@ -80,13 +87,7 @@ final class NodeSeals: Sendable {
             logger.notice("unsealed", metadata: [LogKey.seal: "\(opener)"])
             records.append(record("start", effect: "unsealed by \(opener)"))
         }
-        if !records.isEmpty {
-            resources.audit.append(batch: records) { [logger] in
-                guard case .failure(let error) = $0 else { return }
-                logger.error(
-                    "the unsealing could not be recorded in the audit log", metadata: [LogKey.errorReason: "\(error)"])
-            }
-        }
+        if !records.isEmpty { append(records, about: "the unsealing") }
         for seal in keyring.status where !seal.isEnrolled {
             // The seal may have been removed because its secret leaked, so adding it is not the only advice.
             let advice =
@@ -100,6 +101,28 @@ final class NodeSeals: Sendable {
                 try keys.store(under: keyring)
                 try epochs.reseal()
             }
+        }
+        keyring.followRotations { [weak self] name, event in self?.tell(event, of: name) }
+    }
+
+    private func tell(_ event: RewrapEvent, of name: String) {
+        switch event {
+        case .failed(let problem):
+            logger.warning(
+                "seal cannot follow its key's rotation",
+                metadata: [LogKey.seal: "\(name)", LogKey.errorReason: "\(problem)"])
+        case .replaced(let former, let version):
+            logger.notice("seal rewrapped", metadata: [LogKey.seal: "\(name)", "keyVersion": "\(version)"])
+            let change = former == version ? "the key has a new name" : "from key version \(former) to \(version)"
+            append([record("rewrapSeals", effect: "\(name): \(change)")], about: "a rewrap")
+        }
+    }
+
+    private func append(_ records: [AuditRecord], about subject: String) {
+        state.withLock { $0.audit }?.append(batch: records) { [logger] in
+            guard case .failure(let error) = $0 else { return }
+            logger.error(
+                "\(subject) could not be recorded in the audit log", metadata: [LogKey.errorReason: "\(error)"])
         }
     }
 
@@ -128,6 +151,18 @@ final class NodeSeals: Sendable {
         let help = "1 if the seal gave the root key when it was last asked, 0 if not; absent until it is asked."
         metrics.observe(MetricName.sealUp, help: help) { [keyring] in
             keyring.status.compactMap { seal in seal.isUp.map { MetricSample($0 ? 1 : 0, ["seal": seal.name]) } }
+        }
+        let rewrapHelp = "1 if the last wrap under the key service's present key version worked, 0 if not."
+        metrics.observe(MetricName.sealRewrapUp, help: rewrapHelp) { [keyring] in
+            keyring.status.compactMap { seal in
+                seal.rewrap.isPassed.map { MetricSample($0 ? 1 : 0, ["seal": seal.name]) }
+            }
+        }
+        let versionHelp = "The version of the key service's key that the root key is under."
+        metrics.observe(MetricName.sealKeyVersion, help: versionHelp) { [keyring] in
+            keyring.status.filter { !$0.keyVersion.isEmpty }.map {
+                MetricSample(1, ["seal": $0.name, "version": $0.keyVersion])
+            }
         }
     }
 

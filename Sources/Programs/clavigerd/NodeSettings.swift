@@ -37,9 +37,11 @@ struct NodeSettings: Sendable {
         self.node = node
         self.region = region
         self.data = data
-        _ = try sealsPath.map(SealDefinition.load)
         seals = SealSettings(
             data: data, passphrasePath: passphrasePath, sealsPath: sealsPath, isProduction: isProduction)
+        seals.owner = SealOwner(
+            cluster: topology.clusterIDText, node: name, jurisdictions: region.jurisdictions, identity: identityPath)
+        _ = try seals.definitions()
         self.renewal = renewal
         self.audit = audit
         self.isProduction = isProduction

@@ -34,6 +34,7 @@ struct SealHandler: AsyncUnaryService {
                 switch method {
                 case .list: break
                 case .prove: try keyring.prove(request.names)
+                case .rewrap: try keyring.rewrap(request.names)
                 case .add: try keyring.add(request.names[0])
                 case .remove, .rotate: try keyring.rotate(removing: request.names)
                 case .unseal: try keyring.offer(SharedSecret(copying: Array(request.rootKey)), by: request.names[0])
@@ -64,15 +65,23 @@ struct SealHandler: AsyncUnaryService {
         response.seals = seals.keyring.status.map { seal in
             var row = Claviger_V1_NodeSeal()
             row.name = seal.name
-            row.kind = seal.kind.map { "\($0)" } ?? SealDefinition.developmentName
+            row.kind = seal.kindName
             row.added = seal.isEnrolled
             row.problem = seal.proof.problem?.description ?? ""
-            row.provedAt = seal.proof.provedAt.map { Node.wallClock() - Int64((.now - $0) / .milliseconds(1)) } ?? 0
+            row.provedAt = Self.wallClock(at: seal.proof.provedAt)
+            row.keyVersion = seal.keyVersion
+            row.rewrappedAt = Self.wallClock(at: seal.rewrap.provedAt)
+            row.rewrapProblem = seal.rewrap.problem?.description ?? ""
             row.publicKey = Data(seal.escrow?.publicKey ?? [])
             row.wrappedRootKey = Data(seal.escrow?.rootKey ?? [])
             return row
         }
         return response
+    }
+
+    /// In milliseconds since 1970; 0 for never.
+    private static func wallClock(at instant: ContinuousClock.Instant?) -> Int64 {
+        instant.map { Node.wallClock() - Int64((.now - $0) / .milliseconds(1)) } ?? 0
     }
 }
 
@@ -80,7 +89,7 @@ extension SealMethod {
     fileprivate var nameCounts: ClosedRange<Int> {
         switch self {
         case .list, .rotate: 0...0
-        case .prove: 0...SealDefinition.limit
+        case .prove, .rewrap: 0...SealDefinition.limit
         case .add, .unseal: 1...1
         case .remove: 1...SealDefinition.limit
         }

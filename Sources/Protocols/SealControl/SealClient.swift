@@ -12,6 +12,7 @@ package enum SealMethod: String, CaseIterable, Sendable {
     case remove = "RemoveSeals"
     case rotate = "RotateRootKey"
     case unseal = "Unseal"
+    case rewrap = "RewrapSeals"
 
     package var path: String { "/claviger.v1.SealService/\(rawValue)" }
 }

@@ -43,14 +43,16 @@ package final class ReportService: Sendable {
     private let core: NodeCore
     private let signingKey: HybridSigningKey
     private let clusterName: String
+    private let seals: SealSurvey?
     private let jobs = Mutex<[[UInt8]: Job]>([:])
     /// One report at a time, and on no thread that serves calls: a large one takes seconds.
     private let queue = DispatchQueue(label: "claviger.reports", qos: .utility)
 
-    package init(core: NodeCore, signingKey: HybridSigningKey, clusterName: String = "") {
+    package init(core: NodeCore, signingKey: HybridSigningKey, clusterName: String = "", seals: SealSurvey? = nil) {
         self.core = core
         self.signingKey = signingKey
         self.clusterName = clusterName
+        self.seals = seals
     }
 
     package var node: String { core.node }
@@ -75,12 +77,15 @@ package final class ReportService: Sendable {
             let policy = try Self.policy(policy)
             let image = runtime.view.image()
             let source = try self.source(image, at: runtime, for: context.principal)
+            let asked = kind == .residency ? image.holders : []
+            let seals = await self.seals?.take(of: asked, as: core.cluster.replica.rawValue) ?? [:]
             let id = try core.randomBytes(16)
             try self.admit(id, job: Job(placement: runtime.name, principal: context.principal))
             call.record.effect = "report \(Hexadecimal.encode(id)): \(kind.rawValue) at index \(source.logIndex)"
             self.queue.async {
                 self.make(id, as: format) {
                     var source = source
+                    source.seals = seals
                     source.keys = image.keys
                     source.usage = image.usage
                     let resources = image.resources

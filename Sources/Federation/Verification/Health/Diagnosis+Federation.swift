@@ -22,6 +22,8 @@ extension Diagnosis {
         for report in reports { examine(report, advice) }
         examineVersions(health)
         examineClocks(health.nodes)
+        examineKeyVersions(among: health.nodes)
+        for group in groups where !group.isDirectory { examineSeals(of: group, among: health.nodes) }
         for group in groups {
             examineQuorum(of: group, advice)
             examineHistory(of: group)

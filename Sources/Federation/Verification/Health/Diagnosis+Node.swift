@@ -79,7 +79,14 @@ extension Diagnosis {
 
     private mutating func examine(_ seals: [NodeFacts.Seal], of node: String) {
         let failed = seals.filter { $0.proof == .failed }.map(\.name).joined(separator: ", ")
-        let passed = seals.filter { $0.proof == .passed && !$0.isEscrow }.map(\.name).joined(separator: ", ")
+        let passed = seals.filter { $0.proof == .passed && !$0.isEscrow }
+            .map { $0.keyVersion.isEmpty ? $0.name : "\($0.name) (key version \($0.keyVersion))" }
+            .joined(separator: ", ")
+        for seal in seals where seal.isRewrapFailing && seal.proof != .failed {
+            add(
+                .warning, .seal, node, "seal \(seal.name) cannot follow the rotation of its key",
+                advice: "destroy no version of the key; run 'claviger seal rewrap' on the node's machine for the cause")
+        }
         let advice = "do not restart the node; run 'claviger seal list' on its machine to see what is wrong"
         switch (failed.isEmpty, passed.isEmpty) {
         case (true, false): add(.ok, .seal, node, "a restart would unseal with \(passed)", advice: "")

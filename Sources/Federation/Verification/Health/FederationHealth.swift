@@ -27,6 +27,8 @@ package struct FederationHealth: Sendable {
         package var version = ""
         package var highestLevel: UInt32 = 1
         package var clock: ClockReading?
+        /// Empty from an older version.
+        package var seals: [AutomaticSeal] = []
 
         package init(_ name: String, region: String, cloud: String) {
             facts = NodeFacts(name)

@@ -88,6 +88,10 @@ package struct NodeFacts: Sendable {
         let proof: Proof
         /// Whether it opens only when a person brings its key.
         let isEscrow: Bool
+        /// The version of a key service's key that the root key is under; empty where there are no versions.
+        package var keyVersion = ""
+        /// Whether the last wrap under the service's present version has failed.
+        package var isRewrapFailing = false
 
         package init(_ name: String, proof: Proof, isEscrow: Bool = false) {
             self.name = name

@@ -4,7 +4,8 @@ import Sovereignty
 /// Where keys and secrets are and have been.
 extension Assessment {
     var residencyTables: [Report.Table] {
-        [rule, holders, formerHolders, epochKeys, destinations, shares, locations] + copyTables + [secretLocations]
+        [rule, holders, formerHolders, epochKeys, destinations, shares, locations] + copyTables
+            + [secretLocations, seals]
     }
 
     private var rule: Report.Table {
@@ -25,6 +26,28 @@ extension Assessment {
         ) { holder in
             let cloud = state.record.regions.first { $0.name == holder.region }?.cloud
             return [.text(holder.node), .text(holder.region), .unlessEmpty(cloud ?? ""), .list(holder.jurisdictions)]
+        }
+    }
+
+    private var seals: Report.Table {
+        Report.Table(
+            "seals", ["node", "seal", "kind", "key", "endpoint", "jurisdictions"],
+            note: "A key service sees the root key of the node that it seals. Its jurisdictions are those that the "
+                + "node's seals file declares. "
+                + "A holder that is not reported has not answered, or runs an older release."
+        ) { row in
+            for holder in state.holders {
+                guard let seals = source.seals[holder.node] else {
+                    row([.text(holder.node), .absent, .text("not reported"), .absent, .absent, .list([])])
+                    continue
+                }
+                for seal in seals {
+                    row([
+                        .text(holder.node), .text(seal.name), .text(seal.kind), .unlessEmpty(seal.key),
+                        .unlessEmpty(seal.endpoint), .list(seal.jurisdictions),
+                    ])
+                }
+            }
         }
     }
 

@@ -40,6 +40,8 @@ package struct ReportSource: Sendable {
     package var secrets: [ReportedSecret] = []
     package var loginRoles: [ReportedLoginRole] = []
     package var tokens: [ReportedTokens] = []
+    /// By node. A holder that has not told its seals is absent.
+    package var seals: [String: [ReportedSeal]] = [:]
     package var approvers = ApproverSet()
     /// Patterns of the federation's operators.
     package var operators: [String] = []

@@ -73,10 +73,36 @@ extension Keyring {
 
     /// The keyring of a node that has no secrets yet.
     func create(under seals: SealSet) throws(SealError) {
+        for (definition, _) in seals.seals where !isProofDue(definition) {
+            if let problem = state.withLock({ $0.proofs[definition.name]?.problem }) { throw problem }
+        }
         let root = try Self.newRootKey()
-        let slots = try seals.names.map { (name) throws(SealError) in try seals.slot(name, for: root) }
+        let slots = try seals.seals.map { (seal) throws(SealError) in
+            let name = seal.definition.name
+            do throws(SealError) {
+                let slot = try seals.slot(name, for: root)
+                if slot.kind.isKeyService { note(.init(), of: name) }
+                return slot
+            } catch {
+                if seal.definition.kind.isKeyService { note(.init(problem: error), of: name) }
+                throw error
+            }
+        }
         try writer.withLock { (writer) throws(SealError) in
             try commit(slots, proved: slots, root: root, predecessor: nil, &writer)
+        }
+    }
+
+    /// Puts a slot that has opened in the place of another for the same root key. Returns false, and changes nothing,
+    /// if another change has replaced that one meanwhile.
+    func replace(_ former: KeyringFile.Slot, with slot: KeyringFile.Slot) throws(SealError) -> Bool {
+        try writer.withLock { (writer) throws(SealError) in
+            try finish(&writer)
+            let (file, root) = state.withLock { ($0.file, $0.root) }
+            guard let file, let root, file.slots.contains(former) else { return false }
+            try commit(
+                file.slots.map { $0 == former ? slot : $0 }, proved: [slot], root: root, predecessor: nil, &writer)
+            return true
         }
     }
 
@@ -115,6 +141,7 @@ extension Keyring {
             throw error
         }
         for slot in proved { note(.init(provedAt: slot.kind == .escrow ? nil : .now), of: slot.name) }
+        for slot in proved where slot.kind.isKeyService { noteRewrap(problem: nil, of: slot.name) }
         do throws(SealError) {
             try finish(&writer)
         } catch {
@@ -165,7 +192,8 @@ extension Keyring {
 
     private static func checkOpensAlone(_ slots: [KeyringFile.Slot]) throws(SealError) {
         guard slots.allSatisfy({ $0.kind == .escrow }) else { return }
-        throw SealError(.refused, "a node requires a seal that opens automatically: an HSM or a passphrase")
+        throw SealError(
+            .refused, "a node requires a seal that opens automatically: an HSM, a key service or a passphrase")
     }
 
     private static func newRootKey() throws(SealError) -> SharedSecret {

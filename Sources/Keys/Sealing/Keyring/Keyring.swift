@@ -21,6 +21,11 @@ package final class Keyring: Seal, Redacted {
         var opener: String?
         var proofs: [String: SealStatus.Proof] = [:]
         var proving: Set<String> = []
+        var rewraps: [String: SealStatus.Proof] = [:]
+        /// Of key services. A changed definition has no entry, so it is tried at once.
+        var paces: [SealDefinition: SealPace] = [:]
+        /// There once the node follows the rotations of key services.
+        var observeRewrap: (@Sendable (_ seal: String, RewrapEvent) -> Void)?
     }
 
     /// What only one change at a time may touch.
@@ -127,19 +132,28 @@ package final class Keyring: Seal, Redacted {
     func reload() throws(SealError) -> SealSet {
         let seals = try SealSet(settings, keeping: state.withLock { $0.seals })
         // What is dropped may wait for a process, so that happens outside the lock.
-        let former = state.withLock { exchange(&$0.seals, with: seals) }
+        let former = state.withLock { state in
+            state.paces = state.paces.filter { seals[$0.key.name]?.definition == $0.key }
+            return exchange(&state.seals, with: seals)
+        }
         withExtendedLifetime(former) {}
         return seals
     }
 
     // MARK: - Proofs
 
-    /// Starts to prove each seal that is not being proved already, and waits for none.
+    /// Starts the proofs and rewraps that are due, unless the seal is busy with one already. It waits for none.
     package func beginProofs() {
         let seals = Result { () throws(SealError) in try reload() }
-        for name in enrolled where state.withLock({ $0.proving.insert(name).inserted }) {
+        for name in enrolled {
+            let definition = try? seals.get()[name]?.definition
+            let needsProof = isProofDue(definition)
+            guard needsProof || isRewrapDue(definition), state.withLock({ $0.proving.insert(name).inserted }) else {
+                continue
+            }
             DispatchQueue(label: "claviger.seal").async {
-                self.prove(name, among: seals)
+                if needsProof { self.prove(name, among: seals) }
+                if self.isRewrapDue(definition), case .success(let seals) = seals { self.rewrap(name, among: seals) }
                 self.state.withLock { _ = $0.proving.remove(name) }
             }
         }
@@ -165,12 +179,12 @@ package final class Keyring: Seal, Redacted {
         note(.init(provedAt: .now), of: name)
     }
 
-    private func prove(_ name: String, among seals: Result<SealSet, SealError>) {
+    func prove(_ name: String, among seals: Result<SealSet, SealError>) {
         let (file, direct) = state.withLock { ($0.file, $0.direct) }
         var proof = state.withLock { SealStatus.Proof(provedAt: $0.proofs[name]?.provedAt) }
         do throws(SealError) {
             if let file {
-                guard let slot = file.slots.first(where: { $0.name == name }) else { return }
+                guard let slot = file.slot(name) else { return }
                 if let root = try seals.get().unwrap(slot, of: file) {
                     try accept(root, of: file, by: name)
                     proof.provedAt = .now
@@ -182,8 +196,8 @@ package final class Keyring: Seal, Redacted {
         } catch {
             proof.problem = advising(on: error, of: name)
         }
-        // A change that came between has proved the seal itself.
-        if state.withLock({ $0.file }) == file { note(proof, of: name) }
+        // A change that has replaced the slot meanwhile has proved the seal itself.
+        if state.withLock({ $0.file?.slot(name) }) == file?.slot(name) { note(proof, of: name) }
     }
 
     /// Throws unless the passphrase file, or the development file, still has what the node was started with.
@@ -250,7 +264,10 @@ package final class Keyring: Seal, Redacted {
     }
 
     func note(_ proof: SealStatus.Proof, of name: String) {
-        let former = state.withLock { $0.proofs.updateValue(proof, forKey: name) }
+        let former = state.withLock { state in
+            state.changePace(of: name) { $0.noteProof(problem: proof.problem?.code, at: .now) }
+            return state.proofs.updateValue(proof, forKey: name)
+        }
         if former?.problem != proof.problem { observe(name, proof.problem) }
     }
 
@@ -271,54 +288,39 @@ package final class Keyring: Seal, Redacted {
             var rows = (state.file?.slots ?? []).map { slot in
                 SealStatus(
                     name: slot.name, kind: slot.kind, isEnrolled: true,
-                    proof: current(state.proofs[slot.name], expires: slot.kind != .escrow),
-                    escrow: slot.kind == .escrow ? EscrowWrap(slot.wrapped) : nil)
+                    proof: current(state.proofs[slot.name], of: slot.kind),
+                    escrow: slot.kind == .escrow ? EscrowWrap(slot.wrapped) : nil,
+                    key: state.seals[slot.name]?.definition.keyService,
+                    keyVersion: KeyServiceWrap(slot)?.ciphertext.version ?? "",
+                    rewrap: state.rewraps[slot.name] ?? .init())
             }
             if state.file == nil, let direct = state.direct {
                 let isPassphrase = direct is PassphraseSeal
                 let name = isPassphrase ? SealDefinition.passphraseName : SealDefinition.developmentName
-                let proof = current(state.proofs[name], expires: true)
+                let proof = current(state.proofs[name], of: .passphrase)
                 rows = [SealStatus(name: name, kind: isPassphrase ? .passphrase : nil, isEnrolled: true, proof: proof)]
             }
             let others = state.seals.seals.map(\.definition).filter { seal in !rows.contains { $0.name == seal.name } }
-            return rows + others.map { SealStatus(name: $0.name, kind: $0.kind, isEnrolled: false, proof: .init()) }
+            return rows
+                + others.map { seal in
+                    // A new node has no slots while it waits for a key service.
+                    let problem = state.file == nil ? state.proofs[seal.name]?.problem : nil
+                    return SealStatus(
+                        name: seal.name, kind: seal.kind, isEnrolled: false, proof: .init(problem: problem))
+                }
         }
     }
 
     /// The last proof as it counts now.
-    private func current(_ last: SealStatus.Proof?, expires: Bool) -> SealStatus.Proof {
+    private func current(_ last: SealStatus.Proof?, of kind: SealDefinition.Kind) -> SealStatus.Proof {
         var proof = last ?? .init()
-        let isOverdue = expires && .now - (proof.provedAt ?? createdAt) > settings.proofLife
+        let life = settings.proofLife + (kind.isKeyService ? SealPace.proofInterval : .zero)
+        let isOverdue = kind != .escrow && .now - (proof.provedAt ?? createdAt) > life
         if isOverdue, proof.problem == nil {
-            let seconds = settings.proofLife.components.seconds
+            let seconds = life.components.seconds
             proof.problem = SealError(
                 .unavailable, "the seal has not answered for \(seconds) s; check its files and device")
         }
         return proof
-    }
-}
-
-/// One seal of a node, and how it last answered.
-package struct SealStatus: Sendable {
-    /// What came of asking a seal for the root key.
-    package struct Proof: Sendable {
-        /// When it last gave it, since the node's start.
-        package var provedAt: ContinuousClock.Instant?
-        /// Why it did not when it was last asked.
-        package var problem: SealError?
-    }
-
-    package let name: String
-    /// Nil for the development file.
-    package let kind: SealDefinition.Kind?
-    /// False for one that a file names and nobody has added.
-    package let isEnrolled: Bool
-    package let proof: Proof
-    package var escrow: EscrowWrap?
-
-    /// Whether it gave the root key when it was last asked. Nil if it was not asked yet, as an escrow seldom is.
-    package var isUp: Bool? {
-        guard proof.problem == nil else { return false }
-        return proof.provedAt == nil ? nil : true
     }
 }

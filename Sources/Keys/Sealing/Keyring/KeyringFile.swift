@@ -74,6 +74,8 @@ package struct KeyringFile: Hashable, Sendable {
         self.record = record
     }
 
+    func slot(_ name: String) -> Slot? { slots.first { $0.name == name } }
+
     /// The bytes of a copy.
     package func encoded() throws(CryptoError) -> [UInt8] {
         var bytes = try header()

@@ -1,5 +1,5 @@
 import KeyCrypto
-import YAMLGuard
+package import YAMLGuard
 
 /// What a node's command line says about its seals.
 package struct SealSettings: Sendable {
@@ -7,6 +7,7 @@ package struct SealSettings: Sendable {
     package let passphrasePath: String?
     package let sealsPath: String?
     package let isProduction: Bool
+    package var owner = SealOwner(cluster: "", node: "", jurisdictions: [], identity: "")
     package var host = ModuleHost()
     /// How long a proof counts. A seal whose next proof hangs, as on a dead network disk, is failing after that.
     package var proofLife = Duration.seconds(120)
@@ -16,6 +17,12 @@ package struct SealSettings: Sendable {
         self.passphrasePath = passphrasePath
         self.sealsPath = sealsPath
         self.isProduction = isProduction
+    }
+
+    /// Reads the seals file, if there is one.
+    package func definitions() throws(DocumentError) -> [SealDefinition] {
+        guard let sealsPath else { return [] }
+        return try SealDefinition.load(from: sealsPath, within: owner.jurisdictions)
     }
 
     /// Where the sealed files are.
@@ -36,7 +43,7 @@ struct SealSet: Sendable {
 
     /// Reads the files anew. Providers of `former` that stay as they were keep their sessions.
     init(_ settings: SealSettings, keeping former: SealSet) throws(SealError) {
-        var definitions = try SealError.catching { try settings.sealsPath.map(SealDefinition.load) ?? [] }
+        var definitions = try SealError.catching { try settings.definitions() }
         if let path = settings.passphrasePath, definitions.isEmpty || !Self.isEmpty(path) {
             definitions.insert(
                 SealDefinition(name: SealDefinition.passphraseName, source: .passphrase(file: path)), at: 0)
@@ -57,6 +64,7 @@ struct SealSet: Sendable {
         case .passphrase(let path): PassphraseProvider(CredentialFile(path: path, data: settings.data))
         case .pkcs11(let key): PKCS11Provider(key, named: definition.name, settings: settings)
         case .escrow(let path): EscrowProvider(path: path)
+        case .keyService(let key): KeyServiceProvider(key, settings: settings)
         }
     }
 

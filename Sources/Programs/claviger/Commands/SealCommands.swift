@@ -13,7 +13,7 @@ struct SealCommand: ParsableCommand {
         commandName: "seal",
         abstract: "Shows and changes the seals that protect the secrets of the node on this machine.",
         discussion: "Run these commands as root or as the node's user.",
-        subcommands: [List.self, Add.self, Prove.self, Remove.self, Rotate.self, Keygen.self, Unlock.self])
+        subcommands: [List.self, Add.self, Prove.self, Remove.self, Rotate.self, Rewrap.self, Keygen.self, Unlock.self])
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Lists the seals, with the last result of each.")
@@ -91,6 +91,29 @@ struct SealCommand: ParsableCommand {
         func run() async throws { try node.show(await node.call(.rotate)) }
     }
 
+    struct Rewrap: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Puts the root key under the present key version of key services now, as the node does every "
+                + "hour. Exits with 1 if that fails.")
+
+        @OptionGroup var node: SealOptions
+        @Argument(help: "The seals to rewrap. The default is all key services.") var names: [String] = []
+
+        func run() async throws {
+            let answer = try await node.call(.rewrap, names)
+            try node.show(answer)
+            // Only key services have a result of a rewrap.
+            let failing = answer.seals.filter { seal in
+                let hasFailed = !seal.rewrapProblem.isEmpty || (seal.rewrappedAt > 0 && !seal.problem.isEmpty)
+                return hasFailed && (names.isEmpty || names.contains(seal.name))
+            }
+            guard failing.isEmpty else {
+                throw CommandFailure(
+                    "not rewrapped: \(failing.map(\.name).joined(separator: ", ")); destroy no version of the key yet")
+            }
+        }
+    }
+
     struct Keygen: ParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Generates an X-Wing key pair for an escrow.")
 
@@ -151,7 +174,7 @@ struct SealOptions: ParsableArguments {
 
     func show(_ answer: Claviger_V1_SealResponse) throws {
         let report = SealReport(sealed: answer.sealed, seals: answer.seals.map(SealReport.Row.init))
-        let table = Output.table(SealReport.columns, of: report.seals)
+        let table = Output.table(report.columns, of: report.seals)
         try Output(global.output).item(report, text: answer.sealed ? "the node is sealed\n\n\(table)" : table)
     }
 }
@@ -164,6 +187,9 @@ private struct SealReport: Encodable {
         let state: String
         @Nullable var proved: String?
         @Nullable var problem: String?
+        @Nullable var keyVersion: String?
+        @Nullable var rewrapped: String?
+        @Nullable var rewrapProblem: String?
 
         init(_ seal: Claviger_V1_NodeSeal) {
             name = seal.name
@@ -172,14 +198,23 @@ private struct SealReport: Encodable {
                 !seal.added ? "not added" : !seal.problem.isEmpty ? "failing" : seal.provedAt > 0 ? "ok" : "not proved"
             proved = Timestamp.text(seal.provedAt)
             problem = seal.problem.unlessEmpty
+            keyVersion = seal.keyVersion.unlessEmpty
+            rewrapped = Timestamp.text(seal.rewrappedAt)
+            rewrapProblem = seal.rewrapProblem.unlessEmpty
         }
     }
 
     let sealed: Bool
     let seals: [Row]
 
-    static let columns: [Column<Row>] = [
-        Column("seal") { $0.name }, Column("kind") { $0.kind }, Column("state") { $0.state },
-        Column("proved") { $0.proved ?? "-" }, Column("problem") { $0.problem ?? "" },
-    ]
+    /// The column of versions appears only where a seal has one.
+    var columns: [Column<Row>] {
+        let first: [Column<Row>] = [
+            Column("seal") { $0.name }, Column("kind") { $0.kind }, Column("state") { $0.state },
+            Column("proved") { $0.proved ?? "-" },
+        ]
+        let version = Column<Row>("key version") { $0.keyVersion ?? "-" }
+        let problem = Column<Row>("problem") { $0.problem ?? $0.rewrapProblem.map { "cannot rewrap: \($0)" } ?? "" }
+        return first + (seals.contains { $0.keyVersion != nil } ? [version] : []) + [problem]
+    }
 }

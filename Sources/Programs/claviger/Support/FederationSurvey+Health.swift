@@ -45,6 +45,9 @@ extension FederationSurvey {
         node.facts.host = status.hasHost ? HostState(status.host) : nil
         if status.hasHealth {
             node.report = status.health.findings.map { Diagnosis.Finding($0, of: entry.name) }
+            node.seals = status.health.seals.map {
+                AutomaticSeal($0.name, service: $0.service, keyDigest: Array($0.keyDigest), keyVersion: $0.keyVersion)
+            }
         } else {
             node.facts.placements = status.groups.compactMap { placement(from: $0, at: status) }
         }

@@ -1,14 +1,17 @@
 import ClientAPI
+import FoundationEssentials
 package import Verification
 
 /// A node's judgement of itself, as one caller may see it.
 package struct HealthReport: Sendable {
     private let standing: NodeFacts.Standing
     private let findings: [Diagnosis.Finding]
+    private let seals: [AutomaticSeal]
 
-    package init(standing: NodeFacts.Standing, findings: [Diagnosis.Finding]) {
+    package init(standing: NodeFacts.Standing, findings: [Diagnosis.Finding], seals: [AutomaticSeal]) {
         self.standing = standing
         self.findings = findings
+        self.seals = seals
     }
 
     var message: Claviger_V1_HealthReport {
@@ -29,6 +32,14 @@ package struct HealthReport: Sendable {
             row.placement = finding.placement ?? ""
             row.text = finding.text
             row.advice = finding.advice ?? ""
+            return row
+        }
+        message.seals = seals.map { seal in
+            var row = Claviger_V1_HealthSeal()
+            row.name = seal.name
+            row.service = seal.service
+            row.keyDigest = Data(seal.keyDigest)
+            row.keyVersion = seal.keyVersion
             return row
         }
         return message

@@ -50,6 +50,12 @@ enum DocumentDecoders {
                     pkcs11: {module: /lib/p11.so, token: t, key: root, pinFile: /etc/pin, environment: {CONF: /etc/c}}
                   words: {passphraseFile: /etc/words}
                   safe: {escrow: /etc/safe.pub}
+                  a: {awsKMS: {key: "arn:aws:kms:r:1:key/k", credentials: instance, jurisdictions: [CH]}}
+                  b: {transit: {address: "https://b", key: k, credentials: certificate, jurisdictions: [CH]}}
+                  c: {azureKeyVault: {key: "https://v.example/keys/k", credentials: instance, jurisdictions: [CH]}}
+                  d:
+                    googleKMS:
+                      {key: projects/p/locations/l/keyRings/r/cryptoKeys/k, credentials: instance, jurisdictions: [CH]}
                 """
             return [Array(text.utf8)]
         },

@@ -1,0 +1,73 @@
+import Files
+import Glibc
+import Sovereignty
+import Synchronization
+
+/// Credentials, and when to replace them.
+struct Lease<Value: Sendable>: Sendable {
+    let value: Value
+    let renewAt: ContinuousClock.Instant
+
+    /// `seconds` is the life that is left. Credentials with none serve one call.
+    init(_ value: Value, seconds: Int64) {
+        self.value = value
+        renewAt = .now + .seconds(min(max(seconds, 0), 86_400)) / 2
+    }
+}
+
+/// Keeps credentials for half their life.
+final class CredentialCache<Value: Sendable>: Sendable {
+    private let lease = Mutex<Lease<Value>?>(nil)
+
+    func forget() { lease.withLock { $0 = nil } }
+
+    /// Makes a call with credentials. If the service refuses those, it gets new ones, once.
+    func call(
+        fetch: () throws(SealError) -> Lease<Value>, isRefusal: (ServiceAnswer) -> Bool,
+        _ send: (Value) throws(SealError) -> ServiceAnswer
+    ) throws(SealError) -> ServiceAnswer {
+        let answer = try send(current(fetch))
+        guard isRefusal(answer) else { return answer }
+        forget()
+        return try send(current(fetch))
+    }
+
+    private func current(_ fetch: () throws(SealError) -> Lease<Value>) throws(SealError) -> Value {
+        if let kept = lease.withLock({ $0 }), .now < kept.renewAt { return kept.value }
+        let fresh = try fetch()
+        lease.withLock { $0 = fresh }
+        return fresh.value
+    }
+}
+
+/// A file with a token, which the platform replaces from time to time.
+enum TokenFile {
+    private static let limit = 64 << 10
+
+    static func isToken(_ text: String) -> Bool { NameRules.isPrintable(text, 1...limit) }
+
+    static func read(_ path: String) throws(SealError) -> String {
+        var text = try SealError.catching { try TextFile.read(path, limit: limit, droppingMark: true) }
+            .drop(while: \.isWhitespace)
+        while text.last?.isWhitespace == true { text.removeLast() }
+        guard isToken(String(text)) else {
+            throw SealError(.unavailable, "\(path) must contain a token on one line, and nothing else")
+        }
+        return String(text)
+    }
+}
+
+/// The variables by which a platform tells a workload its identity.
+enum PlatformVariable {
+    static func value(_ name: String) -> String? {
+        getenv(name).map { String(cString: $0) }.flatMap { $0.isEmpty ? nil : $0 }
+    }
+
+    /// The value of the seals file, or else that of the variable.
+    static func require(_ name: String, unless written: String?, field: String) throws(SealError) -> String {
+        guard let text = written ?? value(name) else {
+            throw SealError(.denied, "the seal has no field '\(field)', and the variable \(name) is not set; set one")
+        }
+        return text
+    }
+}

@@ -1,0 +1,212 @@
+import Addressing
+import Sovereignty
+import YAMLGuard
+
+/// Reads the entries of key services in the seals file.
+extension KeyServiceKey {
+    init(transit value: YAMLValue) throws(DocumentError) {
+        let entry = try Entry(value, adding: ["address", "namespace", "mount", "role", "loginMount"])
+        let credentials = try entry.fields.required("credentials").word(TransitKey.Credentials.self)
+        switch credentials {
+        case .certificate: try entry.check(forbids: ["credentialsEndpoint", "tokenFile"])
+        case .jwt: try entry.check(requires: ["role", "tokenFile"], forbids: ["credentialsEndpoint"])
+        case .tokenFile:
+            try entry.check(requires: ["tokenFile"], forbids: ["credentialsEndpoint", "role", "loginMount"])
+        }
+        let hasEndpoint = entry.fields.optional("endpoint") != nil
+        if hasEndpoint, let address = entry.fields.optional("address") {
+            throw address.error("'address' and 'endpoint' mean the same; remove one of them")
+        }
+        let endpoint = try entry.url(hasEndpoint ? "endpoint" : "address", default: nil)
+        guard endpoint.usesTLS || credentials != .certificate else {
+            throw value.error("a login by certificate requires an address that begins with https://")
+        }
+        let key = TransitKey(
+            credentials: credentials, namespace: try entry.words("namespace", allowsSlashes: true),
+            mount: try entry.words("mount", allowsSlashes: true) ?? "transit", key: try entry.words("key") ?? "",
+            loginMount: try entry.words("loginMount", allowsSlashes: true) ?? (credentials == .jwt ? "jwt" : "cert"),
+            role: try entry.printable("role"))
+        let name = [key.namespace, key.mount, key.key].compactMap(\.self).joined(separator: "/")
+        try self.init(.transit(key), name: name, endpoint: endpoint, credentialsEndpoint: nil, entry)
+    }
+
+    init(aws value: YAMLValue) throws(DocumentError) {
+        let entry = try Entry(value, adding: ["role"])
+        let parts = entry.key.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
+        guard !entry.key.hasPrefix("alias/"), parts.last?.hasPrefix("alias/") != true else {
+            throw entry.keyValue.error("an alias can be pointed at another key; write the ARN of the key itself")
+        }
+        guard parts.count == 6, parts[0] == "arn", parts[2] == "kms", NameRules.isName(parts[3]),
+            parts[5].hasPrefix("key/"), Entry.isWord(parts[5].dropFirst("key/".count))
+        else { throw entry.keyValue.error("expected the ARN of a key, as arn:aws:kms:REGION:ACCOUNT:key/ID") }
+        let region = parts[3]
+        let domains = [
+            "aws": "amazonaws.com", "aws-us-gov": "amazonaws.com", "aws-cn": "amazonaws.com.cn",
+            "aws-eusc": "amazonaws.eu",
+        ]
+        let domain = domains[parts[1]]
+        let credentials = try entry.fields.required("credentials").word(AWSKey.Credentials.self)
+        var issuer: WebURL?
+        switch credentials {
+        case .webIdentity:
+            issuer = try entry.url("credentialsEndpoint", default: domain.map { "https://sts.\(region).\($0)" })
+        case .container:
+            try entry.check(forbids: ["role"])
+            if entry.fields.optional("credentialsEndpoint") != nil {
+                issuer = try entry.url("credentialsEndpoint", default: nil, mayBePlatform: true, mayHavePath: true)
+            }
+        case .instance:
+            try entry.check(forbids: ["role", "tokenFile"])
+            issuer = try entry.metadataURL()
+        }
+        try self.init(
+            .aws(AWSKey(credentials: credentials, region: region, role: try entry.printable("role"))), name: entry.key,
+            endpoint: try entry.url("endpoint", default: domain.map { "https://kms.\(region).\($0)" }),
+            credentialsEndpoint: issuer, entry)
+    }
+
+    init(google value: YAMLValue) throws(DocumentError) {
+        let entry = try Entry(value, adding: ["audience"])
+        let parts = entry.key.split(separator: "/", omittingEmptySubsequences: false)
+        // The ID of an older project begins with its domain and a colon.
+        guard parts.count == 8,
+            [0, 2, 4, 6].map({ parts[$0] }) == ["projects", "locations", "keyRings", "cryptoKeys"],
+            parts.allSatisfy({ Entry.isWord($0.filter { $0 != ":" }) })
+        else {
+            throw entry.keyValue.error(
+                "expected a key without a version, as projects/PROJECT/locations/LOCATION/keyRings/RING/cryptoKeys/KEY")
+        }
+        let issuer: WebURL
+        switch try entry.fields.required("credentials").word(PlatformCredentials.self) {
+        case .instance:
+            try entry.check(forbids: ["audience", "tokenFile"])
+            issuer = try entry.metadataURL()
+        case .tokenFile:
+            try entry.check(requires: ["audience", "tokenFile"])
+            issuer = try entry.url("credentialsEndpoint", default: "https://sts.googleapis.com")
+        }
+        try self.init(
+            .google(GoogleKey(location: String(parts[3]), audience: try entry.printable("audience"))), name: entry.key,
+            endpoint: try entry.url("endpoint", default: "https://cloudkms.googleapis.com"),
+            credentialsEndpoint: issuer, entry)
+    }
+
+    init(azure value: YAMLValue) throws(DocumentError) {
+        let entry = try Entry(value, adding: ["tenant", "clientID"])
+        let url = WebURL(entry.key)
+        let path = url?.path.split(separator: "/") ?? []
+        guard let url, url.usesTLS, url.query.isEmpty, HostKind(url.host) == .name, url.host.contains("."),
+            path.count == 2, path[0] == "keys", Entry.isWord(path[1])
+        else {
+            throw entry.keyValue.error("expected a key without a version, as https://VAULT.vault.azure.net/keys/NAME")
+        }
+        let key = AzureKey(
+            credentials: try entry.fields.required("credentials").word(), vault: url.host.lowercased(),
+            key: String(path[1]), tenant: try entry.words("tenant"), clientID: try entry.words("clientID"))
+        let issuer: WebURL
+        switch key.credentials {
+        case .instance:
+            try entry.check(forbids: ["tenant", "tokenFile"])
+            issuer = try entry.metadataURL()
+        case .tokenFile:
+            let authorities = [
+                ".azure.net": "https://login.microsoftonline.com", ".azure.cn": "https://login.chinacloudapi.cn",
+                ".usgovcloudapi.net": "https://login.microsoftonline.us",
+            ]
+            let authority = authorities.first { key.vault.hasSuffix($0.key) }?.value
+            issuer = try entry.url("credentialsEndpoint", default: authority)
+        }
+        try self.init(
+            .azure(key), name: "https://\(key.vault)/keys/\(key.key)",
+            endpoint: try entry.url("endpoint", default: url.origin), credentialsEndpoint: issuer, entry)
+    }
+
+    private init(
+        _ service: Service, name: String, endpoint: WebURL, credentialsEndpoint: WebURL?, _ entry: Entry
+    ) throws(DocumentError) {
+        let list = try entry.fields.required("jurisdictions")
+        let jurisdictions = try list.texts()
+        guard (1...Jurisdictions.most).contains(jurisdictions.count), jurisdictions.allSatisfy(NameRules.isJurisdiction)
+        else { throw list.error("expected 1 to \(Jurisdictions.most) jurisdictions in capitals, such as [EU, DE]") }
+        self.init(
+            service: service, name: name, endpoint: endpoint, credentialsEndpoint: credentialsEndpoint,
+            authorities: try entry.path("caFile"), tokenFile: try entry.path("tokenFile"),
+            jurisdictions: jurisdictions.sorted())
+    }
+}
+
+/// The fields of one key service.
+private struct Entry {
+    private static let common = [
+        "key", "credentials", "jurisdictions", "endpoint", "credentialsEndpoint", "caFile", "tokenFile",
+    ]
+    private static let textLimit = 1024
+
+    let fields: YAMLFields
+    let keyValue: YAMLValue
+    let key: String
+
+    init(_ value: YAMLValue, adding own: [String]) throws(DocumentError) {
+        fields = try value.fields(known: Self.common + own)
+        keyValue = try fields.required("key")
+        key = try Self.printable(keyValue)
+    }
+
+    /// Whether the text can stand between two slashes of a URL as it is.
+    static func isWord(_ text: some StringProtocol) -> Bool {
+        text.contains { $0 != "." }
+            && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_.".contains($0)) }
+    }
+
+    /// A field of another source of credentials would suggest a fallback, and there is none.
+    func check(requires required: [String] = [], forbids forbidden: [String] = []) throws(DocumentError) {
+        let source = try fields.required("credentials").text()
+        if let missing = required.first(where: { fields.optional($0) == nil }) {
+            throw fields.owner.error("'credentials: \(source)' requires the field '\(missing)'")
+        }
+        if let idle = forbidden.lazy.compactMap(fields.optional).first {
+            throw idle.error("'credentials: \(source)' does not use this field; remove it")
+        }
+    }
+
+    func path(_ name: String) throws(DocumentError) -> String? { try fields.optional(name).map(SealDefinition.path) }
+
+    func printable(_ name: String) throws(DocumentError) -> String? { try fields.optional(name).map(Self.printable) }
+
+    func words(_ name: String, allowsSlashes: Bool = false) throws(DocumentError) -> String? {
+        guard let value = fields.optional(name) else { return nil }
+        let text = try Self.printable(value)
+        let words = allowsSlashes ? text.split(separator: "/") : [text[...]]
+        guard !words.isEmpty, words.allSatisfy(Self.isWord) else {
+            throw value.error("may contain only letters, digits and the signs - _ .\(allowsSlashes ? " /" : "")")
+        }
+        return words.joined(separator: "/")
+    }
+
+    func metadataURL() throws(DocumentError) -> WebURL {
+        try url("credentialsEndpoint", default: PlatformAddress.metadata, mayBePlatform: true)
+    }
+
+    func url(
+        _ name: String, default standard: String?, mayBePlatform: Bool = false, mayHavePath: Bool = false
+    ) throws(DocumentError) -> WebURL {
+        if fields.optional(name) == nil, let url = standard.flatMap(WebURL.init) { return url }
+        let value = try fields.required(name)
+        guard let url = WebURL(try Self.printable(value)), mayHavePath || (url.path == "/" && url.query.isEmpty) else {
+            throw value.error("expected an address as https://HOST:PORT\(mayHavePath ? "/PATH" : ", without a path")")
+        }
+        guard url.isProtected || (mayBePlatform && PlatformAddress.isLocal(url)) else {
+            let platform = mayBePlatform ? " and to the platforms' fixed addresses" : ""
+            throw value.error("plain HTTP may go only to a loopback address such as 127.0.0.1\(platform); use https://")
+        }
+        return url
+    }
+
+    private static func printable(_ value: YAMLValue) throws(DocumentError) -> String {
+        let text = try value.text()
+        guard NameRules.isPrintable(text, 1...textLimit), !text.contains(" ") else {
+            throw value.error("must have at most \(textLimit) characters of printable ASCII, without spaces")
+        }
+        return text
+    }
+}

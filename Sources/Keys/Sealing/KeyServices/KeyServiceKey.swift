@@ -1,0 +1,107 @@
+package import Addressing
+
+/// A key in a key service, and the way to it: an entry of the seals file with its defaults filled in.
+package struct KeyServiceKey: Hashable, Sendable {
+    /// The provider, with what only it needs.
+    enum Service: Hashable, Sendable {
+        case transit(TransitKey)
+        case aws(AWSKey)
+        case google(GoogleKey)
+        case azure(AzureKey)
+    }
+
+    let service: Service
+    /// The key as the provider names it.
+    package let name: String
+    package let endpoint: WebURL
+    /// Where the node gets its credentials. Nil if `endpoint` issues them, or a variable names the place.
+    package let credentialsEndpoint: WebURL?
+    /// A PEM file to trust in place of the system's authorities.
+    let authorities: String?
+    /// Nil if the credentials need no file, or the platform's environment names it.
+    let tokenFile: String?
+    /// Where the service sees the root key.
+    package let jurisdictions: [String]
+
+    var kind: SealDefinition.Kind {
+        switch service {
+        case .transit: .transit
+        case .aws: .awsKMS
+        case .google: .googleKMS
+        case .azure: .azureKeyVault
+        }
+    }
+
+    /// What fails as one. The name of an Azure vault does not tell its region, so the vault stands for that.
+    package var failureDomain: String {
+        switch service {
+        case .transit: "the transit server \(endpoint.authority)"
+        case .aws(let key): "AWS KMS in \(key.region)"
+        case .google(let key): "Google Cloud KMS in \(key.location)"
+        case .azure(let key): "the Azure key vault \(key.vault)"
+        }
+    }
+
+    /// Tells keys apart. A transit key's name means nothing without its server.
+    package var identity: String {
+        guard case .transit = service else { return name }
+        return "\(endpoint.origin)/\(name)"
+    }
+}
+
+/// A key of the transit engine of Vault or OpenBao.
+struct TransitKey: Hashable, Sendable {
+    enum Credentials: String, CaseIterable, Sendable { case certificate, jwt, tokenFile }
+
+    let credentials: Credentials
+    let namespace: String?
+    let mount: String
+    let key: String
+    let loginMount: String
+    let role: String?
+}
+
+/// A symmetric key of AWS KMS.
+struct AWSKey: Hashable, Sendable {
+    enum Credentials: String, CaseIterable, Sendable { case webIdentity, container, instance }
+
+    let credentials: Credentials
+    let region: String
+    let role: String?
+}
+
+/// A symmetric key of Google Cloud KMS.
+struct GoogleKey: Hashable, Sendable {
+    let location: String
+    /// The provider of a workload identity pool. Nil for the credentials of the instance.
+    let audience: String?
+}
+
+/// An RSA key of Azure Key Vault or Managed HSM.
+struct AzureKey: Hashable, Sendable {
+    let credentials: PlatformCredentials
+    /// The vault's host.
+    let vault: String
+    let key: String
+    let tenant: String?
+    let clientID: String?
+
+    /// What tokens are for. A challenge could name another service, and so get a token for that.
+    var resource: String { "https://\(vault.drop { $0 != "." }.dropFirst())" }
+}
+
+/// The sources of credentials of Google and Azure.
+enum PlatformCredentials: String, CaseIterable, Sendable { case instance, tokenFile }
+
+/// The addresses at which platforms give their own workloads credentials, in plain HTTP.
+enum PlatformAddress {
+    static let metadata = "http://169.254.169.254"
+    static let ecsAgent = "http://169.254.170.2"
+    private static let hosts = ["169.254.169.254", "169.254.170.2", "169.254.170.23"]
+    private static let hostsOfIPv6 = ["fd00:ec2::254", "fd00:ec2::23", "fd20:ce::254"]
+
+    /// Whether a request to it stays on the machine or its platform.
+    static func isLocal(_ url: WebURL) -> Bool {
+        HostKind.isLoopback(url.host) || (hosts + hostsOfIPv6).contains(url.host.lowercased())
+    }
+}

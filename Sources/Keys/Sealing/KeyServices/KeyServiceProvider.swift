@@ -1,0 +1,118 @@
+import Bytes
+import KeyCrypto
+
+/// The wire protocol of one key service. Calls block.
+protocol KeyService: Sendable {
+    /// Encrypts under the present version of the key.
+    func encrypt(_ plaintext: [UInt8]) throws(SealError) -> KeyServiceCiphertext
+    func decrypt(_ ciphertext: KeyServiceCiphertext) throws(SealError) -> [UInt8]
+    /// Has the next call get new credentials.
+    func forgetCredentials()
+}
+
+/// What a key service has made of a root key.
+struct KeyServiceCiphertext {
+    /// Empty for a service that keeps all versions of a key.
+    let version: String
+    let bytes: [UInt8]
+
+    /// Whether a text from a service or from the disk is fit for a URL, a terminal and a metric.
+    static func isVersion(_ text: some StringProtocol) -> Bool {
+        text.count <= 64 && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) }
+    }
+
+    init?(version: some StringProtocol, bytes: [UInt8]) {
+        guard Self.isVersion(version), (1...8192).contains(bytes.count) else { return nil }
+        self.version = String(version)
+        self.bytes = bytes
+    }
+}
+
+/// The content of a key service's slot in the keyring. Layout: `docs/reference/formats.md`.
+struct KeyServiceWrap {
+    /// Tells whether the seals file still names the key that wrapped.
+    let keyDigest: [UInt8]
+    let ciphertext: KeyServiceCiphertext
+
+    init?(_ slot: KeyringFile.Slot) {
+        guard slot.kind.isKeyService else { return nil }
+        self.init(slot.wrapped)
+    }
+
+    init?(_ bytes: [UInt8]) {
+        var reader = ByteReader(bytes)
+        guard let keyDigest = reader.take(32), let version = reader.field(), let rest = reader.take(reader.remaining),
+            let ciphertext = KeyServiceCiphertext(version: String(decoding: version, as: UTF8.self), bytes: rest)
+        else { return nil }
+        self.keyDigest = keyDigest
+        self.ciphertext = ciphertext
+    }
+}
+
+/// The node that a wrap belongs to. Nodes may share a key, and still none opens the keyring of another.
+package struct SealOwner: Sendable {
+    /// The federation's id in hexadecimal digits.
+    let cluster: String
+    let node: String
+    /// Those of the node's region.
+    let jurisdictions: [String]
+    /// The directory of the node's certificate.
+    let identity: String
+
+    package init(cluster: String, node: String, jurisdictions: [String], identity: String) {
+        self.cluster = cluster
+        self.node = node
+        self.jurisdictions = jurisdictions
+        self.identity = identity
+    }
+
+    var binding: [UInt8] { Array("claviger/root key/1/\(cluster)/\(node)".utf8) }
+}
+
+/// A key in a key service as a seal.
+struct KeyServiceProvider: SealProvider {
+    private let key: KeyServiceKey
+    private let service: any KeyService
+    private let data: String
+
+    init(_ key: KeyServiceKey, settings: SealSettings) {
+        self.key = key
+        data = settings.data
+        service =
+            switch key.service {
+            case .transit(let own): TransitService(key, own, owner: settings.owner)
+            case .aws(let own): AWSService(key, own, owner: settings.owner)
+            case .google(let own): GoogleService(key, own, owner: settings.owner)
+            case .azure(let own): AzureService(key, own, owner: settings.owner)
+            }
+    }
+
+    func wrap(_ root: SharedSecret, replacing _: WrappedRoot?) throws(SealError) -> [UInt8] {
+        if let path = key.tokenFile { try CredentialFile(path: path, data: data).checkIsApart() }
+        var plaintext = root.revealed()
+        defer { plaintext.wipe() }
+        let ciphertext = try service.encrypt(plaintext)
+        return try SealError.catching {
+            var bytes = try key.digest()
+            try bytes.append(field: ciphertext.version.utf8)
+            return bytes + ciphertext.bytes
+        }
+    }
+
+    func unwrap(_ wrapped: WrappedRoot) throws(SealError) -> SharedSecret? {
+        guard let wrap = KeyServiceWrap(wrapped.bytes) else {
+            throw SealError(.rejected, "the keyring's entry for this seal is not one that a node has written")
+        }
+        var plaintext = try service.decrypt(wrap.ciphertext)
+        return try SealError.catching { SharedSecret(try SecretBytes(wiping: &plaintext)) }
+    }
+
+    func reset() { service.forgetCredentials() }
+}
+
+extension KeyServiceKey {
+    /// Equal for equal keys, without telling their name.
+    package func digest() throws(SealError) -> [UInt8] {
+        try SealError.catching { try SHA256Digest.hash(Array(identity.utf8)) }
+    }
+}

@@ -1,0 +1,87 @@
+import FoundationEssentials
+import HTTPClient
+import KeyFormats
+import StrictJSON
+
+/// The answer of a key service or of an issuer of credentials. Its text may quote the request, so errors show only its
+/// code.
+struct ServiceAnswer {
+    /// Who has answered, for errors.
+    let place: String
+    let status: Int
+    let body: [UInt8]
+    /// `null` unless the body is JSON.
+    let json: JSON
+
+    init(place: String, status: Int, body: [UInt8]) {
+        self.place = place
+        self.status = status
+        self.body = body
+        json = (try? JSON(parsing: body)) ?? .null
+    }
+
+    var isSuccess: Bool { status == 200 }
+    /// Whether the status alone says that a later attempt may succeed.
+    var isTransient: Bool { status == 408 || status == 429 || status >= 500 }
+    var xml: XMLContent { XMLContent(body[...]) }
+
+    /// The bytes of a field in base64 of either alphabet.
+    func bytes(_ field: JSON?, named name: String) throws(SealError) -> [UInt8] {
+        guard let bytes = field?.text.flatMap(PrintedBytes.base64) else { throw lacks(name) }
+        return bytes
+    }
+
+    /// A text that can stand in a header.
+    func token(_ text: String?, named name: String) throws(SealError) -> String {
+        guard let text, TokenFile.isToken(text) else { throw lacks(name) }
+        return text
+    }
+
+    func lacks(_ name: String) -> SealError {
+        SealError(.unavailable, "\(place) has answered without a valid \(name); check that the address is right")
+    }
+
+    /// The error for an answer that is no success. `code` is the provider's own name for it.
+    func failure(_ kind: SealError.Code, code: String?, _ advice: String) -> SealError {
+        let isPlain = { (character: Character) in
+            character.isASCII && (character.isLetter || character.isNumber || "_ ".contains(character))
+        }
+        let shown = code.flatMap { (1...64).contains($0.count) && $0.allSatisfy(isPlain) ? " \($0)" : nil } ?? ""
+        return SealError(kind, "\(place) answers \(status)\(shown): \(advice)")
+    }
+
+    func transientFailure(code: String?) -> SealError {
+        failure(.unavailable, code: code, "it is unavailable or busy, and the node retries")
+    }
+
+    /// The service has not decrypted what the keyring has.
+    func rejection(code: String?) -> SealError { failure(.rejected, code: code, SealError.otherKeyOrOwner) }
+
+    /// The error for an issuer that has given no credentials.
+    func refusalOfLogin(code: String?, _ advice: String) -> SealError {
+        isTransient ? transientFailure(code: code) : failure(.denied, code: code, advice)
+    }
+
+    /// The access token in an answer of OAuth 2.0. Azure's metadata service writes its lifetime as a string.
+    func accessToken() throws(SealError) -> Lease<String> {
+        Lease(try token(json["access_token"]?.text, named: "access_token"), seconds: json["expires_in"]?.integer ?? 0)
+    }
+}
+
+extension SealError {
+    static let otherKeyOrOwner = "the key, the cluster id or the node's name is not the one that sealed the node"
+}
+
+extension JSON {
+    static func base64(_ bytes: [UInt8]) -> JSON { .string(Data(bytes).base64EncodedString()) }
+
+    /// A whole number, with or without quotes.
+    var integer: Int64? {
+        if case .number(let digits) = self { Int64(digits) } else { text.flatMap { Int64($0) } }
+    }
+
+    /// The first item of an array.
+    var firstItem: JSON? {
+        if case .array(let items) = self { items.first } else { nil }
+    }
+}

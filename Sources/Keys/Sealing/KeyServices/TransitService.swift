@@ -1,0 +1,102 @@
+import FoundationEssentials
+import StrictJSON
+import YAMLGuard
+
+/// The transit engine of Vault and OpenBao.
+struct TransitService: KeyService {
+    private let key: KeyServiceKey
+    private let transit: TransitKey
+    private let owner: SealOwner
+    private let tokens = CredentialCache<String>()
+
+    init(_ key: KeyServiceKey, _ transit: TransitKey, owner: SealOwner) {
+        self.key = key
+        self.transit = transit
+        self.owner = owner
+    }
+
+    func encrypt(_ plaintext: [UInt8]) throws(SealError) -> KeyServiceCiphertext {
+        let answer = try call("encrypt", JSON(["plaintext": .base64(plaintext), "associated_data": binding]))
+        let text = answer.json["data"]?["ciphertext"]?.text ?? ""
+        let parts = text.split(separator: ":")
+        guard parts.count == 3, parts[1].hasPrefix("v"), parts[1].count > 1,
+            let ciphertext = KeyServiceCiphertext(version: parts[1].dropFirst(), bytes: Array(text.utf8))
+        else { throw answer.lacks("ciphertext") }
+        return ciphertext
+    }
+
+    func decrypt(_ ciphertext: KeyServiceCiphertext) throws(SealError) -> [UInt8] {
+        let text = String(decoding: ciphertext.bytes, as: UTF8.self)
+        let answer = try call("decrypt", JSON(["ciphertext": .string(text), "associated_data": binding]))
+        return try answer.bytes(answer.json["data"]?["plaintext"], named: "plaintext")
+    }
+
+    func forgetCredentials() { tokens.forget() }
+
+    private var binding: JSON { .base64(owner.binding) }
+
+    private var request: ServiceRequest {
+        var request = ServiceRequest(party: "the transit server", url: key.endpoint, authorities: key.authorities)
+        request.headers["x-vault-request"] = "true"
+        request.headers["x-vault-namespace"] = transit.namespace
+        // A listener may demand a certificate on every connection, and not only for the login.
+        if transit.credentials == .certificate { request.identity = owner.identity }
+        return request
+    }
+
+    private func call(_ operation: String, _ body: JSON) throws(SealError) -> ServiceAnswer {
+        let path = "\(transit.mount)/\(operation)/\(transit.key)"
+        let isRefusal = { (answer: ServiceAnswer) in answer.status == 403 }
+        let answer = try tokens.call(fetch: logIn, isRefusal: isRefusal) { (token) throws(SealError) in
+            try request.adding(["x-vault-token": token]).post("/v1/\(path)", json: body)
+        }
+        guard !answer.isSuccess else { return answer }
+        // The server has no codes, so its words are only searched.
+        let words = answer.json["errors"]?.firstItem?.text ?? ""
+        switch answer.status {
+        case 400 where operation == "encrypt":
+            throw answer.failure(
+                .denied, code: nil, "\(key.name) must be an AES-GCM or ChaCha20 key that is not derived")
+        case 400 where words.contains("too old"):
+            throw answer.failure(
+                .rejected, code: nil, "the version that sealed the node is below min_decryption_version")
+        case 400 where words.contains("not found"):
+            throw answer.failure(.rejected, code: nil, "the key \(key.name) does not exist")
+        case 400: throw answer.rejection(code: nil)
+        case 403:
+            throw answer.failure(
+                .denied, code: nil,
+                "the token must be valid and have the right 'update' on \(path), and the key must exist")
+        case 404: throw answer.failure(.denied, code: nil, "no transit engine is mounted at \(transit.mount)")
+        default: throw Self.otherFailure(answer, advice: "see the server's log")
+        }
+    }
+
+    private func logIn() throws(SealError) -> Lease<String> {
+        let presented = try key.tokenFile.map(TokenFile.read)
+        // Whoever writes the file renews its token, so the file is read for each call.
+        if transit.credentials == .tokenFile, let presented { return Lease(presented, seconds: 0) }
+        let role = transit.role.map(JSON.string)
+        let body = presented.map { JSON(["role": role, "jwt": .string($0)]) } ?? JSON(["name": role])
+        let path = "auth/\(transit.loginMount)/login"
+        let answer = try request.post("/v1/\(path)", json: body)
+        guard answer.isSuccess else {
+            // Only the server knows which claim or name is wrong. Its words could quote the JWT.
+            var words = answer.json["errors"]?.firstItem?.text ?? "no reason"
+            for part in presented?.split(separator: ".") ?? [] { words.replace(part, with: "(token)") }
+            throw Self.otherFailure(answer, advice: "\(path) refuses the node: \(Excerpt.of(words, atMost: 200))")
+        }
+        let auth = answer.json["auth"]
+        return Lease(
+            try answer.token(auth?["client_token"]?.text, named: "client_token"),
+            seconds: auth?["lease_duration"]?.integer ?? 0)
+    }
+
+    private static func otherFailure(_ answer: ServiceAnswer, advice: String) -> SealError {
+        if answer.status == 503 {
+            return answer.failure(.unavailable, code: nil, "it is sealed or has no active node, and the node retries")
+        }
+        // A performance standby answers 412 until it has caught up with a new token.
+        return answer.status == 412 ? answer.transientFailure(code: nil) : answer.refusalOfLogin(code: nil, advice)
+    }
+}
