@@ -33,6 +33,7 @@ package protocol SystemUnderTest: LoadEnvironment {
     func slowProcessor(_ nodes: [String], share: Double?) throws
     func killModules(of nodes: [String]) throws
     func setHSM(_ which: NodeHSM, of nodes: [String], isAway: Bool) throws
+    func setKeyService(_ which: NodeKeyService, of nodes: [String], isAway: Bool) throws
     func wipe(_ nodes: [String]) async throws
     func rejoin(_ node: String) async throws
     func transfer(placement: String, to node: String) async throws
@@ -84,6 +85,9 @@ extension SystemUnderTest {
     }
     package func killModules(of nodes: [String]) throws { throw cannot("kill a module") }
     package func setHSM(_ which: NodeHSM, of nodes: [String], isAway: Bool) throws { throw cannot("lose an HSM") }
+    package func setKeyService(_ which: NodeKeyService, of nodes: [String], isAway: Bool) throws {
+        throw cannot("lose a key service")
+    }
     package func wipe(_ nodes: [String]) async throws { throw cannot("replace a disk") }
     package func rejoin(_ node: String) async throws { throw cannot("readmit a node") }
     package func transfer(placement: String, to node: String) async throws { throw cannot("choose a leader") }

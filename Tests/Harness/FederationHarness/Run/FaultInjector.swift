@@ -123,7 +123,7 @@ package final class FaultInjector: Sendable {
         case .kill(let targets), .end(let targets), .start(let targets), .pause(let targets), .resume(let targets),
             .roll(let targets), .losePower(let targets), .disk(let targets, _), .clockStep(let targets, _),
             .clockRate(let targets, _), .slowProcessor(let targets, _), .wipe(let targets),
-            .killModules(let targets), .loseHSM(let targets, _):
+            .killModules(let targets), .loseHSM(let targets, _), .loseKeyService(let targets, _):
             return Parties([try await resolve(targets)])
         case .cut(let one, let other, _), .flap(let one, let other, _), .link(let one, let other, _, _):
             return Parties([try await resolve(one), try await resolve(other)])
@@ -167,7 +167,8 @@ package final class FaultInjector: Sendable {
                 try await takeDown([node]) { try await system.stop([node]) }
                 try await start([node])
             }
-        case .disk, .clockStep, .clockRate, .slowProcessor, .killModules, .loseHSM: return try spoil(nodes, with: fault)
+        case .disk, .clockStep, .clockRate, .slowProcessor, .killModules, .loseHSM, .loseKeyService:
+            return try spoil(nodes, with: fault)
         case .wipe:
             try await line.perform(on: nodes) { try await system.wipe(nodes) }
             state.withLock { $0.wiped.formUnion(nodes) }
@@ -254,6 +255,9 @@ package final class FaultInjector: Sendable {
         case .loseHSM(_, let which):
             try system.setHSM(which, of: nodes, isAway: true)
             return { try system.setHSM(which, of: nodes, isAway: false) }
+        case .loseKeyService(_, let which):
+            try system.setKeyService(which, of: nodes, isAway: true)
+            return { try system.setKeyService(which, of: nodes, isAway: false) }
         default: return {}
         }
     }
@@ -337,7 +341,12 @@ extension Fault {
     }
 
     /// Whether its nodes have to serve as if nothing had happened.
-    fileprivate var isUnfelt: Bool { if case .loseHSM = self { true } else { false } }
+    fileprivate var isUnfelt: Bool {
+        switch self {
+        case .loseHSM, .loseKeyService: true
+        default: false
+        }
+    }
 }
 
 extension DiskFault {

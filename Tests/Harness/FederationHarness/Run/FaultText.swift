@@ -23,6 +23,7 @@ enum FaultText {
         case .slowProcessor(_, let share): "\(place) gets \(percent(share)) of its time"
         case .killModules: "kill the PKCS #11 modules of \(place)"
         case .loseHSM(_, let which): "the \(which.rawValue) HSM of \(place) is away"
+        case .loseKeyService(_, let which): "the key service \(which.rawValue) of \(place) is silent"
         case .wipe: "disk of \(place) is replaced"
         case .rejoin: "readmit \(place)"
         case .transfer(let placement, _): "hand \(placement) over to \(place)"

@@ -53,6 +53,11 @@ package struct Scenario: Sendable, Equatable {
         }
     }
 
+    /// Whether nodes are sealed by key services instead of passphrases.
+    package var needsKeyServices: Bool {
+        schedule.contains { if case .loseKeyService = $0.fault { true } else { false } }
+    }
+
     /// What the schedule changes of the federation, in order.
     package var changes: [FederationChange] {
         schedule.compactMap { if case .change(let change) = $0.fault { change } else { nil } }

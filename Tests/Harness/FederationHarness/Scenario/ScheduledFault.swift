@@ -56,6 +56,8 @@ package enum Fault: Sendable, Equatable {
     case killModules([Target])
     /// One of the two HSMs of the nodes answers nobody.
     case loseHSM([Target], NodeHSM)
+    /// One of the two key services of the nodes takes connections and answers nobody.
+    case loseKeyService([Target], NodeKeyService)
     /// Removes the disk of a node that does not run.
     case wipe([Target])
     /// Readmits a node with a new disk, as `claviger node rejoin` does.
@@ -108,6 +110,9 @@ package enum FederationChange: Sendable, Equatable {
 
 /// The two seals that each node has in a scenario about HSMs.
 package enum NodeHSM: String, Sendable, CaseIterable { case first, second }
+
+/// The two seals that each node has in a scenario about key services.
+package enum NodeKeyService: String, Sendable, CaseIterable { case aws, transit }
 
 /// What a disk does wrong. Areas are folders of a node's data: `store` and `audit`.
 package enum DiskFault: Sendable, Equatable {

@@ -3,7 +3,7 @@ enum FaultVerb: String, CaseIterable, Sendable {
     case kill, end, start, pause, resume, roll, lose, losePower
     case cut, cutOneWay, split, flap, link, mend
     case slowDisk, failSync, fillDisk, freeDisk
-    case stepClock, runClock, slowProcessor, killModules, loseHSM
+    case stepClock, runClock, slowProcessor, killModules, loseHSM, loseKeyService
     case wipe, rejoin, handOver, disableKey, storm, overload, pull, doctor
     case resize, move, replace, readdress, install, complete, rollOver, backUp, restore, recover, revive
 
@@ -42,7 +42,7 @@ enum FaultVerb: String, CaseIterable, Sendable {
         case .runClock: Rule(keys: ["speed"], lasting: .maybe)
         case .slowProcessor: Rule(keys: ["share"], lasting: .maybe, isForEtcd: true)
         case .killModules: Rule()
-        case .loseHSM: Rule(keys: ["which"], lasting: .always)
+        case .loseHSM, .loseKeyService: Rule(keys: ["which"], lasting: .always)
         case .wipe: Rule(after: [.kill, .end, .lose, .losePower])
         case .rejoin: Rule(after: [.wipe])
         case .handOver: Rule(keys: ["to"])

@@ -73,6 +73,7 @@ extension ScenarioReader {
         case .runClock: .clockRate(try nodes(object), try fields.required("speed").number(in: 0.01...100))
         case .killModules: .killModules(try nodes(object))
         case .loseHSM: .loseHSM(try nodes(object), try fields.required("which").word(NodeHSM.self))
+        case .loseKeyService: .loseKeyService(try nodes(object), try fields.required("which").word())
         case .rejoin: .rejoin(try oneNode(object))
         case .handOver: .transfer(placement: try placement(object), to: try oneNode(fields.required("to")))
         case .disableKey: .disableKey(placement: try placement(object))

@@ -87,7 +87,7 @@ extension Fault {
         case .kill(let targets), .end(let targets), .start(let targets), .pause(let targets), .resume(let targets),
             .roll(let targets), .losePower(let targets), .disk(let targets, _), .clockStep(let targets, _),
             .clockRate(let targets, _), .slowProcessor(let targets, _), .wipe(let targets),
-            .killModules(let targets), .loseHSM(let targets, _):
+            .killModules(let targets), .loseHSM(let targets, _), .loseKeyService(let targets, _):
             targets
         case .cut(let one, let other, _), .flap(let one, let other, _), .link(let one, let other, _, _): one + other
         case .split(let groups): groups.flatMap(\.self)

@@ -106,7 +106,7 @@ extension Fault {
     /// Whether the fault lasts until it is undone.
     fileprivate var lasts: Bool {
         switch self {
-        case .clockRate, .slowProcessor, .disableKey, .overload, .loseHSM: true
+        case .clockRate, .slowProcessor, .disableKey, .overload, .loseHSM, .loseKeyService: true
         case .disk(_, .slow(let time)): time != .zero
         case .disk(_, .failing(let once)): !once
         case .disk(_, .space(_, let bytes)): bytes >= 0

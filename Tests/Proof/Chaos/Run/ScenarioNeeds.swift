@@ -12,6 +12,7 @@ package enum ScenarioNeeds {
             return "libclaviger-faults.so is not beside this program"
         }
         if scenario.needsHSMs, !SoftHSM.isInstalled { return "it needs an HSM: apt-get install softhsm2 opensc" }
+        if scenario.needsKeyServices, !KeyServers.areInstalled { return "it needs moto and OpenBao: make deps-chaos" }
         if scenario.needsSyncNotes, let obstacle = noteObstacle() { return "power cannot fail here: \(obstacle)" }
         do {
             try ChaosPrograms.beside().check(for: scenario)

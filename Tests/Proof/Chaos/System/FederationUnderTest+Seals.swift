@@ -35,4 +35,31 @@ extension FederationUnderTest {
     package func setHSM(_ which: NodeHSM, of nodes: [String], isAway: Bool) throws {
         for node in nodes { try token(which, of: node).setAway(isAway) }
     }
+
+    /// Gives every node a moto and an OpenBao on its own loopback as its only seals, before its first start.
+    func prepareKeyServices() async throws {
+        for node in topology.nodes {
+            let folder = federation.layout.node(node.name).path
+            try await blocking { [self] in
+                try network.run(at: .node(node.name, region: node.region)) { [self] in
+                    try keyServers.start(for: node.name, in: folder)
+                }
+            }
+        }
+        for node in topology.nodes {
+            let files = federation.layout.node(node.name)
+            let jurisdiction = topology.region(named: node.region)?.jurisdictions.first ?? ""
+            var text = "seals:\n"
+            for which in NodeKeyService.allCases {
+                let definition = try await keyServers.definition(of: which, for: node.name, in: jurisdiction)
+                text += "  \(which.rawValue): \(definition)\n"
+            }
+            try PrivateFile.write(text, to: files.sealsPath)
+            try PrivateFile.write("", to: files.passphrasePath, replacing: true)
+        }
+    }
+
+    package func setKeyService(_ which: NodeKeyService, of nodes: [String], isAway: Bool) throws {
+        for node in nodes { try keyServers.send(isAway ? SIGSTOP : SIGCONT, to: which, of: node) }
+    }
 }

@@ -15,6 +15,7 @@ extension FederationUnderTest {
         let federation = federation
         try await blocking { try federation.prepare() }
         if scenario.needsHSMs { try await blocking { try self.prepareSeals() } }
+        if scenario.needsKeyServices { try await prepareKeyServices() }
         if scenario.needsProxy { try await blocking { try self.certifyAddresses() } }
         try await callers.enter()
         let statusClient = try NodeStatusClient(topology, identity: adminIdentity, loop: callers.harnessLoop)
@@ -125,6 +126,7 @@ extension FederationUnderTest {
         let plugins = plugins
         try? await blocking { plugins.stop() }
         await processes.close()
+        keyServers.stop()
         await statusClient?.close()
         await callers.close()
     }

@@ -58,6 +58,7 @@ package final class FederationUnderTest: FederationSystem {
     let callers: RegionClients
     let plugins: RegionPlugins
     let proxies = RunningProxies()
+    let keyServers = KeyServers()
     let clock = RunClock()
     let processes: NodeProcesses
     /// By node; empty without the library that is loaded into nodes.
