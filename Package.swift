@@ -296,6 +296,19 @@ let package = Package(
             exclude: ["Protos"]),
         .target(name: "KubernetesSetup", dependencies: ["Addressing", "Bytes", "Sovereignty", "Topology", crypto]),
         .target(
+            name: "KubernetesStorage",
+            dependencies: [
+                "Addressing", "Bytes", "EtcdAPI", "Files", "KeyCrypto", "Transport", "UnaryGRPC", crypto, nio, nioPosix,
+                protobuf,
+            ],
+            exclude: ["Protos"]),
+        .target(
+            name: "KubernetesRewrite",
+            dependencies: [
+                "Addressing", "Bytes", "CPlatform", "Files", "HTTPClient", "TimeFormats", "Transport", "YAMLGuard",
+                crypto, nio, nioHTTP1, nioPosix, nioSSL,
+            ]),
+        .target(
             name: "Enrollment",
             dependencies: [
                 "Addressing", "Files", "Transport", "UnaryGRPC", "Topology", "Identity", nio, nioPosix, protobuf, x509,
@@ -341,7 +354,7 @@ let package = Package(
                 "FederationOperations", "ServiceCore", "Transport", nio, nioHPACK, nioSSL, protobuf, "RequestSigning",
                 "StrictJSON", "AWSKMS", "HTTPFormats", "Serving", "KeyOperations", nioHTTP1, "HTTPServer", "VaultAPI",
                 "LoginOperations", "MountOperations", "SecretOperations", "TransitOperations", "Sovereignty",
-                "VaultMigration", nioEmbedded,
+                "VaultMigration", nioEmbedded, "KubernetesRewrite", "KubernetesStorage",
             ]),
 
         .target(
@@ -369,7 +382,7 @@ let package = Package(
         .executableTarget(
             name: "claviger",
             dependencies: [
-                "KubernetesSetup",
+                "KubernetesSetup", "KubernetesKMS", "KubernetesRewrite", "KubernetesStorage",
                 "Bytes", "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "ProgramSupport", "Topology",
                 "Identity", "Authority", "LocalDeployment", "Verification", "Sovereignty", "Telemetry", "Enrollment",
                 "Signer", "KeyCrypto", "SealControl", "AuditFormats", "Backup", "Compliance", "KeyModel",
@@ -567,8 +580,7 @@ let rooms: KeyValuePairs = [
         "TransitOperations",
     ],
     "Sources/Protocols": [
-        "EtcdAPI",
-        "KubernetesSetup",
+        "EtcdAPI", "KubernetesRewrite", "KubernetesSetup", "KubernetesStorage",
         "ClavigerClient", "ClientAPI", "Enrollment", "KubernetesKMS", "NodeEndpoints", "SealControl", "Signer",
         "ClientSigning", "Serving", "AWSKMS", "FailoverProxy", "HTTPEndpoints", "HTTPFormats", "VaultAPI",
         "VaultMigration",

@@ -4,5 +4,5 @@ import ArgumentParser
 struct KubernetesCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "kubernetes", abstract: "Sets up Kubernetes clusters, and tracks the key versions that they need.",
-        subcommands: [Setup.self])
+        subcommands: [Setup.self, Inspect.self, RewriteObjects.self])
 }

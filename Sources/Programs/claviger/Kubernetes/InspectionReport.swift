@@ -1,0 +1,167 @@
+import Bytes
+import ClientAPI
+import FoundationEssentials
+import KubernetesStorage
+import ProgramSupport
+
+/// The result of `claviger kubernetes inspect`.
+struct InspectionReport: Encodable {
+    /// The objects of one resource that are protected in the same way.
+    struct Row: Encodable {
+        let resource: String
+        let provider: Protection.Provider
+        @Nullable var providerName: String?
+        @Nullable var placement: String?
+        @Nullable var keyID: String?
+        @Nullable var key: String?
+        @Nullable var version: UInt32?
+        let objects: Int
+        /// Whether the resource is meant to be encrypted, or may be.
+        let relevant: Bool
+        /// The first objects that Claviger does not encrypt, if the resource is relevant.
+        let names: [String]
+    }
+
+    let sources: [InspectedSource]
+    let prefix: String
+    let objects: Int
+    private(set) var counts: [Row]
+    private(set) var notes: [String] = []
+    /// Why the cluster may need versions that the counts do not show.
+    @Nullable private(set) var gap: String?
+    let complete: Bool
+
+    init(of inventory: Inventory, from sources: [InspectedSource], expecting expected: [String]) {
+        let groups = inventory.groups
+        let relevant = Set(
+            groups.filter { $0.protection.provider != .identity }.map(\.resource) + expected + ["secrets"])
+        self.sources = sources
+        prefix = inventory.prefix.description
+        objects = inventory.objectCount
+        counts = groups.map { Row($0, isRelevant: relevant.contains($0.resource)) }
+        let unparsable = groups.filter { $0.protection.provider == .unparsable }.reduce(0) { $0 + $1.count }
+        complete = inventory.hasNamespaces && unparsable == 0
+        if !inventory.hasNamespaces {
+            gap = Self.lackOfNamespaces(below: inventory.prefix)
+        } else if unparsable > 0 {
+            gap =
+                "\(unparsable.counted("value")) cannot be parsed, and may need any version; restore or delete the "
+                + "keys in etcd"
+        }
+        for resource in Set(expected + ["secrets"]).subtracting(groups.map(\.resource)).sorted() {
+            notes.append("No \(resource) were found. If another etcd cluster stores them, add it.")
+        }
+        for (resource, count) in inventory.earlierPlaintexts.sorted(by: { $0.key < $1.key })
+        where relevant.contains(resource) {
+            notes.append("The file also contains \(count.counted("earlier revision")) of \(resource) in plaintext.")
+        }
+        for source in sources where source.lacksChecksum {
+            notes.append(
+                "\(source.name) has no checksum. If it is a member's db file, it may lack the member's last writes.")
+        }
+    }
+
+    static func lackOfNamespaces(below prefix: StoragePrefix) -> String {
+        "there are no namespaces below \(prefix), so this is not a whole cluster; check that --prefix is the API "
+            + "server's --etcd-prefix, and add the etcd cluster of its --etcd-servers"
+    }
+
+    /// Looks the keys up by their IDs. The counts hold without the names, so a failure is only noted.
+    mutating func nameKeys(in federation: FederationOptions) async {
+        let placements = Set(counts.compactMap(\.placement)).sorted()
+        guard !placements.isEmpty else { return }
+        let deadline = ContinuousClock.now + .seconds(federation.timeout)
+        var cause = "the federation does not list them for this identity"
+        do {
+            try await federation.use { client in
+                for placement in placements {
+                    do {
+                        try await nameKeys(of: placement, by: client, until: deadline)
+                    } catch {
+                        cause = "\(error)"
+                    }
+                }
+            }
+        } catch {
+            cause = "\(error)"
+        }
+        if counts.contains(where: \.lacksName) { notes.append("Keys without a name are shown by their IDs: \(cause)") }
+    }
+
+    private mutating func nameKeys(
+        of placement: String, by client: FailoverClient, until deadline: ContinuousClock.Instant
+    ) async throws {
+        var token = ""
+        repeat {
+            guard ContinuousClock.now < deadline else { throw CommandFailure("listing the keys outlasted --timeout") }
+            let page = try await client.listKeys(prefix: "\(placement)/", pageSize: 1000, pageToken: token)
+            let names = Dictionary(page.keys.map { (Hexadecimal.encode($0.id), $0.name) }) { first, _ in first }
+            for index in counts.indices where counts[index].placement == placement && counts[index].lacksName {
+                counts[index].key = counts[index].keyID.flatMap { names[$0] }
+            }
+            token = page.nextPageToken
+        } while !token.isEmpty && counts.contains { $0.placement == placement && $0.lacksName }
+    }
+
+    /// The report for people. The cluster's users have chosen the names, so none of them may begin a line.
+    func text(showingAll: Bool) -> String {
+        let origins = sources.map {
+            "\($0.name) at revision \($0.revision): \($0.objects.counted("object")) below \(prefix)"
+        }
+        let columns: [Column<Row>] = [
+            Column("resource") { $0.resource }, Column("provider") { $0.providerText },
+            Column("key") { $0.keyText ?? "-" }, Column("version") { $0.version.map(String.init) ?? "-" },
+            Column("objects") { "\($0.objects)" },
+        ]
+        let shown = counts.filter { $0.relevant || showingAll }
+        var remarks = notes
+        if shown.count < counts.count {
+            let hidden = counts.filter { !$0.relevant }
+            let total = hidden.reduce(0) { $0 + $1.objects }
+            remarks.insert(
+                "Not shown: \(total.counted("object")) of \(hidden.count.counted("resource")) without any encrypted "
+                    + "object. Add --all to see them.", at: 0)
+        }
+        if !counts.contains(where: { $0.provider == .claviger }), complete {
+            remarks.insert("No object is encrypted with a key of Claviger.", at: 0)
+        }
+        let paragraphs =
+            [Self.paragraph(origins), shown.isEmpty ? "" : Output.table(columns, of: shown)]
+            + counts.map { Self.paragraph($0.listing) } + [Self.paragraph(remarks)]
+        return paragraphs.filter { !$0.isEmpty }.joined(separator: "\n\n")
+    }
+
+    private static func paragraph(_ lines: [String]) -> String { lines.map(TerminalText.line).joined(separator: "\n") }
+}
+
+extension InspectionReport.Row {
+    fileprivate init(_ group: Inventory.Group, isRelevant: Bool) {
+        let protection = group.protection
+        self.init(
+            resource: group.resource, provider: protection.provider, providerName: protection.name,
+            placement: protection.key?.placement, keyID: protection.key.map { Hexadecimal.encode($0.keyID) }, key: nil,
+            version: protection.key?.version, objects: group.count, relevant: isRelevant,
+            names: isRelevant && protection.provider != .claviger ? group.names : [])
+    }
+
+    fileprivate var lacksName: Bool { keyID != nil && key == nil }
+
+    fileprivate var keyText: String? { key ?? keyID.map { "\(placement ?? "") \($0)" } }
+
+    fileprivate var providerText: String {
+        guard let providerName, providerName != provider.rawValue else { return provider.rawValue }
+        return "\(provider.rawValue) (\(providerName))"
+    }
+
+    fileprivate var listing: [String] {
+        guard !names.isEmpty else { return [] }
+        let state =
+            switch provider {
+            case .identity: "in plaintext"
+            case .unparsable: "that cannot be parsed"
+            default: "under \(providerText)"
+            }
+        let rest = objects > names.count ? ["  and \(objects - names.count) more; raise --names to see them"] : []
+        return ["\(resource) \(state):"] + names.map { "  \($0)" } + rest
+    }
+}

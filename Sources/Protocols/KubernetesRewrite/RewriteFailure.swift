@@ -1,0 +1,6 @@
+/// Why a rewrite cannot begin or go on. It never quotes a credential.
+package struct RewriteFailure: Error, Sendable, CustomStringConvertible {
+    package let description: String
+
+    init(_ description: String) { self.description = description }
+}
