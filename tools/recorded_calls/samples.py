@@ -128,6 +128,22 @@ def _alias_to_remove(scene: Scene) -> Fields:
     return {"name": scene.new_name()}
 
 
+def _cluster(scene: Scene) -> Fields:
+    described = scene.prepare("DescribeKey", name=scene.spare_key())
+    key_id = described.key.id if described else bytes(16)
+    return {"placement": scene.placement, "key_id": key_id, "cluster": scene.word}
+
+
+def _cluster_record(scene: Scene) -> Fields:
+    """The record needs only a version that no key has, so that it refuses no later call."""
+    return {**_cluster(scene), "began": 1, "counts": [{"resource": "secrets", "version": 999, "objects": 1}]}
+
+
+def _cluster_to_forget(scene: Scene) -> Fields:
+    recorded = scene.prepare("RecordCluster", **_cluster_record(scene))
+    return {**_cluster(scene), "expected_revision": recorded.record.revision if recorded else 1}
+
+
 def _transit_key(scene: Scene) -> Fields:
     return {"name": {"tenant": f"{scene.placement}/{TENANT}", "mount": "transit", "name": scene.word}}
 
@@ -289,6 +305,9 @@ _ACCESS = {
     "SetAlias": Sample(Names.KEY, _alias, {"key": "no name"}),
     "ListAliases": Sample(Names.PLACEMENT, lambda s: {"prefix": f"{s.placement}/{TENANT}/"}, {"key": "no name"}),
     "RemoveAlias": Sample(Names.NEW_KEY, _alias_to_remove, {"name": "no name"}),
+    "RecordCluster": Sample(Names.PLACEMENT, _cluster_record, {"cluster": "no name"}),
+    "ListClusterRecords": _of_placement(flaw={"page_token": b"short"}),
+    "ForgetCluster": Sample(Names.PLACEMENT, _cluster_to_forget, {"cluster": "no name"}),
     "CreateCredential": Sample(Names.PLACEMENT, _user, {"user": "no name"}),
     "ListCredentials": Sample(Names.PLACEMENT, _user, {"user": "no name"}),
     "RevokeCredentials": Sample(Names.PLACEMENT, _user, {"user": "no name"}),

@@ -23,6 +23,8 @@ MASKED_FIELDS = {
     *("Disk.free_bytes", "Disk.total_bytes", "Host.open_descriptors"),
     # Destructions start turnovers, which replace the epochs that a node holds.
     "HeldEpoch.epochs",
+    # A node draws it.
+    "ClusterRecord.revision",
     # The version also says whether the build is optimized.
     "NodeStatusResponse.version",
 }

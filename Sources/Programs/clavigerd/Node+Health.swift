@@ -42,6 +42,7 @@ extension Node {
                 switch finding.check {
                 case .backup, .shares: .describeBackups
                 case .export: .readAudit
+                case .destruction: .getKeyUsage
                 default: nil
                 }
             let placement = finding.placement.flatMap { try? PlacementName($0) }
@@ -157,6 +158,7 @@ extension Node {
         let isConfirmed = runtime.age(now: monotonicNow()).map { $0 / 1_000_000 <= record.placement.maxStaleness }
         if isConfirmed == true, record.restoreRefusal == nil {
             facts.backups = BackupFacts(runtime.view, generation: record.generation)
+            facts.heldDestructions = runtime.view.keysWithHeldDestruction
         }
         return facts
     }

@@ -9,6 +9,7 @@ package struct KeyServices: Sendable {
     package let imports: ImportService
     package let exports: ExportService
     package let aliases: AliasService
+    package let clusters: ClusterRecordService
     package let finder: KeyFinder
     /// For services that use keys in ways of their own.
     package let uses: KeyUses
@@ -22,6 +23,7 @@ package struct KeyServices: Sendable {
         imports = ImportService(uses: uses, rotations: rotations)
         exports = ExportService(uses: uses)
         aliases = AliasService(core: core)
+        clusters = ClusterRecordService(core: core)
         finder = KeyFinder(core: core)
     }
 }

@@ -125,6 +125,7 @@ private struct RandomValues {
             expectedGeneration: number())
         header.auditRecord = bytes()
         header.expectedKey = maybe { $0.id() }
+        header.overriddenClusters = maybe { [$0.text(), $0.text()] } ?? []
         let name = try name()
         var create = KeyCommand.CreateKey(id: id(), name: name, algorithm: .aes256, wrapped: wrapped(), tags: tags())
         (create.specification, create.expiresAt) = (specification(), maybe { $0.signed() })
@@ -203,6 +204,7 @@ private struct RandomValues {
     private mutating func destruction() -> Destruction {
         var destruction = Destruction(unusableSince: signed())
         (destruction.dueElapsed, destruction.wasActive, destruction.lastEpoch) = (signed(), flag(), .init(small()))
+        destruction.overriddenClusters = maybe { [$0.text(), $0.text()] } ?? []
         destruction.destroyedAt = pick([nil, 0, Milliseconds.latest])
         destruction.backupRetention = pick([0, 1, Milliseconds.latest])
         return destruction

@@ -39,6 +39,7 @@ final class RestoreFixture {
     var principal = "spiffe://d/operator/ann"
     var idempotency: Idempotency?
     var expectedKey: KeyID?
+    var overriddenClusters: [String] = []
 
     init(level: UInt32 = FeatureLevel.safeRestores, catalog: ResourceCatalog = .withSamples) throws {
         replica = KeyReplica(view: KeyView(resourceCatalog: catalog))
@@ -79,6 +80,7 @@ final class RestoreFixture {
         var header = CommandHeader(
             proposedAt: time, principal: principal, idempotency: idempotency, expectedGeneration: expected)
         header.expectedKey = expectedKey
+        header.overriddenClusters = overriddenClusters
         let reasons: [Refusal.Reason?] = try bodies.map { body in
             index += 1
             let result = replica.apply(

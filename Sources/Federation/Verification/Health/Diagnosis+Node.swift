@@ -18,6 +18,7 @@ extension Diagnosis {
             examineService(in: placement, of: node.name)
             examineRestore(of: placement)
             if let backups = placement.backups { examine(backups, of: placement.name, now: now) }
+            if let held = placement.heldDestructions { examine(heldDestructions: held, of: placement.name) }
         }
         if let problem = node.certificateProblem {
             add(.failure, .certificate, node.name, problem, advice: Self.replaceCertificate)
@@ -124,6 +125,15 @@ extension Diagnosis {
                 advice: "send calls to another holder", placement: name)
         case .refuses(let reason): add(.warning, .serving, node, reason, advice: Self.askDoctor, placement: name)
         }
+    }
+
+    private mutating func examine(heldDestructions count: Int, of name: String) {
+        let keys = count == 0 ? "no key" : count == 1 ? "1 key" : "\(count) keys"
+        add(
+            count == 0 ? .ok : .warning, .destruction, name,
+            "records of Kubernetes clusters hold back the scheduled destruction of \(keys)",
+            advice: "run 'claviger kubernetes list', and 'claviger key cancel-destroy' for the versions that it names: "
+                + "an API server that restarts cannot read their data", placement: name)
     }
 
     private mutating func examineRestore(of placement: NodeFacts.Placement) {

@@ -22,10 +22,10 @@ package struct Diagnosis: Equatable, Sendable {
     /// What was looked at.
     package enum Check: String, Encodable, Sendable, CaseIterable {
         case node, membership, version, clock, disk, certificate, limits, seal, audit, export
-        case quorum, history, serving, restore, backup, shares, loss
+        case quorum, history, serving, restore, backup, shares, destruction, loss
 
         /// Whether it judges a placement's rows, so that all holders report the same.
-        package var isAboutPlacement: Bool { self == .restore || self == .backup || self == .shares }
+        package var isAboutPlacement: Bool { [.restore, .backup, .shares, .destruction].contains(self) }
     }
 
     /// What was seen of one node, group, region or file.

@@ -72,6 +72,9 @@ package struct NodeFacts: Sendable {
         package var restore: RestoreStage?
         /// Nil while the replica's rows are not confirmed, since old rows would look late in everything.
         package var backups: BackupFacts?
+        /// How many keys have a scheduled destruction that the record of a Kubernetes cluster holds back. Nil without
+        /// records.
+        package var heldDestructions: Int?
 
         package init(_ name: String, service: Service) {
             self.name = name

@@ -27,8 +27,9 @@ extension ApprovalGate {
         case .lifecycle(let change):
             guard change.lowersProtection(in: &table) else { return nil }
             let date = KeyStateMachine.date(of: command.header, clock: now, in: &table)
-            try KeyStateMachine.check(change, now: date, in: &table)
-            return try Self.describe(change, in: &table)
+            let overrides = command.header.overriddenClusters
+            try KeyStateMachine.check(change, overriding: overrides, now: date, in: &table)
+            return try Self.describe(change, in: &table) + overrides.map { "even if Kubernetes cluster \($0) needs it" }
         case .access(let change):
             try KeyStateMachine.check(change, self, in: &table)
             return try describe(change, in: &table)

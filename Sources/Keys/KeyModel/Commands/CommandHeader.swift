@@ -15,6 +15,9 @@ package struct CommandHeader: Hashable, Sendable {
     package var auditRecord: [UInt8] = []
     /// The key that the body's name stood for when the caller was authorized. From feature level `transitKeys` on.
     package var expectedKey: KeyID?
+    /// The Kubernetes clusters whose records a floor or a destruction disregards. From feature level `clusterRecords`
+    /// on.
+    package var overriddenClusters: [String] = []
 
     package init(
         proposedAt: Int64, principal: String, idempotency: Idempotency? = nil, expectedGeneration: UInt64 = 0

@@ -9,6 +9,8 @@ package struct Destruction: Hashable, Sendable {
     package var dueElapsed: Int64 = 0
     /// Whether the version protected until then, and does so again if this is cancelled.
     package var wasActive = false
+    /// Until it is destroyed: the Kubernetes clusters whose records do not hold it back.
+    package var overriddenClusters: [String] = []
     package var destroyedAt: Int64?
     /// Once destroyed: the last epoch whose key may lead to a wrap of the version.
     package var lastEpoch = EpochNumber(0)

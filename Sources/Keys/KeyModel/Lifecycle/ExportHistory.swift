@@ -91,6 +91,7 @@ extension KeyVersion {
     /// Roughly the bytes of the version in a row, by which backups and restores cut keys into entries.
     package var estimatedSize: Int {
         let exportBytes = exports?.listed.reduce(0) { $0 + $1.requester.utf8.count + 90 } ?? 0
-        return (wrapped?.bytes.count ?? 0) + 100 + exportBytes
+        let overrideBytes = destruction?.overriddenClusters.reduce(0) { $0 + $1.utf8.count + 2 } ?? 0
+        return (wrapped?.bytes.count ?? 0) + 100 + exportBytes + overrideBytes
     }
 }

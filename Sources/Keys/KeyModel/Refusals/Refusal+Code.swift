@@ -17,6 +17,8 @@ extension Refusal.Reason {
             .invalidKeyState
         case .receiptsFromOneCloud, .replicasStillMoving: .invalidKeyState
         case .cloudLossNotSurvived, .cloudHoldsTooMany, .cloudChangeRefused: .invalidRequest
+        case .versionNeededByCluster: .invalidKeyState
+        case .clusterNotRecorded, .malformedClusterName, .unexpectedOverride: .invalidRequest
         case .unknownResourceKind: .unsupported
         case .malformedResourceName, .malformedResource, .resourceBodyTooLarge, .resourceEntrySize,
             .resourceChangedTwice:

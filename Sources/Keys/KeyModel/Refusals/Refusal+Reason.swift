@@ -385,5 +385,11 @@ extension Refusal {
         case cloudHoldsTooMany = 2518
         case cloudChangeRefused = 2519
         case replicasStillMoving = 2520
+
+        // Records of Kubernetes clusters
+        case versionNeededByCluster = 2525
+        case clusterNotRecorded = 2526
+        case malformedClusterName = 2527
+        case unexpectedOverride = 2528
     }
 }

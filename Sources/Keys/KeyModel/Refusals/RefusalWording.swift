@@ -68,6 +68,14 @@ enum RefusalWording {
         .replicasStillMoving:
             "the replicas of placement {0} are still moving: retry when `claviger federation status` shows its new "
             + "voters",
+        .versionNeededByCluster: """
+        version {0} of the key {1} is needed by the Kubernetes cluster {2}: run `claviger kubernetes rewrite` and \
+        record the cluster again, or run `claviger kubernetes forget` if the cluster or snapshot is gone
+        """,
+        .clusterNotRecorded: "the key {1} has no record of a cluster {0}: `claviger key usage {1}` lists its clusters",
+        .malformedClusterName:
+            "a cluster's name has 1 to {0} of a-z, 0-9, '-', '.' and '_', with a letter or digit at both ends",
+        .unexpectedOverride: "only a floor or a destruction can override clusters, and at most {0} of them",
         .malformedFingerprint: "the fingerprint of imported material has 32 bytes",
         .placementHasApprovers: "placement {0} has approvers, who must agree to its removal",
         .pruneWithoutApprovers:

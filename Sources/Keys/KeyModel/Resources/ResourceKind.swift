@@ -33,6 +33,7 @@ package struct ResourceKind: Hashable, Sendable {
         ResourceKind(22, "kv-metadata", level: 5, [.backedUp, .restoredWithTenant, .inMemory]),
         ResourceKind(23, "kv-config", level: 5, [.backedUp, .restoredWithTenant, .inMemory]),
         ResourceKind(24, "kv-receipt", level: 5, [.backedUp, .inMemory, .deletedAtExpiry]),
+        ResourceKind(30, "cluster-records", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .attachedToKey]),
     ]
 
     /// How replication treats the resources of a kind.

@@ -33,6 +33,8 @@ package enum FeatureLevel {
     package static let cloudSurvival = codedRefusals
     /// Settings of transit keys, deleted keys that give up their names, and versions from Vault.
     package static let transitKeys = codedRefusals
+    /// Records of the versions that Kubernetes clusters need, and commands that override them.
+    package static let clusterRecords = codedRefusals
     /// The newest behaviour which this program knows.
     package static let highest = codedRefusals
 

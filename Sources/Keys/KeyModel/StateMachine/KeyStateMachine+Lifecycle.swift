@@ -2,18 +2,19 @@ import Sovereignty
 
 extension KeyStateMachine {
     static func apply<Table: KeyTable>(
-        _ command: LifecycleCommand, now: Int64, in table: inout Table
+        _ command: LifecycleCommand, overriding overrides: [String], now: Int64, in table: inout Table
     ) throws(Refusal) -> CommandOutcome {
         try FeatureLevel.validate(FeatureLevel.keyLifecycle, inForce: table.featureLevel())
         switch command {
         case .changeState(let name, let version, let change):
-            var next = try changed(name, version, change, now: now, in: &table)
+            var next = try changed(name, version, change, overriding: overrides, now: now, in: &table)
             if case .destroy = change { return try destroy(next.versions, of: next.key, now: now, in: &table) }
             return try update(&next.key, in: &table)
         case .cancelAndDisable(let name): return try cancelAndDisable(name, now: now, in: &table)
         case .setFloor(let name, let floor):
             var key = try key(name, in: &table)
             try validateFloor(floor, of: key)
+            try checkUnneeded(below: floor, of: key, overriding: overrides, in: &table)
             if key.floor == floor { return .updated(key) }
             key.floor = floor
             return try update(&key, in: &table)
@@ -57,11 +58,11 @@ extension KeyStateMachine {
 
     /// Throws what `apply` would, and changes nothing. The gate asks, so that nobody approves in vain.
     static func check<Table: KeyTable>(
-        _ command: LifecycleCommand, now: Int64, in table: inout Table
+        _ command: LifecycleCommand, overriding overrides: [String], now: Int64, in table: inout Table
     ) throws(Refusal) {
         switch command {
         case .changeState(let name, let version, let change):
-            _ = try changed(name, version, change, now: now, in: &table)
+            _ = try changed(name, version, change, overriding: overrides, now: now, in: &table)
         case .setFloor(let name, let floor): try validateFloor(floor, of: key(name, in: &table))
         case .setRotation(let name, let policy):
             try policy?.check()
@@ -95,8 +96,8 @@ extension KeyStateMachine {
 
     /// The key as the change leaves it, and the versions that it concerns.
     private static func changed<Table: KeyTable>(
-        _ name: KeyName, _ number: KeyVersionNumber?, _ change: LifecycleCommand.StateChange, now: Int64,
-        in table: inout Table
+        _ name: KeyName, _ number: KeyVersionNumber?, _ change: LifecycleCommand.StateChange,
+        overriding overrides: [String] = [], now: Int64, in table: inout Table
     ) throws(Refusal) -> (key: Key, versions: [KeyVersionNumber]) {
         var key = try key(name, in: &table)
         guard let named = key.version(number ?? key.primary) else {
@@ -126,6 +127,7 @@ extension KeyStateMachine {
             throw Refusal(
                 .versionStateForbidsChange, .version(number), .key(name), .detail(state), .detail(change.requirement))
         }
+        try checkUnneeded(changed, of: &key, for: change, overriding: overrides, in: &table)
         switch change {
         case .scheduleDestruction(_, false), .destroy(false): try checkUnused(changed, of: key, now: now, in: &table)
         case .cancelDestruction: try returnName(to: &key, in: &table)
@@ -161,7 +163,8 @@ extension KeyStateMachine {
         _ name: KeyName, now: Int64, in table: inout Table
     ) throws(Refusal) -> CommandOutcome {
         let key = try key(name, in: &table)
-        let due = key.dueVersions(now: now, elapsed: table.lifecycle().elapsed)
+        let records = clusterRecords(of: key, in: &table)
+        let due = key.dueVersions(now: now, elapsed: table.lifecycle().elapsed, heldBy: records)
         guard !due.isEmpty else { throw Refusal(.nothingDue) }
         return try destroy(due, of: key, now: now, in: &table)
     }
@@ -180,6 +183,7 @@ extension KeyStateMachine {
             var destruction = key.versions[place].destruction ?? Destruction(unusableSince: now)
             destruction.unusableSince = min(destruction.unusableSince, key.versions[place].expiry?.date ?? now, now)
             destruction.destroyedAt = now
+            destruction.overriddenClusters = []
             destruction.lastEpoch = epoch
             destruction.backupRetention = record.settings.backupRetention
             key.settleExports(at: place, lifecycle: record)
@@ -198,9 +202,13 @@ extension KeyStateMachine {
 }
 
 extension Key {
-    /// The versions that have reached a deadline.
-    package func dueVersions(now: Int64, elapsed: Int64) -> [KeyVersionNumber] {
-        versions.filter { $0.deadlines.contains { $0.isReached(now: now, elapsed: elapsed) } }.map(\.number)
+    /// The versions that have reached a deadline. A record holds back a scheduled destruction, but not the end date of
+    /// imported material, which its owner has set.
+    package func dueVersions(now: Int64, elapsed: Int64, heldBy records: KubernetesRecords) -> [KeyVersionNumber] {
+        versions.filter { version in
+            guard version.deadlines.contains(where: { $0.isReached(now: now, elapsed: elapsed) }) else { return false }
+            return version.expiry?.isReached(now: now, elapsed: elapsed) == true || !records.hold(version)
+        }.map(\.number)
     }
 }
 

@@ -65,6 +65,7 @@ package enum KeyStateMachine {
             try checkNotRestoring(command, in: &table)
             try checkExpectedKey(of: command, in: &table)
             try checkGeneration(command, in: &table)
+            try checkOverrides(of: command, in: &table)
             let date = date(of: command.header, clock: gate.now, in: &table)
             let approval = try gate.admit(in: &table)
             // The command may replace the approvers.
@@ -126,7 +127,8 @@ package enum KeyStateMachine {
         case .raiseFeatureLevel(let level): return try raiseFeatureLevel(level, in: &table)
         case .assignReplicas(let assignment, let regions): return try assign(assignment, regions: regions, in: &table)
         case .close: return try close(&table)
-        case .lifecycle(let command): return try apply(command, now: now, in: &table)
+        case .lifecycle(let command):
+            return try apply(command, overriding: gate.command.header.overriddenClusters, now: now, in: &table)
         case .maintenance(let command): return try apply(command, gate, now: now, in: &table)
         case .backup(let command): return try apply(command, gate, now: now, in: &table)
         case .access(let command): return try apply(command, gate, in: &table)

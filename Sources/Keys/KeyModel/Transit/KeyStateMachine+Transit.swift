@@ -47,6 +47,7 @@ extension KeyStateMachine {
             let floor = change.floor ?? key.floor
             let forEncryption = change.minimumEncryptionVersion ?? key.transit.minimumEncryptionVersion
             try checkMinimumVersions(floor: floor, forEncryption: KeyVersionNumber(forEncryption), of: key)
+            try checkUnneeded(below: floor, of: key, overriding: [], in: &table)
             key.floor = floor
             key.transit.minimumEncryptionVersion = forEncryption
         }
@@ -98,6 +99,8 @@ extension KeyStateMachine {
         }
         let record = table.lifecycle()
         let change = LifecycleCommand.StateChange.scheduleDestruction(wait: wait, evenIfUsed: true)
+        let ending = key.versions.filter { $0.number < end && !$0.state.isEnding }.map(\.number)
+        try checkUnneeded(ending, of: &key, for: change, overriding: [], in: &table)
         for (place, version) in key.versions.enumerated() where version.number < end {
             let isPrimary = version.number == key.primary
             key.versions[place] = version.after(change, isPrimary: isPrimary, now: now, in: record) ?? version

@@ -22,6 +22,7 @@ extension CommandHeader {
             expectedGeneration: proto.expectedGeneration)
         auditRecord = [UInt8](proto.auditRecord)
         expectedKey = KeyID(proto.expectedKey)
+        overriddenClusters = proto.overriddenClusters
     }
 
     var proto: ProtoHeaderRow {
@@ -35,6 +36,7 @@ extension CommandHeader {
         row.expectedGeneration = expectedGeneration
         if !auditRecord.isEmpty { row.auditRecord = .init(auditRecord) }
         if let expectedKey { row.expectedKey = Data(expectedKey.bytes) }
+        row.overriddenClusters = overriddenClusters
         return row
     }
 }

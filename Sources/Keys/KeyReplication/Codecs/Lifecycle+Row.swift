@@ -110,6 +110,7 @@ extension Destruction {
         self.init(unusableSince: proto.unusableSince)
         dueElapsed = proto.dueElapsed
         wasActive = proto.wasActive
+        overriddenClusters = proto.overriddenClusters
         lastEpoch = EpochNumber(proto.lastEpoch)
         if proto.hasDestroyedAt { destroyedAt = try time(proto.destroyedAt) }
         backupRetention = try time(proto.backupRetention)
@@ -120,6 +121,7 @@ extension Destruction {
             $0.unusableSince = unusableSince
             $0.dueElapsed = dueElapsed
             $0.wasActive = wasActive
+            $0.overriddenClusters = overriddenClusters
             $0.lastEpoch = lastEpoch.rawValue
             $0.backupRetention = backupRetention
             if let destroyedAt { $0.destroyedAt = destroyedAt }

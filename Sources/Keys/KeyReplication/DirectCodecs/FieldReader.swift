@@ -55,6 +55,16 @@ struct FieldReader {
         return String(decoding: bytes, as: UTF8.self)
     }
 
+    /// A repeated string.
+    mutating func strings(_ field: UInt64) -> [String] {
+        var values: [String] = []
+        while let bytes = raw(field) {
+            require(bytes.allSatisfy { $0 < 0x80 })
+            values.append(String(decoding: bytes, as: UTF8.self))
+        }
+        return values
+    }
+
     // MARK: - Fields that are nil when left out
 
     mutating func optionalUInt64(_ field: UInt64) -> UInt64? { takes(tag: field << 3) ? varint() : nil }

@@ -48,6 +48,11 @@ struct FieldWriter {
 
     mutating func put(_ field: UInt64, present value: [UInt8]) { value.withUnsafeBytes { put(field, raw: $0) } }
 
+    /// A repeated string.
+    mutating func put(_ field: UInt64, strings: [String]) {
+        for text in strings { put(field, present: Array(text.utf8)) }
+    }
+
     mutating func put(_ field: UInt64, optional value: Int64?) {
         if let value { put(field, present: UInt64(bitPattern: value)) }
     }

@@ -120,6 +120,7 @@ extension FieldReader {
         destruction.destroyedAt = optionalInt64(4)
         destruction.lastEpoch = EpochNumber(uint32(5))
         destruction.backupRetention = int64(6)
+        destruction.overriddenClusters = strings(7)
         let times = 0...Milliseconds.latest
         require(times.contains(destruction.destroyedAt ?? 0) && times.contains(destruction.backupRetention))
         return destruction
@@ -243,6 +244,7 @@ extension FieldWriter {
             $0.put(4, optional: destruction.destroyedAt)
             $0.put(5, destruction.lastEpoch.rawValue)
             $0.put(6, destruction.backupRetention)
+            $0.put(7, strings: destruction.overriddenClusters)
         }
     }
 

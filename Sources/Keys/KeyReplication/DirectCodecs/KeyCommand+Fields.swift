@@ -32,6 +32,7 @@ extension FieldReader {
             header.expectedKey = KeyID(id)
             require(header.expectedKey != nil)
         }
+        header.overriddenClusters = strings(8)
         return header
     }
 
@@ -85,6 +86,7 @@ extension FieldWriter {
         put(5, header.expectedGeneration)
         put(6, header.auditRecord)
         if let id = header.expectedKey { put(7, id) }
+        put(8, strings: header.overriddenClusters)
     }
 
     /// False for a command that is left to the generated code.

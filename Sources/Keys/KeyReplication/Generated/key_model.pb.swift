@@ -1197,6 +1197,9 @@ package nonisolated struct ProtoHeaderRow: Sendable {
   /// from feature level 5 on
   package var expectedKey: Data = Data()
 
+  /// from feature level 5 on
+  package var overriddenClusters: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -5432,7 +5435,7 @@ nonisolated extension ProtoResourceChangeRow: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".HeaderRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}proposed_at\0\u{1}principal\0\u{3}idempotency_key\0\u{3}request_digest\0\u{3}expected_generation\0\u{3}audit_record\0\u{3}expected_key\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}proposed_at\0\u{1}principal\0\u{3}idempotency_key\0\u{3}request_digest\0\u{3}expected_generation\0\u{3}audit_record\0\u{3}expected_key\0\u{3}overridden_clusters\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -5447,6 +5450,7 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self.expectedGeneration) }()
       case 6: try { try decoder.decodeSingularBytesField(value: &self.auditRecord) }()
       case 7: try { try decoder.decodeSingularBytesField(value: &self.expectedKey) }()
+      case 8: try { try decoder.decodeRepeatedStringField(value: &self.overriddenClusters) }()
       default: break
       }
     }
@@ -5478,6 +5482,9 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if !self.expectedKey.isEmpty {
       try visitor.visitSingularBytesField(value: self.expectedKey, fieldNumber: 7)
     }
+    if !self.overriddenClusters.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.overriddenClusters, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -5489,6 +5496,7 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.expectedGeneration != rhs.expectedGeneration {return false}
     if lhs.auditRecord != rhs.auditRecord {return false}
     if lhs.expectedKey != rhs.expectedKey {return false}
+    if lhs.overriddenClusters != rhs.overriddenClusters {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

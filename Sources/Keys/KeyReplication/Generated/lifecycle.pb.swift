@@ -96,6 +96,9 @@ package nonisolated struct ProtoDestructionRow: Sendable {
 
   package var backupRetention: Int64 = 0
 
+  /// from feature level 5 on
+  package var overriddenClusters: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -624,7 +627,7 @@ nonisolated extension ProtoDeadlineRow: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoDestructionRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DestructionRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}unusable_since\0\u{3}due_elapsed\0\u{3}was_active\0\u{3}destroyed_at\0\u{3}last_epoch\0\u{3}backup_retention\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}unusable_since\0\u{3}due_elapsed\0\u{3}was_active\0\u{3}destroyed_at\0\u{3}last_epoch\0\u{3}backup_retention\0\u{3}overridden_clusters\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -638,6 +641,7 @@ nonisolated extension ProtoDestructionRow: SwiftProtobuf.Message, SwiftProtobuf.
       case 4: try { try decoder.decodeSingularInt64Field(value: &self._destroyedAt) }()
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.lastEpoch) }()
       case 6: try { try decoder.decodeSingularInt64Field(value: &self.backupRetention) }()
+      case 7: try { try decoder.decodeRepeatedStringField(value: &self.overriddenClusters) }()
       default: break
       }
     }
@@ -666,6 +670,9 @@ nonisolated extension ProtoDestructionRow: SwiftProtobuf.Message, SwiftProtobuf.
     if self.backupRetention != 0 {
       try visitor.visitSingularInt64Field(value: self.backupRetention, fieldNumber: 6)
     }
+    if !self.overriddenClusters.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.overriddenClusters, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -676,6 +683,7 @@ nonisolated extension ProtoDestructionRow: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs._destroyedAt != rhs._destroyedAt {return false}
     if lhs.lastEpoch != rhs.lastEpoch {return false}
     if lhs.backupRetention != rhs.backupRetention {return false}
+    if lhs.overriddenClusters != rhs.overriddenClusters {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -122,13 +122,15 @@ package final class KeyView: Sendable {
     /// How many versions are scheduled for destruction.
     package var versionsPendingDestruction: Int { state.withLock { $0.keys.summaries.versionsPendingDestruction } }
 
-    /// At most `limit` keys with a version that has reached a deadline, the earliest first.
+    /// At most `limit` keys with a version that is due for destruction, the earliest first.
     package func dueKeys(now: Int64, elapsed: Int64, limit: Int) -> [Key] {
         // Copies, since it takes the decoded key to tell whether both clocks have reached the same deadline.
         let (deadlines, rows) = state.withLock { ($0.keys.summaries.deadlines, $0.keys.rows) }
         var due: [Key] = []
         deadlines.walkDue(now: now, elapsed: elapsed) { slot in
-            if let key: Key = decode(rows[slot]), !key.dueVersions(now: now, elapsed: elapsed).isEmpty {
+            if let key: Key = decode(rows[slot]),
+                !key.dueVersions(now: now, elapsed: elapsed, heldBy: clusterRecords(of: key)).isEmpty
+            {
                 due.append(key)
             }
             return due.count < limit

@@ -70,6 +70,9 @@ enum RedoPlan {
         // These are steps of the removal of a mount, which nobody has asked for on their own.
         if summary.hasSuffix(" closed for its removal") || summary.hasSuffix(" opened again") { return nil }
         let notes = effect.split(separator: ";").dropFirst()
+        if notes.contains(where: { $0.hasPrefix(" put cluster-records ") }), summary.contains(" recorded") {
+            return "RECORD THE CLUSTER AGAIN, or versions that it needs can be destroyed"
+        }
         let hasPuts = notes.contains { $0.hasPrefix(" put ") }
         if effect.hasSuffix("]"), !hasPuts { return "MAY HAVE DELETED MORE than this record lists" }
         return hasPuts ? "a redo repeats no put: make this change again" : nil

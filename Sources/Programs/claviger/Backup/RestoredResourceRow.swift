@@ -8,6 +8,7 @@ struct RestoredResourceRow: Encodable, Hashable {
         "alias": ("alias", "aliases"), "description": ("key description", "key descriptions"),
         "key-policy": ("key policy", "key policies"), "mount": ("mount", "mounts"), "kv-secret": ("secret", "secrets"),
         "kv-config": ("set of mount defaults", "sets of mount defaults"),
+        "cluster-records": ("set of cluster records", "sets of cluster records"),
     ]
 
     let kind: String

@@ -98,7 +98,9 @@ struct KeyCommand: ParsableCommand {
         @OptionGroup var expected: KeyGeneration
 
         func run() async throws {
-            try await key.show { try await $0.disableKey(key.name, expectedGeneration: expected.generation).key }
+            try await key.showWithClusters {
+                try await $0.disableKey(key.name, expectedGeneration: expected.generation)
+            }
         }
     }
 
@@ -142,12 +144,20 @@ struct KeyOptions: ParsableArguments {
     @Argument(help: ArgumentHelp("placement/tenant/key", valueName: "name"))
     var name: String
 
-    /// Prints a key with its description and its ARN, where the answer has them.
+    /// Prints a key with its description, its ARN and the clusters that need it, where the answer has them.
     func show(_ answer: Claviger_V1_KeyResponse) throws {
         var row = KeyRow(answer.key)
         row.arn = answer.arn.unlessEmpty
         row.description = answer.keyDescription.unlessEmpty
-        try federation.output.item(row, text: row.details)
+        let clusters = answer.clusterRecords.map(ClusterRecordRow.init)
+        row.clusters = clusters.isEmpty ? nil : clusters
+        let sections = [row.details] + ClusterRecordRow.sections(clusters)
+        try federation.output.item(row, text: sections.joined(separator: "\n\n"))
+    }
+
+    /// Prints the answer to a change that can make versions unusable for Kubernetes clusters.
+    func showWithClusters(_ call: (FailoverClient) async throws -> Claviger_V1_KeyResponse) async throws {
+        try show(await federation.use(call))
     }
 
     /// Prints the key that a call returns.
@@ -240,6 +250,7 @@ struct KeyRow: Encodable {
     let versions: [VersionRow]
     var arn: String?
     var description: String?
+    var clusters: [ClusterRecordRow]?
 
     init(_ key: Claviger_V1_Key) {
         name = key.name

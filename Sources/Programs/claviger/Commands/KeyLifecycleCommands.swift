@@ -21,12 +21,14 @@ enum KeyLifecycleCommands {
 
         @OptionGroup var expected: KeyGeneration
 
-        func run(_ method: LifecycleMethod, days: UInt32? = nil, evenIfUsed: Bool = false) async throws {
-            try await key.show {
+        func run(
+            _ method: LifecycleMethod, days: UInt32? = nil, evenIfUsed: Bool = false, overriding clusters: [String] = []
+        ) async throws {
+            try await key.showWithClusters {
                 try await $0.changeState(
-                    method, of: key.name, version: version, days: days, evenIfUsed: evenIfUsed, reason: reason ?? "",
-                    expectedGeneration: expected.generation
-                ).key
+                    method, of: key.name, version: version, days: days, evenIfUsed: evenIfUsed, overriding: clusters,
+                    reason: reason ?? "",
+                    expectedGeneration: expected.generation)
             }
         }
     }
@@ -65,7 +67,12 @@ enum KeyLifecycleCommands {
         @Flag(help: "Proceeds even if the key was used in the last 7 days.")
         var evenIfUsed = false
 
-        func run() async throws { try await change.run(.scheduleDestruction, days: days, evenIfUsed: evenIfUsed) }
+        @OptionGroup var overrides: ClusterOverrides
+
+        func run() async throws {
+            try await change.run(
+                .scheduleDestruction, days: days, evenIfUsed: evenIfUsed, overriding: overrides.clusters)
+        }
     }
 
     struct CancelDestroy: AsyncParsableCommand {
@@ -86,12 +93,16 @@ enum KeyLifecycleCommands {
         @Flag(help: "Proceeds even if the key was used in the last 7 days.")
         var evenIfUsed = false
 
-        func run() async throws { try await change.run(.destroyKey, evenIfUsed: evenIfUsed) }
+        @OptionGroup var overrides: ClusterOverrides
+
+        func run() async throws {
+            try await change.run(.destroyKey, evenIfUsed: evenIfUsed, overriding: overrides.clusters)
+        }
     }
 
     struct Usage: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "usage", abstract: "Shows who last used each version, when, and in which region.")
+            commandName: "usage", abstract: "Shows who last used each version, and which Kubernetes clusters need it.")
 
         @OptionGroup var key: KeyOptions
 
@@ -109,6 +120,8 @@ enum KeyLifecycleCommands {
             let floor: UInt32
             let dryRun: Bool
             let hit: UsageRow
+            /// In a dry run: the clusters for which the floor would be refused.
+            let refusedFor: [String]
         }
 
         @OptionGroup var key: KeyOptions
@@ -119,16 +132,24 @@ enum KeyLifecycleCommands {
         @Flag(help: "Shows which callers would be affected, and changes nothing.")
         var dryRun = false
 
+        @OptionGroup var overrides: ClusterOverrides
         @OptionGroup var expected: KeyGeneration
 
         func run() async throws {
             let answer = try await key.federation.use {
-                try await $0.setFloor(version, of: key.name, isDryRun: dryRun, expectedGeneration: expected.generation)
+                try await $0.setFloor(
+                    version, of: key.name, isDryRun: dryRun, overriding: overrides.clusters,
+                    expectedGeneration: expected.generation)
             }
             let hit = UsageRow(answer.hit)
             let title = "the floor \(dryRun ? "would be" : "is") version \(version), which affects:\n"
+            let refusedFor = dryRun ? hit.clusters.map(\.cluster).filter { !overrides.clusters.contains($0) } : []
+            var text = title + hit.text(ifEmpty: "no recorded caller")
+            if !refusedFor.isEmpty {
+                text += "\n\nthe floor would be refused, because of \(refusedFor.joined(separator: ", "))"
+            }
             try key.federation.output.item(
-                Row(floor: version, dryRun: dryRun, hit: hit), text: title + hit.text(ifEmpty: "no recorded caller"))
+                Row(floor: version, dryRun: dryRun, hit: hit, refusedFor: refusedFor), text: text)
         }
     }
 
@@ -219,6 +240,7 @@ private struct UsageRow: Encodable {
     let callers: [Caller]
     let totals: [Total]
     let silentHolders: [String]
+    let clusters: [ClusterRecordRow]
 
     init(_ usage: Claviger_V1_KeyUsage) {
         callers = usage.callers.map {
@@ -228,6 +250,7 @@ private struct UsageRow: Encodable {
         }
         totals = usage.totals.map { Total(version: $0.version, uses: $0.uses, bytes: $0.bytes) }
         silentHolders = usage.silentHolders
+        clusters = usage.clusterRecords.map(ClusterRecordRow.init)
     }
 
     func text(ifEmpty none: String) -> String {
@@ -237,6 +260,7 @@ private struct UsageRow: Encodable {
             let sums = totals.map { ["\($0.version)", "\($0.uses)", "\($0.bytes)"] }
             parts.append(Output.table(["version", "encrypted or signed", "bytes"], sums))
         }
+        parts += ClusterRecordRow.sections(clusters, withCounts: true)
         if !silentHolders.isEmpty {
             parts.append(
                 "no answer from \(silentHolders.joined(separator: ", ")): the latest uses there may be missing")

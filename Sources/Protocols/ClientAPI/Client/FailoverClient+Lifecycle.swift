@@ -26,11 +26,13 @@ extension FailoverClient {
     /// Calls one of the five methods that change a state: of one version, or of all.
     package func changeState(
         _ method: LifecycleMethod, of name: String, version: UInt32? = nil, days: UInt32? = nil,
-        evenIfUsed: Bool = false, reason: String = "", expectedGeneration: UInt64 = 0, timeout: TimeAmount? = nil
+        evenIfUsed: Bool = false, overriding clusters: [String] = [], reason: String = "",
+        expectedGeneration: UInt64 = 0, timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_KeyResponse {
         var request = Claviger_V1_KeyStateRequest()
         request.name = name
         request.evenIfUsed = evenIfUsed
+        request.overrideClusters = clusters
         request.reason = reason
         if let version { request.version = version }
         if let days { request.days = days }
@@ -54,12 +56,14 @@ extension FailoverClient {
 
     /// Sets the oldest version that may be used, or only says whom that would hit.
     package func setFloor(
-        _ version: UInt32, of name: String, isDryRun: Bool, expectedGeneration: UInt64 = 0
+        _ version: UInt32, of name: String, isDryRun: Bool, overriding clusters: [String] = [],
+        expectedGeneration: UInt64 = 0
     ) async throws(ClientError) -> Claviger_V1_SetKeyFloorResponse {
         var request = Claviger_V1_SetKeyFloorRequest()
         request.name = name
         request.version = version
         request.dryRun = isDryRun
+        request.overrideClusters = clusters
         request.expectedGeneration = expectedGeneration
         request.idempotencyKey = Data(Self.newIdempotencyKey())
         return try await send(.setKeyFloor, request, to: name)

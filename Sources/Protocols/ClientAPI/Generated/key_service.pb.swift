@@ -606,11 +606,95 @@ package nonisolated struct Claviger_V1_KeyResponse: Sendable {
 
   package var arn: String = String()
 
+  /// Only DescribeKey, DisableKey and the changes of a version's state set it, for a caller who has getKeyUsage.
+  package var clusterRecords: [Claviger_V1_ClusterRecord] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _key: Claviger_V1_Key? = nil
+}
+
+/// Which versions of one key a Kubernetes cluster, or a snapshot of its etcd, needs: those in counts, and those from
+/// needed_from on.
+package nonisolated struct Claviger_V1_ClusterRecord: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var cluster: String = String()
+
+  package var key: String = String()
+
+  package var keyID: Data = Data()
+
+  /// False for a snapshot.
+  package var live: Bool = false
+
+  /// Differs with each write of the record, and is never 0.
+  package var revision: UInt64 = 0
+
+  /// When the inspection began.
+  package var inspected: Int64 = 0
+
+  /// The version that was primary then, and when it became so. 0 for a snapshot.
+  package var neededFrom: UInt32 = 0
+
+  package var neededFromActivated: Int64 = 0
+
+  package var counts: [Claviger_V1_ClusterRecord.Count] = []
+
+  /// This and what follows describe the key as it is now.
+  package var primaryVersion: UInt32 = 0
+
+  /// At most 16, those that hold a destruction first.
+  package var risks: [Claviger_V1_ClusterRecord.Risk] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated struct Count: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    /// Such as "secrets". Empty for the resources that the record does not name.
+    package var resource: String = String()
+
+    package var version: UInt32 = 0
+
+    package var objects: UInt64 = 0
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  /// A needed version that does not decrypt, or that will expire.
+  package nonisolated struct Risk: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var version: UInt32 = 0
+
+    /// Unspecified if the key has no such version.
+    package var state: Claviger_V1_KeyState = .unspecified
+
+    package var decrypts: Bool = false
+
+    /// The version is scheduled for destruction, which waits as long as this record needs it.
+    package var holdsDestruction: Bool = false
+
+    /// The end date of imported material, which no record holds back; 0 for none.
+    package var expires: Int64 = 0
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package init() {}
 }
 
 package nonisolated struct Claviger_V1_ListKeysRequest: Sendable {
@@ -1916,7 +2000,7 @@ nonisolated extension Claviger_V1_DescribeKeyRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Claviger_V1_KeyResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{3}consistency_token\0\u{3}key_description\0\u{1}arn\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{3}consistency_token\0\u{3}key_description\0\u{1}arn\0\u{3}cluster_records\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1928,6 +2012,7 @@ nonisolated extension Claviger_V1_KeyResponse: SwiftProtobuf.Message, SwiftProto
       case 2: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.keyDescription) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.arn) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.clusterRecords) }()
       default: break
       }
     }
@@ -1950,6 +2035,9 @@ nonisolated extension Claviger_V1_KeyResponse: SwiftProtobuf.Message, SwiftProto
     if !self.arn.isEmpty {
       try visitor.visitSingularStringField(value: self.arn, fieldNumber: 4)
     }
+    if !self.clusterRecords.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.clusterRecords, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1958,6 +2046,177 @@ nonisolated extension Claviger_V1_KeyResponse: SwiftProtobuf.Message, SwiftProto
     if lhs.consistencyToken != rhs.consistencyToken {return false}
     if lhs.keyDescription != rhs.keyDescription {return false}
     if lhs.arn != rhs.arn {return false}
+    if lhs.clusterRecords != rhs.clusterRecords {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ClusterRecord"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}key\0\u{3}key_id\0\u{1}live\0\u{1}revision\0\u{1}inspected\0\u{3}needed_from\0\u{3}needed_from_activated\0\u{1}counts\0\u{3}primary_version\0\u{1}risks\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.cluster) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.key) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.keyID) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.live) }()
+      case 5: try { try decoder.decodeSingularFixed64Field(value: &self.revision) }()
+      case 6: try { try decoder.decodeSingularInt64Field(value: &self.inspected) }()
+      case 7: try { try decoder.decodeSingularUInt32Field(value: &self.neededFrom) }()
+      case 8: try { try decoder.decodeSingularInt64Field(value: &self.neededFromActivated) }()
+      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.counts) }()
+      case 10: try { try decoder.decodeSingularUInt32Field(value: &self.primaryVersion) }()
+      case 11: try { try decoder.decodeRepeatedMessageField(value: &self.risks) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.cluster.isEmpty {
+      try visitor.visitSingularStringField(value: self.cluster, fieldNumber: 1)
+    }
+    if !self.key.isEmpty {
+      try visitor.visitSingularStringField(value: self.key, fieldNumber: 2)
+    }
+    if !self.keyID.isEmpty {
+      try visitor.visitSingularBytesField(value: self.keyID, fieldNumber: 3)
+    }
+    if self.live != false {
+      try visitor.visitSingularBoolField(value: self.live, fieldNumber: 4)
+    }
+    if self.revision != 0 {
+      try visitor.visitSingularFixed64Field(value: self.revision, fieldNumber: 5)
+    }
+    if self.inspected != 0 {
+      try visitor.visitSingularInt64Field(value: self.inspected, fieldNumber: 6)
+    }
+    if self.neededFrom != 0 {
+      try visitor.visitSingularUInt32Field(value: self.neededFrom, fieldNumber: 7)
+    }
+    if self.neededFromActivated != 0 {
+      try visitor.visitSingularInt64Field(value: self.neededFromActivated, fieldNumber: 8)
+    }
+    if !self.counts.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.counts, fieldNumber: 9)
+    }
+    if self.primaryVersion != 0 {
+      try visitor.visitSingularUInt32Field(value: self.primaryVersion, fieldNumber: 10)
+    }
+    if !self.risks.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.risks, fieldNumber: 11)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_ClusterRecord, rhs: Claviger_V1_ClusterRecord) -> Bool {
+    if lhs.cluster != rhs.cluster {return false}
+    if lhs.key != rhs.key {return false}
+    if lhs.keyID != rhs.keyID {return false}
+    if lhs.live != rhs.live {return false}
+    if lhs.revision != rhs.revision {return false}
+    if lhs.inspected != rhs.inspected {return false}
+    if lhs.neededFrom != rhs.neededFrom {return false}
+    if lhs.neededFromActivated != rhs.neededFromActivated {return false}
+    if lhs.counts != rhs.counts {return false}
+    if lhs.primaryVersion != rhs.primaryVersion {return false}
+    if lhs.risks != rhs.risks {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_ClusterRecord.Count: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Claviger_V1_ClusterRecord.protoMessageName + ".Count"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}resource\0\u{1}version\0\u{1}objects\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.resource) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.version) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.objects) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.resource.isEmpty {
+      try visitor.visitSingularStringField(value: self.resource, fieldNumber: 1)
+    }
+    if self.version != 0 {
+      try visitor.visitSingularUInt32Field(value: self.version, fieldNumber: 2)
+    }
+    if self.objects != 0 {
+      try visitor.visitSingularUInt64Field(value: self.objects, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_ClusterRecord.Count, rhs: Claviger_V1_ClusterRecord.Count) -> Bool {
+    if lhs.resource != rhs.resource {return false}
+    if lhs.version != rhs.version {return false}
+    if lhs.objects != rhs.objects {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_ClusterRecord.Risk: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Claviger_V1_ClusterRecord.protoMessageName + ".Risk"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}state\0\u{1}decrypts\0\u{3}holds_destruction\0\u{1}expires\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.version) }()
+      case 2: try { try decoder.decodeSingularEnumField(value: &self.state) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.decrypts) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.holdsDestruction) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.expires) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.version != 0 {
+      try visitor.visitSingularUInt32Field(value: self.version, fieldNumber: 1)
+    }
+    if self.state != .unspecified {
+      try visitor.visitSingularEnumField(value: self.state, fieldNumber: 2)
+    }
+    if self.decrypts != false {
+      try visitor.visitSingularBoolField(value: self.decrypts, fieldNumber: 3)
+    }
+    if self.holdsDestruction != false {
+      try visitor.visitSingularBoolField(value: self.holdsDestruction, fieldNumber: 4)
+    }
+    if self.expires != 0 {
+      try visitor.visitSingularInt64Field(value: self.expires, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_ClusterRecord.Risk, rhs: Claviger_V1_ClusterRecord.Risk) -> Bool {
+    if lhs.version != rhs.version {return false}
+    if lhs.state != rhs.state {return false}
+    if lhs.decrypts != rhs.decrypts {return false}
+    if lhs.holdsDestruction != rhs.holdsDestruction {return false}
+    if lhs.expires != rhs.expires {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

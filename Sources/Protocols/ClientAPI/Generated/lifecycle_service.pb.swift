@@ -64,6 +64,10 @@ package nonisolated struct Claviger_V1_KeyStateRequest: Sendable {
 
   package var consistencyToken: Data = Data()
 
+  /// For ScheduleDestruction and DestroyKey: also what these Kubernetes clusters need. Each must have a record on the
+  /// key. At most 16.
+  package var overrideClusters: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -294,6 +298,9 @@ package nonisolated struct Claviger_V1_KeyUsage: Sendable {
   /// Holders that did not answer; their latest uses may be missing.
   package var silentHolders: [String] = []
 
+  /// By the cluster's name.
+  package var clusterRecords: [Claviger_V1_ClusterRecord] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct Caller: Sendable {
@@ -353,6 +360,9 @@ package nonisolated struct Claviger_V1_SetKeyFloorRequest: Sendable {
 
   package var consistencyToken: Data = Data()
 
+  /// As in KeyStateRequest.
+  package var overrideClusters: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -372,7 +382,7 @@ package nonisolated struct Claviger_V1_SetKeyFloorResponse: Sendable {
   /// Clears the value of `key`. Subsequent reads from it will return its default value.
   package mutating func clearKey() {self._key = nil}
 
-  /// The callers of the versions that fall below the floor.
+  /// The callers and the clusters of the versions that fall below the floor.
   package var hit: Claviger_V1_KeyUsage {
     get {_hit ?? Claviger_V1_KeyUsage()}
     set {_hit = newValue}
@@ -613,7 +623,7 @@ fileprivate nonisolated let _protobuf_package = "claviger.v1"
 
 nonisolated extension Claviger_V1_KeyStateRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyStateRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}version\0\u{1}days\0\u{3}even_if_used\0\u{1}reason\0\u{3}expected_generation\0\u{3}idempotency_key\0\u{3}consistency_token\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}version\0\u{1}days\0\u{3}even_if_used\0\u{1}reason\0\u{3}expected_generation\0\u{3}idempotency_key\0\u{3}consistency_token\0\u{3}override_clusters\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -629,6 +639,7 @@ nonisolated extension Claviger_V1_KeyStateRequest: SwiftProtobuf.Message, SwiftP
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.expectedGeneration) }()
       case 7: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
       case 8: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
+      case 9: try { try decoder.decodeRepeatedStringField(value: &self.overrideClusters) }()
       default: break
       }
     }
@@ -663,6 +674,9 @@ nonisolated extension Claviger_V1_KeyStateRequest: SwiftProtobuf.Message, SwiftP
     if !self.consistencyToken.isEmpty {
       try visitor.visitSingularBytesField(value: self.consistencyToken, fieldNumber: 8)
     }
+    if !self.overrideClusters.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.overrideClusters, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -675,6 +689,7 @@ nonisolated extension Claviger_V1_KeyStateRequest: SwiftProtobuf.Message, SwiftP
     if lhs.expectedGeneration != rhs.expectedGeneration {return false}
     if lhs.idempotencyKey != rhs.idempotencyKey {return false}
     if lhs.consistencyToken != rhs.consistencyToken {return false}
+    if lhs.overrideClusters != rhs.overrideClusters {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1095,7 +1110,7 @@ nonisolated extension Claviger_V1_GetKeyUsageRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Claviger_V1_KeyUsage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyUsage"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}callers\0\u{1}totals\0\u{3}silent_holders\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}callers\0\u{1}totals\0\u{3}silent_holders\0\u{3}cluster_records\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1106,6 +1121,7 @@ nonisolated extension Claviger_V1_KeyUsage: SwiftProtobuf.Message, SwiftProtobuf
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.callers) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.totals) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.silentHolders) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.clusterRecords) }()
       default: break
       }
     }
@@ -1121,6 +1137,9 @@ nonisolated extension Claviger_V1_KeyUsage: SwiftProtobuf.Message, SwiftProtobuf
     if !self.silentHolders.isEmpty {
       try visitor.visitRepeatedStringField(value: self.silentHolders, fieldNumber: 3)
     }
+    if !self.clusterRecords.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.clusterRecords, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1128,6 +1147,7 @@ nonisolated extension Claviger_V1_KeyUsage: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.callers != rhs.callers {return false}
     if lhs.totals != rhs.totals {return false}
     if lhs.silentHolders != rhs.silentHolders {return false}
+    if lhs.clusterRecords != rhs.clusterRecords {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1220,7 +1240,7 @@ nonisolated extension Claviger_V1_KeyUsage.Total: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Claviger_V1_SetKeyFloorRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SetKeyFloorRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}version\0\u{3}dry_run\0\u{3}expected_generation\0\u{3}idempotency_key\0\u{3}consistency_token\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}version\0\u{3}dry_run\0\u{3}expected_generation\0\u{3}idempotency_key\0\u{3}consistency_token\0\u{3}override_clusters\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1234,6 +1254,7 @@ nonisolated extension Claviger_V1_SetKeyFloorRequest: SwiftProtobuf.Message, Swi
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.expectedGeneration) }()
       case 5: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
       case 6: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
+      case 7: try { try decoder.decodeRepeatedStringField(value: &self.overrideClusters) }()
       default: break
       }
     }
@@ -1258,6 +1279,9 @@ nonisolated extension Claviger_V1_SetKeyFloorRequest: SwiftProtobuf.Message, Swi
     if !self.consistencyToken.isEmpty {
       try visitor.visitSingularBytesField(value: self.consistencyToken, fieldNumber: 6)
     }
+    if !self.overrideClusters.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.overrideClusters, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1268,6 +1292,7 @@ nonisolated extension Claviger_V1_SetKeyFloorRequest: SwiftProtobuf.Message, Swi
     if lhs.expectedGeneration != rhs.expectedGeneration {return false}
     if lhs.idempotencyKey != rhs.idempotencyKey {return false}
     if lhs.consistencyToken != rhs.consistencyToken {return false}
+    if lhs.overrideClusters != rhs.overrideClusters {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -90,6 +90,7 @@ package enum CommandLineAdvice {
         .importedKeyCannotRotate: ": give it new material with `claviger key import {0} --new-version`",
         .versionRecentlyUsed:
             ": see `claviger key usage {1}`, and retry with --even-if-used to destroy it anyway",
+        .versionNeededByCluster: "; to give up that data instead, add --override-cluster with each cluster's name",
         .placementHasApprovers: ": run `claviger approval configure {0} --off` first",
         .pruneWithoutApprovers:
             ": shorten the retention with `claviger placement configure {0} --audit-retention TIME`",

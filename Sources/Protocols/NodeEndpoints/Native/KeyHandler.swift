@@ -67,7 +67,7 @@ package struct KeyHandler: NativeHandler {
         case .describeKey: try encode(await describe(call))
         case .listKeys: try await list(call).buffer
         case .rotateKey: try await rotate(call).buffer
-        case .disableKey: try await change(call, isEnabled: false).buffer
+        case .disableKey: try await disable(call)
         case .enableKey: try await change(call, isEnabled: true).buffer
         case .setKeyTags: try await setTags(call).buffer
         case .changeKeyTags: try await changeTags(call).buffer
@@ -94,9 +94,17 @@ package struct KeyHandler: NativeHandler {
 
     private func describe(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_KeyResponse {
         let request: Claviger_V1_DescribeKeyRequest = try decode(call)
-        let details = try await keys.details(
-            of: request.name, confirmed: request.confirmed, in: call.context(token: request.consistencyToken))
-        return try response(details.key, description: details.description)
+        let context = try call.context(token: request.consistencyToken)
+        let details = try await keys.details(of: request.name, confirmed: request.confirmed, in: context)
+        let records = keys.clusterRecords(of: details.key, in: context)
+        return try response(details.key, description: details.description).adding(records)
+    }
+
+    /// No record stops an emergency, so the answer names the clusters that it hits.
+    private func disable(_ call: UnaryCall) async throws(KMSError) -> ByteBuffer {
+        let written = try await change(call, isEnabled: false)
+        let records = keys.clusterRecords(of: written.value, in: try call.context())
+        return records.isEmpty ? written.buffer : try encode(written.message.adding(records))
     }
 
     private func setDescription(_ call: UnaryCall) async throws(KMSError) -> Claviger_V1_KeyResponse {

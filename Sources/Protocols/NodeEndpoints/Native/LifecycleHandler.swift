@@ -90,11 +90,12 @@ package struct LifecycleHandler: NativeHandler {
             case .destroyKey: .destroy(evenIfUsed: request.evenIfUsed)
             default: .cancelDestruction
             }
-        return try await service.changeState(
+        let context = try call.context(token: request.consistencyToken)
+        let written = try await service.changeState(
             of: request.name, version: request.hasVersion ? KeyVersionNumber(request.version) : nil, change,
-            reason: request.reason, expected: request.expectedGeneration, idempotencyKey: Array(request.idempotencyKey),
-            in: call.context(token: request.consistencyToken)
-        ).message
+            reason: request.reason, overriding: request.overrideClusters, expected: request.expectedGeneration,
+            idempotencyKey: Array(request.idempotencyKey), in: context)
+        return written.message.adding(service.clusterRecords(of: written.value, in: context))
     }
 
     private func receipt(
@@ -126,7 +127,8 @@ package struct LifecycleHandler: NativeHandler {
         let request: Claviger_V1_SetKeyFloorRequest = try decode(call)
         let (written, survey) = try await service.setFloor(
             KeyVersionNumber(request.version), of: request.name, isDryRun: request.dryRun,
-            expected: request.expectedGeneration, idempotencyKey: Array(request.idempotencyKey),
+            overriding: request.overrideClusters, expected: request.expectedGeneration,
+            idempotencyKey: Array(request.idempotencyKey),
             in: call.context(token: request.consistencyToken))
         return .with {
             $0.key = (written?.value ?? survey.key).message
@@ -197,6 +199,7 @@ extension UsageSurvey {
     fileprivate var message: Claviger_V1_KeyUsage {
         var message = Claviger_V1_KeyUsage()
         message.silentHolders = silent
+        message.clusterRecords = clusters.map(\.message)
         message.callers = usage.callers.map { caller in
             .with {
                 $0.version = caller.version.rawValue

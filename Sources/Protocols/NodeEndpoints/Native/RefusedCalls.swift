@@ -57,6 +57,7 @@ private enum RecordedMethod {
         "ListCredentials": .manageCredentials, "RevokeCredentials": .manageCredentials,
         "PutLoginMethod": .manageCredentials, "GetLoginMethod": .manageCredentials, "SetLoginKeys": .manageCredentials,
         "ListLoginMethods": .manageCredentials, "RemoveLoginMethod": .manageCredentials,
+        "RecordCluster": .cancelDestruction, "ListClusterRecords": .getKeyUsage, "ForgetCluster": .scheduleDestruction,
     ]
 
     private static let nested: [String: Action] = [

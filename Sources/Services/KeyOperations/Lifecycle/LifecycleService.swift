@@ -10,6 +10,8 @@ package struct UsageSurvey: Sendable {
     package let usage: KeyUsage
     /// Holders that did not answer, or whose clock is far behind: their latest uses may be missing.
     package let silent: [String]
+    /// The Kubernetes clusters that need versions of the key, whether or not they have used them lately.
+    package let clusters: [RecordedCluster]
 }
 
 /// Deactivates and destroys versions, sets floors and rotation policies, and reports usage and receipts.
@@ -17,15 +19,17 @@ package struct LifecycleService: Sendable {
     let core: NodeCore
 
     /// Changes the state of a version, or of all versions that allow it. `reason` goes into the audit record.
+    /// A destruction disregards the records of the Kubernetes clusters in `overriding`.
     package func changeState(
         of text: String, version: KeyVersionNumber?, _ change: LifecycleCommand.StateChange, reason: String = "",
-        expected: UInt64 = 0, idempotencyKey: [UInt8], in context: RequestContext
+        overriding clusters: [String] = [], expected: UInt64 = 0, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> Written<Key> {
         try await core.serve(change.action, in: context) { call in
             let (runtime, key) = try await core.admitToChange(of: text, expecting: expected, call: &call)
             call.record.keyVersion = version?.rawValue ?? 0
             try await core.requireFeatureLevel(FeatureLevel.keyLifecycle, at: runtime, in: context)
-            var notes = reason.isEmpty ? "" : "; reason: \(reason)"
+            let overrides = try Self.overrides(clusters)
+            var notes = Self.note(on: overrides) + (reason.isEmpty ? "" : "; reason: \(reason)")
             switch change {
             case .scheduleDestruction(_, true), .destroy(true): notes = "; even if used" + notes
             case .scheduleDestruction, .destroy:
@@ -35,8 +39,8 @@ package struct LifecycleService: Sendable {
             }
             call.record.effect = String(notes.dropFirst(2))
             let written = try await write(
-                .changeState(key.name, version: version, change), expected: expected, idempotencyKey: idempotencyKey,
-                call: &call)
+                .changeState(key.name, version: version, change), overriding: overrides, expected: expected,
+                idempotencyKey: idempotencyKey, call: &call)
             core.materials.forget(key.id)
             core.amend(&call, effect: written.value.changes(since: key) + notes)
             return written
@@ -55,21 +59,31 @@ package struct LifecycleService: Sendable {
         }
     }
 
-    /// Sets the oldest version that may be used. The survey has the callers of older ones; a dry run ends with it.
+    /// Sets the oldest version that may be used. The survey has the callers and the clusters of older ones; a dry run
+    /// ends with it.
     package func setFloor(
-        _ floor: KeyVersionNumber, of text: String, isDryRun: Bool, expected: UInt64 = 0, idempotencyKey: [UInt8],
-        in context: RequestContext
+        _ floor: KeyVersionNumber, of text: String, isDryRun: Bool, overriding clusters: [String] = [],
+        expected: UInt64 = 0, idempotencyKey: [UInt8], in context: RequestContext
     ) async throws(KMSError) -> (written: Written<Key>?, survey: UsageSurvey) {
         try await core.serve(.setKeyFloor, in: context) { call in
             let (runtime, seen) = try await core.admitToChange(of: text, expecting: expected, call: &call)
             let all = try await self.survey(seen, at: runtime, in: context)
             try KeyStateMachine.checkFloor(floor, of: all.key)
             let hit = all.usage.callers.filter { $0.version < floor && $0.version >= all.key.floor }
-            let survey = UsageSurvey(key: all.key, usage: KeyUsage(key: seen.id, callers: hit), silent: all.silent)
+            let archived = all.key.versions(archivedBy: floor)
+            let survey = UsageSurvey(
+                key: all.key, usage: KeyUsage(key: seen.id, callers: hit), silent: all.silent,
+                clusters: all.clusters.filter { archived.contains(where: $0.record.needs) })
+            let overrides = try Self.overrides(clusters)
             call.record.effect = "floor \(all.key.floor) -> \(floor)" + (isDryRun ? ", dry run" : "")
-            if isDryRun { return (nil, survey) }
+            call.record.effect += Self.note(on: overrides)
+            if isDryRun {
+                try runtime.view.clusterRecords(of: all.key).check(overrides: overrides, of: all.key)
+                return (nil, survey)
+            }
             let command = LifecycleCommand.setFloor(seen.name, floor)
-            let written = try await write(command, expected: expected, idempotencyKey: idempotencyKey, call: &call)
+            let written = try await write(
+                command, overriding: overrides, expected: expected, idempotencyKey: idempotencyKey, call: &call)
             return (written, survey)
         }
     }
@@ -171,9 +185,10 @@ package struct LifecycleService: Sendable {
         let silent = await UsageReporter(core: core, runtime: runtime)
             .collect(key.id, within: min(.seconds(2), context.remaining / 2))
         try await core.quorumRead(of: runtime, in: context)
+        let present = runtime.view.key(key.id)?.key ?? key
         return UsageSurvey(
-            key: runtime.view.key(key.id)?.key ?? key, usage: runtime.view.usage(of: key.id) ?? KeyUsage(key: key.id),
-            silent: silent)
+            key: present, usage: runtime.view.usage(of: key.id) ?? KeyUsage(key: key.id), silent: silent,
+            clusters: runtime.view.clusterRecords(of: key).all.map { RecordedCluster(record: $0, key: present) })
     }
 
     /// Brings all uses into the log, where apply judges them. A silent holder counts as a use of what would change.
@@ -193,11 +208,27 @@ package struct LifecycleService: Sendable {
             "\(survey.silent.joined(separator: ", ")) did not report whether the key was used, or the clocks differ")
     }
 
+    /// Sorts the names, so that one approval fits every order. They are checked before the log gets them.
+    private static func overrides(_ clusters: [String]) throws(KMSError) -> [String] {
+        let names = Set(clusters).sorted()
+        guard names.count <= KubernetesRecords.maximumOverrides else {
+            throw KMSError(Refusal(.unexpectedOverride, .count(KubernetesRecords.maximumOverrides)))
+        }
+        for name in names { try KubernetesRecord.check(name: name) }
+        return names
+    }
+
+    private static func note(on overrides: [String]) -> String {
+        overrides.isEmpty ? "" : "; overrides clusters \(NoteText.list(overrides))"
+    }
+
     private func write(
-        _ command: LifecycleCommand, expected: UInt64 = 0, idempotencyKey: [UInt8], call: inout Call
+        _ command: LifecycleCommand, overriding clusters: [String] = [], expected: UInt64 = 0, idempotencyKey: [UInt8],
+        call: inout Call
     ) async throws(KMSError) -> Written<Key> {
         let written = try await core.proposer.propose(
-            .lifecycle(command), idempotencyKey: idempotencyKey, expectedGeneration: expected, call: &call)
+            .lifecycle(command), idempotencyKey: idempotencyKey, expectedGeneration: expected, overriding: clusters,
+            call: &call)
         guard let key = written.value.key else { throw KMSError(.internalError, "the write had an unexpected outcome") }
         return Written(key, token: written.token)
     }

@@ -15,9 +15,11 @@ package struct Proposer: Sendable {
     /// Proposes a caller's command to the placement that the call was admitted to. The entry carries the call's record,
     /// so that one sync of the log makes both durable. An `expectedGeneration` of zero stands for any.
     package func propose(
-        _ body: KeyCommand.Body, idempotency: Idempotency, expectedGeneration: UInt64 = 0, call: inout Call
+        _ body: KeyCommand.Body, idempotency: Idempotency, expectedGeneration: UInt64 = 0,
+        overriding clusters: [String] = [], call: inout Call
     ) async throws(KMSError) -> Written<CommandOutcome> {
-        let entry = try entry(body, idempotency: idempotency, expectedGeneration: expectedGeneration, call: &call)
+        let entry = try entry(
+            body, idempotency: idempotency, expectedGeneration: expectedGeneration, overriding: clusters, call: &call)
         let applied = try await core.cluster.submit(entry.payload, to: entry.group, deadline: call.context.deadline)
         return try entry.outcome(applied, call: &call)
     }
@@ -26,24 +28,29 @@ package struct Proposer: Sendable {
     /// feature level `keyLifecycle` on. An empty `idempotencyKey` stands for a fresh one.
     @discardableResult
     package func propose(
-        _ body: KeyCommand.Body, idempotencyKey: [UInt8], expectedGeneration: UInt64 = 0, call: inout Call
+        _ body: KeyCommand.Body, idempotencyKey: [UInt8], expectedGeneration: UInt64 = 0,
+        overriding clusters: [String] = [], call: inout Call
     ) async throws(KMSError) -> Written<CommandOutcome> {
-        try await core.requireFeatureLevel(FeatureLevel.keyLifecycle, at: call.admittedPlacement(), in: call.context)
-        let request = KeyCommand(body, header: CommandHeader(proposedAt: 0, principal: ""))
+        let level = clusters.isEmpty ? FeatureLevel.keyLifecycle : FeatureLevel.clusterRecords
+        try await core.requireFeatureLevel(level, at: call.admittedPlacement(), in: call.context)
+        var request = KeyCommand(body, header: CommandHeader(proposedAt: 0, principal: ""))
+        request.header.overriddenClusters = clusters
         return try await propose(
             body, idempotency: try idempotency(idempotencyKey, request: KeyCommandCodec.encode(request)),
-            expectedGeneration: expectedGeneration, call: &call)
+            expectedGeneration: expectedGeneration, overriding: clusters, call: &call)
     }
 
     /// The entry of a caller's command, with the call's record where the group and the audit log allow it.
     package func entry(
-        _ body: KeyCommand.Body, idempotency: Idempotency?, expectedGeneration: UInt64 = 0, call: inout Call
+        _ body: KeyCommand.Body, idempotency: Idempotency?, expectedGeneration: UInt64 = 0,
+        overriding clusters: [String] = [], call: inout Call
     ) throws(KMSError) -> CommandEntry {
         let runtime = try call.admittedPlacement()
         guard !call.context.isDryRun else { throw KMSError(.internalError, "a dry run tried to make a change") }
         var header = CommandHeader(
             proposedAt: core.wallClock(), principal: call.context.principal, idempotency: idempotency,
             expectedGeneration: expectedGeneration)
+        header.overriddenClusters = clusters
         if body.keyName != nil, runtime.view.featureLevel >= FeatureLevel.transitKeys {
             header.expectedKey = KeyID(call.record.keyID)
         }

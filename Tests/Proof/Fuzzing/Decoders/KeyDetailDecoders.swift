@@ -9,8 +9,20 @@ import ServiceCore
 enum KeyDetailDecoders {
     static let all = [
         command, annotation("description-body", KeyDescription("orders of Zoë")),
-        annotation("key-policy-body", KeyPolicyText(#"{"Statement":[]}"#)), credential, accessKeyRow,
+        annotation("key-policy-body", KeyPolicyText(#"{"Statement":[]}"#)), credential, accessKeyRow, clusterRecords,
     ]
+
+    private static let clusterRecords = FuzzedDecoder(
+        "cluster-records-body", from: "a table", isCanonical: true,
+        seeds: {
+            var records = KubernetesRecords()
+            let counts = [KubernetesRecord.Count(resource: "secrets", version: .first, objects: 3)]
+            records.put(
+                KubernetesRecord(cluster: "prod", revision: 7, inspectedAt: 9, neededFrom: .first, counts: counts))
+            records.put(
+                KubernetesRecord(cluster: "prod-may", revision: 8, inspectedAt: 9, neededFrom: nil, counts: counts))
+            return [records.body]
+        }, decode: { KubernetesRecords(body: $0) }, encode: { $0.body })
 
     private static let header = CommandHeader(proposedAt: 2_000, principal: "spiffe://claviger.local/operator/ann")
     private static let id = KeyID(high: 0, low: 7)

@@ -23,6 +23,7 @@ extension SimulatedFederation {
             history.checked.index = LogIndex(history.checked.index.rawValue + 1)
             follow(entryAt: history.checked.index, of: known)
             followTransit(entryAt: history.checked.index, of: known)
+            if plan.faults.contains(.clusterRecords) { followClusterRecords(entryAt: history.checked.index, of: known) }
             if plan.faults.contains(.resources) { followResources(entryAt: history.checked.index, of: known) }
         }
         if plan.faults.contains(.approvals) { checkApprovals(of: known) }
@@ -158,7 +159,9 @@ extension SimulatedFederation {
             let store = node(SimulatedNode.number(of: ReplicaID(holder.replica))).epochKeys[group] ?? [:]
             if Array(store.keys) != [epochs[0].number] { return "\(holder.node) has epoch keys \(store.keys.sorted())" }
         }
-        if let key = view.keysWithDeadline.first { return "\(key.name) waits for its destruction" }
+        if let key = view.keysWithDeadline.first(where: { !isHeldByClusters($0, in: history) }) {
+            return "\(key.name) waits for its destruction"
+        }
         if let former = view.lifecycle.formerHolders.first(where: { $0.wipe.confirmedAt == nil }) {
             return "the wipe of \(former.wipe.node), which has left, is not confirmed"
         }

@@ -99,11 +99,15 @@ extension SimulatedFederation {
         }
     }
 
-    func request(_ body: KeyCommand.Body, expecting key: KeyID? = nil, of group: GroupID, at node: SimulatedNode) {
+    func request(
+        _ body: KeyCommand.Body, expecting key: KeyID? = nil, overriding clusters: [String] = [], of group: GroupID,
+        at node: SimulatedNode
+    ) {
         record(.management, node, about: group, body.words)
         // The number tells equal requests apart in the log.
         var header = CommandHeader(proposedAt: node.clock.date(now), principal: "operator/\(lastOperation)")
         header.expectedKey = key
+        header.overriddenClusters = clusters
         let whole = KeyCommand(body, header: header)
         let payload = KeyCommandCodec.encode(whole)
         checker.groups[group]?.wraps.transit.requests[payload] = (whole, now)

@@ -54,6 +54,8 @@ struct ResourceHistory {
     /// Whether an entry has changed resources since stored bodies were last read.
     var areBodiesUnchecked = false
     var createdKeys: Set<KeyID> = []
+    /// Each key as the latest outcome has shown it, in runs with records of clusters.
+    var keys: [KeyID: Key] = [:]
     /// The access keys of revoked credentials.
     var revoked: Set<Substring> = []
     /// By key, and then by their own ids.
@@ -78,6 +80,7 @@ struct ResourceHistory {
         let resources = image.resources.filter { !$0.id.isOfSecret }
         secrets.restart(from: view)
         createdKeys = Set(image.keys.map(\.id))
+        keys = Dictionary(uniqueKeysWithValues: image.keys.map { ($0.id, $0) })
         revoked = []
         grants = image.grants.mapValues { grants in
             grants.reduce(into: [:]) { $0[$1.id] = KnownGrant(grant: $1, createdAt: $1.createdAt...$1.createdAt) }

@@ -67,7 +67,7 @@ extension SimulatedFederation {
 }
 
 extension ResourceID {
-    var isAttachment: Bool { ResourceHistory.attachedKinds.contains(kind) }
+    var isAttachment: Bool { has(.attachedToKey) }
 }
 
 extension KeyView {

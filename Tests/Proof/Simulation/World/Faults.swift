@@ -78,6 +78,8 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let resources = Faults(rawValue: 1 << 38)
     /// With `replicaChanges`: placements survive the loss of a cloud, regions change their clouds, and clouds are lost.
     package static let clouds = Faults(rawValue: 1 << 42)
+    /// With `resources`: operators record what Kubernetes clusters need, and override that.
+    package static let clusterRecords = Faults(rawValue: 1 << 45)
     package static let disasters: Faults = [.recoveries, .restores, .returningDisks, .rivalOperators]
     /// What a disaster switches off: all else that takes disks away, moves replicas or changes feature levels.
     static let notInDisasters: Faults = [
@@ -103,7 +105,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
         (.certificateChanges, "certificate-changes"), (.turnover, "turnover"), (.clockJumps, "clock-jumps"),
         (.recoveries, "recoveries"), (.restores, "restores"), (.returningDisks, "returning-disks"),
         (.rivalOperators, "rival-operators"), (.auditRecords, "audit-records"), (.approvals, "approvals"),
-        (.resources, "resources"),
+        (.resources, "resources"), (.clusterRecords, "cluster-records"),
     ]
 
     var elements: [Faults] { Self.names.map(\.fault).filter(contains) }

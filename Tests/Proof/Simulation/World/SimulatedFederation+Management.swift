@@ -63,6 +63,7 @@ extension SimulatedFederation {
             operateResources()
             operateKeyDetails()
             operateSecrets()
+            if plan.faults.contains(.clusterRecords) { operateClusterRecords() }
         }
         exportKeys()
         if plan.hasDisaster { prepareDisaster() }

@@ -94,6 +94,7 @@ package struct SimulationPlan: Hashable, Sendable {
         let share = 1 + random.draw(below: 8)
         let drawnLater: Faults = [
             .clouds, .reconfigurations, .lifecycle, .disasters, .auditRecords, .approvals, .resources,
+            .clusterRecords,
         ]
         for (fault, _) in Faults.names where fault.isDisjoint(with: drawnLater) && random.draw(below: 8) < share {
             drawn.insert(fault)
@@ -113,6 +114,7 @@ package struct SimulationPlan: Hashable, Sendable {
         if random.draw(below: 4) == 0 { faults.insert(.approvals) }
         if faults.contains(.turnover), random.draw(below: 2) == 0 { faults.insert(.resources) }
         if faults.contains(.replicaChanges), random.draw(below: 3) == 0 { faults.insert(.clouds) }
+        if faults.contains(.resources), random.draw(below: 2) == 0 { faults.insert(.clusterRecords) }
     }
 
     private mutating func drawDisaster(_ random: inout Randomness) {

@@ -374,5 +374,9 @@ enum PinnedRefusals {
         2518 cloudHoldsTooMany(placement,name,count,count) invalidRequest
         2519 cloudChangeRefused(name,detail) invalidRequest
         2520 replicasStillMoving(placement) invalidKeyState
+        2525 versionNeededByCluster(version,key,names) invalidKeyState
+        2526 clusterNotRecorded(name,key) invalidRequest
+        2527 malformedClusterName(count) invalidRequest
+        2528 unexpectedOverride(count) invalidRequest
         """
 }

@@ -181,6 +181,7 @@ struct ResourceKindTests {
             "22 kv-metadata level 5 traits 14",
             "23 kv-config level 5 traits 14",
             "24 kv-receipt level 5 traits 42",
+            "30 cluster-records level 5 traits 270",
         ]
         let declared = ResourceKind.shipped.map {
             "\($0.number) \($0.name) level \($0.featureLevel) traits \($0.traits.rawValue)"

@@ -25,6 +25,7 @@ struct DisasterTests {
                 .secretDestructionRedone,
             ]
         ),
+        ([.restores, .turnover, .resources, .clusterRecords], [.resourcesRestored, .neededVersionRefused]),
         ([.restores, .writeCrashes], [.crashInHistoryStart]),
     ]
 

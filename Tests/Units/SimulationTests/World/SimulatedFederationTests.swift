@@ -38,7 +38,7 @@ struct SimulatedFederationTests {
     ]
 
     @Test("What was mended stays mended", arguments: regressions.map(\.seed)) func staysMended(seed: UInt64) {
-        let later: Faults = [.reconfigurations, .lifecycle, .disasters, .auditRecords, .resources]
+        let later: Faults = [.reconfigurations, .lifecycle, .disasters, .auditRecords, .resources, .clusterRecords]
         let result = SeedRun.result(of: seed, faults: SimulationPlan(seed: seed).faults.subtracting(later))
         #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation))")
     }
@@ -61,24 +61,32 @@ struct SimulatedFederationTests {
 
     @Test("A second machine moves only when the other nodes know where the first one went") func secondMove() {
         let result = SeedRun.result(
-            of: 52955, faults: SimulationPlan(seed: 52955).faults.subtracting([.auditRecords, .clouds]))
+            of: 52955,
+            faults: SimulationPlan(seed: 52955).faults.subtracting([.auditRecords, .clouds, .clusterRecords]))
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
 
     @Test("No disk is lost while it alone can tell a node where another one went") func lossAfterMove() {
-        let result = SeedRun.result(
-            of: 900_000_000_010, faults: SimulationPlan(seed: 900_000_000_010).faults.subtracting(.clouds))
+        let faults = SimulationPlan(seed: 900_000_000_010).faults.subtracting([.clouds, .clusterRecords])
+        let result = SeedRun.result(of: 900_000_000_010, faults: faults)
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
 
     @Test("A rival's redo may remove a secret that the first one has spared") func rivalRedo() {
-        let result = SeedRun.result(of: 133_517_512_175)
+        let result = Self.resultWithoutClusters(of: 133_517_512_175)
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
 
     @Test("A write that was wrapped in an abandoned history is not repeated in the new one") func abandonedWrap() {
-        let result = SeedRun.result(of: 900_000_000_226)
+        let result = Self.resultWithoutClusters(of: 900_000_000_226)
         #expect(result.violation == nil, "\(String(describing: result.violation))")
+    }
+
+    /// Records of clusters would give these seeds another course than the one that showed their mistake.
+    private static func resultWithoutClusters(of seed: UInt64) -> SimulationResult {
+        var plan = SimulationPlan(seed: seed)
+        plan.faults.remove(.clusterRecords)
+        return SeedRun.result(of: plan)
     }
 
     /// What each kind of reconfiguration must bring about.
@@ -116,6 +124,10 @@ struct SimulatedFederationTests {
         ),
         ([.approvals, .crashes, .shortLogs], [.retentionShortened, .pruneApproved]),
         ([.approvals, .turnover, .crashes], [.versionExported]),
+        (
+            [.clusterRecords, .resources, .turnover, .crashes],
+            [.neededVersionRefused, .clusterOverridden, .destructionHeld]
+        ),
         (
             [.resources, .turnover, .crashes],
             [

@@ -1,0 +1,192 @@
+import ArgumentParser
+import Bytes
+import ClientAPI
+import FoundationEssentials
+import KeyModel
+
+/// The options of a command that can record what it has inspected.
+struct RecordOptions: ParsableArguments {
+    @Option(
+        name: .customLong("record"),
+        help: ArgumentHelp(
+            "Stores the counts under this name, so that floors and destruction refuse the versions that it needs.",
+            valueName: "cluster"), transform: ClusterName.parse)
+    var cluster: String?
+
+    @Option(
+        name: .customLong("record-key"),
+        help: ArgumentHelp(
+            "With --record: a key that the live cluster uses, even if no object is under it yet. Can be repeated.",
+            valueName: "key"))
+    var keys: [String] = []
+
+    func validate() throws {
+        guard cluster != nil || keys.isEmpty else { throw ValidationError("--record-key requires --record") }
+    }
+
+    /// Nil without `--record`. It must come before the first read of the source.
+    func begin(_ source: ClusterRecorder.Source, in federation: FederationOptions) async throws -> ClusterRecorder? {
+        guard let cluster else { return nil }
+        guard source == .live || keys.isEmpty else {
+            throw ValidationError("--record-key is for a live cluster, because nothing writes to a snapshot")
+        }
+        return try await ClusterRecorder(cluster, source: source, keys: keys, in: federation)
+    }
+}
+
+enum ClusterName {
+    static func parse(_ text: String) throws -> String {
+        do { try KubernetesRecord.check(name: text) } catch { throw ValidationError(error.message) }
+        return text
+    }
+}
+
+/// Turns an inspection into one record for each key. Each key's placement gets only the counts of that key.
+///
+/// Each record is true by itself, and keys that are no longer found are released last. A run that is interrupted
+/// therefore leaves every key with its old record or its new one.
+struct ClusterRecorder {
+    enum Source { case live, snapshot }
+
+    /// What the headers of ciphertexts say. `resource` names no object.
+    struct Count {
+        let resource: String
+        let placement: String
+        let keyID: [UInt8]
+        let version: UInt32
+        let objects: UInt64
+    }
+
+    private struct Target: Hashable {
+        let placement: String
+        let keyID: Data
+
+        var text: String { "the key with the id \(Hexadecimal.encode(Array(keyID))) in placement \(placement)" }
+    }
+
+    /// An API server asks its plugin for the version once a minute, and uses the last answer for three more.
+    private static let switchingTime = 10 * Milliseconds.minute
+
+    private let cluster: String
+    private let source: Source
+    private let federation: FederationOptions
+    private let survey: ClusterRecordSurvey
+    /// The records of this cluster before the inspection.
+    private let earlier: [Target: Claviger_V1_ClusterRecord]
+    /// The keys that the operator has named, with their primary versions before the inspection.
+    private var named: [Target: UInt32] = [:]
+
+    fileprivate init(_ cluster: String, source: Source, keys: [String], in federation: FederationOptions) async throws {
+        self.cluster = cluster
+        self.source = source
+        self.federation = federation
+        survey = try await federation.useForClusterRecords { try await ClusterRecordSurvey(by: $0) }
+        let records = survey.records(of: cluster)
+        earlier = Dictionary(records.map { (Target(placement: $0.placement, keyID: $0.keyID), $0) }) { first, _ in first
+        }
+        if let other = records.first(where: { $0.live != (source == .live) }) {
+            throw CommandFailure(
+                "\(cluster) is recorded as \(other.live ? "a live cluster" : "a snapshot"), whose versions this record "
+                    + "would release: choose another name, or run `claviger kubernetes forget \(cluster)` first")
+        }
+        for name in keys {
+            let key = try await federation.use { try await $0.keyDetails(name, confirmed: true).key }
+            named[Target(placement: String(key.name.prefix { $0 != "/" }), keyID: key.id)] = key.primaryVersion
+        }
+    }
+
+    /// Stores the counts of a complete inspection.
+    func finish(_ counts: [Count]) async throws -> ClusterRecordReport {
+        var found = Dictionary(grouping: counts.filter { $0.objects > 0 }) {
+            Target(placement: $0.placement, keyID: Data($0.keyID))
+        }
+        let hasEvidence = !found.isEmpty || !named.isEmpty
+        // No inspection can show that a cluster has stopped using a key under which it never had an object.
+        let awaited = earlier.filter { $0.value.counts.isEmpty }.keys
+        for target in Array(named.keys) + awaited where found[target] == nil { found[target] = [] }
+        var report = ClusterRecordReport(cluster: cluster)
+        report.warnings = survey.gaps.map { "\($0), so an earlier record of \(cluster) there stays as it is" }
+        if found.isEmpty {
+            report.failures.append(
+                "no object is encrypted under a key of Claviger: name the keys of a new cluster with --record-key")
+        }
+        try await federation.use { client in
+            for (target, counts) in found.sorted(by: { $0.key.text < $1.key.text }) {
+                await store(counts, for: target, by: client, in: &report)
+            }
+            let mayRelease = hasEvidence && report.failures.isEmpty
+            for record in earlier.filter({ found[$0.key] == nil }).values.sorted(by: { $0.key < $1.key }) {
+                if mayRelease {
+                    await release(record, by: client, in: &report)
+                } else {
+                    report.warnings.append(
+                        "no object is under \(record.key), but its earlier record stays: if \(cluster) no longer uses "
+                            + "it, run `claviger kubernetes forget \(cluster) --key \(record.key)`")
+                }
+            }
+        }
+        return report
+    }
+
+    private func store(
+        _ counts: [Count], for target: Target, by client: FailoverClient, in report: inout ClusterRecordReport
+    ) async {
+        let subject = earlier[target]?.key ?? target.text
+        guard let answer = survey.answers[target.placement] else {
+            return report.failures.append("\(subject): this federation has no such placement. \(Self.foreignAdvice)")
+        }
+        do throws(ClientError) {
+            let record = try await client.recordCluster(request(counts, for: target, began: answer.get().readAt))
+            let row = ClusterRecordRow(record)
+            report.records.append(row)
+            report.warnings += row.warnings + Self.warningsAboutSwitch(of: record)
+        } catch {
+            report.failures.append(
+                "\(subject): \(error)" + (error.code == .keyNotFound ? ". \(Self.foreignAdvice)" : ""))
+        }
+    }
+
+    private static let foreignAdvice = "The objects may belong to another federation: check --endpoint"
+
+    private func request(_ counts: [Count], for target: Target, began: Int64) -> Claviger_V1_RecordClusterRequest {
+        var request = Claviger_V1_RecordClusterRequest()
+        request.placement = target.placement
+        request.keyID = target.keyID
+        request.cluster = cluster
+        request.live = source == .live
+        request.began = began
+        request.primaryVersion = earlier[target]?.primaryVersion ?? named[target] ?? 0
+        request.expectedRevision = earlier[target]?.revision ?? 0
+        request.counts = counts.map { count in
+            var row = Claviger_V1_ClusterRecord.Count()
+            row.resource = count.resource
+            row.version = count.version
+            row.objects = count.objects
+            return row
+        }
+        return request
+    }
+
+    private func release(
+        _ record: Claviger_V1_ClusterRecord, by client: FailoverClient, in report: inout ClusterRecordReport
+    ) async {
+        do {
+            try await client.forgetCluster(record)
+            report.released.append(record.key)
+        } catch {
+            report.failures.append("\(record.key) has no objects any more, but its earlier record stays: \(error)")
+        }
+    }
+
+    /// Soon after a rotation, an API server may still write with a version that the record does not protect.
+    private static func warningsAboutSwitch(of record: Claviger_V1_ClusterRecord) -> [String] {
+        guard record.live, record.neededFrom > 1, record.neededFromActivated > record.inspected &- switchingTime,
+            !record.counts.contains(where: { $0.version == record.neededFrom - 1 })
+        else { return [] }
+        return [
+            "\(record.key) was rotated less than 10 minutes before the inspection, so an API server may still write "
+                + "with version \(record.neededFrom - 1), which this record does not protect. Unless `claviger "
+                + "kubernetes rewrite` has finished since the rotation, record again later"
+        ]
+    }
+}
