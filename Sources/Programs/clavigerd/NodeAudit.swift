@@ -45,12 +45,14 @@ struct AuditOptions: ParsableArguments {
 extension MetricName {
     /// How long the oldest audit record has waited for a signed head.
     static let auditUnanchored = "claviger_audit_unanchored_seconds"
+    /// How far back the loss of the node would take audit records along.
+    static let auditUnexported = "claviger_audit_unexported_seconds"
 }
 
 /// Serves a node's audit log to callers, and keeps it anchored and pruned.
 final class NodeAudit: Sendable {
 
-    private let service: AuditService
+    let service: AuditService
     private let node: String
     private let schedule: AuditService.Schedule
     private let logger: Logger
@@ -69,9 +71,21 @@ final class NodeAudit: Sendable {
         metrics.observe(MetricName.auditUnanchored, help: "How long an audit record has waited for a signed head.") {
             [service] in [MetricSample(Double(service.unanchoredMilliseconds) / 1000)]
         }
+        metrics.observe(MetricName.auditUnexported, help: "Age of the moment up to which audit records are exported.") {
+            [service] in core.placements.all.compactMap { Self.unexportedTime(of: $0.name, by: service.exports) }
+        }
     }
 
     var exports: ExportProgress { service.exports }
+
+    /// Nil if no exporter has read the placement's records.
+    private static func unexportedTime(of placement: PlacementName, by exports: ExportProgress) -> MetricSample? {
+        let readers = exports.readers(of: placement.rawValue)
+        guard let delivered = readers.map(\.deliveredUntil).max() else { return nil }
+        let exporter = readers.contains(where: \.isFollowing) ? "following" : "periodic"
+        return MetricSample(
+            Double(monotonicNow() - delivered) / 1e9, ["placement": placement.rawValue, "exporter": exporter])
+    }
 
     var handlers: [any NativeHandler] { [AuditHandler(service: service, node: node)] }
 

@@ -48,7 +48,7 @@ extension AuditService {
             var page = try await archive.perform { try $0.page(for: query, last: last, visible: access.visible) }
             page.isPartial = access.isPartial
             // An export of a part says nothing about whether the placement's records are kept elsewhere.
-            if !page.isPartial { exports.note(query, by: context.principal, hasRecords: !page.records.isEmpty) }
+            if !page.isPartial { noteExport(of: page, for: query, by: context.principal) }
             let ownActions = [Action.readAudit.rawValue, HeadStatement.action]
             let isIdle = page.records.allSatisfy { ownActions.contains($0.subject?.action ?? "") }
             if isIdle, continuations.withLock({ $0.contains(query, of: context.principal) }) { call.omitRecord() }
@@ -58,6 +58,13 @@ extension AuditService {
         }
         continuations.withLock { $0.note(page, for: query, of: context.principal) }
         return page
+    }
+
+    private func noteExport(of page: AuditPage, for query: AuditQuery, by principal: String) {
+        let waited = page.records.first?.record.map { core.wallClock() * 1_000_000 &- $0.time } ?? 0
+        exports.note(
+            query, by: principal, hasRecords: !page.records.isEmpty, waited: UInt64(clamping: waited),
+            hasMore: page.hasMore)
     }
 
     /// Returns which records the caller is shown, nil for all, and whether that is less than the query asks for.

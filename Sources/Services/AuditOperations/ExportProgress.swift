@@ -10,8 +10,15 @@ package final class ExportProgress: Sendable {
         package let firstReadAt: UInt64
         package var lastReadAt: UInt64
         package var longestPause: UInt64 = 0
+        /// It has delivered every record that was written before this time.
+        package var deliveredUntil: UInt64 = 0
+        /// How many reads in a row have come soon after the one before, and reached the end of the log.
+        var promptReads = 0
         /// When it was first given records from this position, and how often since.
         var offered: (since: UInt64, count: Int)?
+
+        /// Whether it has ever been seen to follow the log. A single export reads to the end only once.
+        package var isFollowing: Bool { promptReads >= ExportProgress.readsOfFollower }
 
         /// For how many nanoseconds it has been given the same records. Two reads may be two exports by hand.
         package var stall: UInt64 {
@@ -22,6 +29,9 @@ package final class ExportProgress: Sendable {
 
     /// The most identities that are kept for a placement. One more replaces the one that was silent longest.
     private static let maximumReaders = 16
+    /// A reader follows the log once it has read to its end so often in a row, without a longer pause.
+    private static let readsOfFollower = 5
+    private static let pauseOfFollower: UInt64 = 2_000_000_000
 
     /// The readers by placement, and then by principal.
     private let readers = Mutex<[String: [String: Reader]]>([:])
@@ -34,7 +44,14 @@ package final class ExportProgress: Sendable {
     }
 
     /// Notes an answered read. Only an export names the jurisdictions of a destination.
-    package func note(_ query: AuditQuery, by principal: String, hasRecords: Bool, now: UInt64 = monotonicNow()) {
+    ///
+    /// - Parameters:
+    ///   - waited: how long the first record of the answer has waited, in nanoseconds.
+    ///   - hasMore: whether the answer ends before the log does.
+    package func note(
+        _ query: AuditQuery, by principal: String, hasRecords: Bool, waited: UInt64 = 0, hasMore: Bool = false,
+        now: UInt64 = monotonicNow()
+    ) {
         guard !query.jurisdictions.isEmpty, !query.newestFirst else { return }
         readers.withLock { all in
             var known = all[query.placement] ?? [:]
@@ -43,6 +60,13 @@ package final class ExportProgress: Sendable {
             let earlier = reader.position == query.after ? reader.offered : nil
             reader.offered = hasRecords ? (earlier?.since ?? time, (earlier?.count ?? 0) + 1) : nil
             reader.longestPause = max(reader.longestPause, time - reader.lastReadAt)
+            if hasRecords || !hasMore {
+                reader.deliveredUntil = max(reader.deliveredUntil, time - min(time, waited))
+            }
+            if !reader.isFollowing {
+                let isPrompt = !hasMore && time - reader.lastReadAt <= Self.pauseOfFollower
+                reader.promptReads = isPrompt ? reader.promptReads + 1 : 0
+            }
             reader.lastReadAt = time
             reader.position = query.after
             known[principal] = reader

@@ -26,6 +26,26 @@ struct AuditFollower {
         var retry: ContinuousClock.Instant
     }
 
+    /// A page that a task has read, which is handed over only if the log's position is still `after`.
+    private struct Read {
+        let source: AuditSource
+        let after: Int64
+        let began: ContinuousClock.Instant
+        let result: Result<(page: AuditSource.Page, records: [ExportedRecord]), any Error>
+    }
+
+    private enum Event {
+        case read(Read)
+        /// The logs that there are now; nil if no node has said.
+        case survey([AuditSource]?)
+        case tick
+    }
+
+    /// From one read of a log to the next. A lost node takes along the records of this time and of one delivery.
+    private static let pollInterval = Duration.milliseconds(200)
+    /// Between two writes of the metrics, and between two searches for new holders.
+    private static let housekeeping = Duration.seconds(1)
+
     let client: FailoverClient
     let request: AuditSource.Request
     let destination: any AuditDestination
@@ -60,27 +80,70 @@ struct AuditFollower {
 
     /// Goes on for ever: nodes and collectors that are away are asked again, and new holders are found. A refusal that
     /// no waiting mends ends it.
+    ///
+    /// Each log is read by a task of its own, so that a silent node delays the records of no other.
     mutating func follow(_ scope: AuditScope, from first: [AuditSource]) async throws {
-        var sources = first
-        var surveyed = ContinuousClock.now
-        while true {
-            if .now - surveyed > .seconds(30) {
-                sources = (try? await scope.sources(by: client)) ?? sources
-                surveyed = .now
-                metrics.report(on: sources)
+        try await withThrowingTaskGroup(of: Event.self) { tasks in
+            defer { tasks.cancelAll() }
+            var sources = first
+            var reading: Set<AuditSource> = []
+            var due: [AuditSource: ContinuousClock.Instant] = [:]
+            let client = client
+            tasks.addTask { try await Self.tick() }
+            tasks.addTask { try await Self.survey(scope, by: client) }
+            while true {
+                for source in sources where reading.insert(source).inserted {
+                    let start = max(troubles[source]?.retry ?? .now, due[source] ?? .now)
+                    var request = request
+                    // This also tells the node how far its log was handed over.
+                    request.after = position(in: source)?.sequence ?? 0
+                    tasks.addTask { [request] in try await Self.read(source, request, at: start, by: client) }
+                }
+                switch try await tasks.next() {
+                case .read(let read):
+                    reading.remove(read.source)
+                    let isWanted = sources.contains(read.source) && (troubles[read.source]?.retry ?? .now) <= .now
+                    let isBehind = isWanted ? try await attempt(read) : false
+                    due[read.source] = isBehind ? .now : read.began + Self.pollInterval
+                case .survey(let found):
+                    sources = found ?? sources
+                    metrics.report(on: sources)
+                    tasks.addTask { try await Self.survey(scope, by: client) }
+                case .tick, nil:
+                    try metrics.write()
+                    tasks.addTask { try await Self.tick() }
+                }
+                do {
+                    if destination.isConfirmationDue { try await confirm() }
+                } catch let failure as DeliveryFailure {
+                    postponeUnconfirmed(because: failure)
+                }
             }
-            var isBehind = false
-            for source in sources where troubles[source].map({ $0.retry <= .now }) ?? true {
-                isBehind = try await attemptPage(of: source) || isBehind
-            }
-            do {
-                if destination.isConfirmationDue { try await confirm() }
-            } catch let failure as DeliveryFailure {
-                postponeUnconfirmed(because: failure)
-            }
-            try metrics.write()
-            if !isBehind { try await Task.sleep(for: .seconds(1)) }
         }
+    }
+
+    private static func read(
+        _ source: AuditSource, _ request: AuditSource.Request, at start: ContinuousClock.Instant,
+        by client: FailoverClient
+    ) async throws -> Event {
+        try await Task.sleep(until: start, clock: .continuous)
+        let began = ContinuousClock.now
+        do {
+            let page = try await source.page(request, by: client)
+            return .read(Read(source: source, after: request.after, began: began, result: .success(page)))
+        } catch {
+            return .read(Read(source: source, after: request.after, began: began, result: .failure(error)))
+        }
+    }
+
+    private static func survey(_ scope: AuditScope, by client: FailoverClient) async throws -> Event {
+        try await Task.sleep(for: housekeeping)
+        return .survey(try? await scope.sources(by: client))
+    }
+
+    private static func tick() async throws -> Event {
+        try await Task.sleep(for: housekeeping)
+        return .tick
     }
 
     private mutating func catchUp(with source: AuditSource) async throws {
@@ -110,18 +173,17 @@ struct AuditFollower {
     // MARK: - Failures
 
     /// Returns whether the log has more records.
-    private mutating func attemptPage(of source: AuditSource) async throws -> Bool {
-        let began = ContinuousClock.now
+    private mutating func attempt(_ read: Read) async throws -> Bool {
+        let source = read.source
         do {
-            return try await step(source).truncated
+            return try await step(source, with: read).truncated
         } catch let error as ClientError where Self.isFinal(error) {
             // If this fails too, the next run sends those records again.
             try? await confirm()
             throw CommandFailure("\(source): \(error)")
         } catch let error as ClientError {
             try Task.checkCancellation()
-            // A silent node must not take the time of the others.
-            postpone(source, because: "\(error)", atLeast: (.now - began) * 3)
+            postpone(source, because: "\(error)", isNodeAway: [.unreachable, .deadlineExceeded].contains(error.code))
         } catch let failure as DeliveryFailure {
             try Task.checkCancellation()
             unconfirmed[source] = nil
@@ -142,12 +204,15 @@ struct AuditFollower {
         unconfirmed = [:]
     }
 
-    /// The pause doubles up to 30 seconds, because each attempt may leave a record.
-    private mutating func postpone(_ source: AuditSource, because problem: String, atLeast least: Duration = .zero) {
+    /// The pause doubles up to 30 seconds, because each attempt may leave a record. A node that is away records
+    /// nothing, and is asked as often as ever, because it serves calls from the moment of its return.
+    private mutating func postpone(_ source: AuditSource, because problem: String, isNodeAway: Bool = false) {
         noteFailure(of: source)
-        if troubles[source]?.problem != problem { Console.complain("claviger: \(source): \(problem)") }
-        let pause = min(.seconds(30), max(.seconds(1), (troubles[source]?.pause ?? .zero) * 2))
-        troubles[source] = Trouble(problem: problem, pause: pause, retry: .now + max(pause, least))
+        let earlier = troubles[source]
+        let isKnown = earlier?.problem == problem || isNodeAway && earlier?.pause == Self.pollInterval
+        if !isKnown { Console.complain("claviger: \(source): \(problem)") }
+        let pause = isNodeAway ? Self.pollInterval : min(.seconds(30), max(.seconds(1), (earlier?.pause ?? .zero) * 2))
+        troubles[source] = Trouble(problem: problem, pause: pause, retry: .now + pause)
     }
 
     private mutating func noteFailure(of source: AuditSource) {
@@ -158,8 +223,10 @@ struct AuditFollower {
     // MARK: - One page
 
     /// Hands one page to the destination. The log counts as caught up at its end, or at the record `goal`.
-    private mutating func step(_ source: AuditSource, goal: Int64 = .max) async throws -> AuditSource.Page {
-        let (page, records) = try await nextPage(of: source)
+    private mutating func step(
+        _ source: AuditSource, with read: Read? = nil, goal: Int64 = .max
+    ) async throws -> AuditSource.Page {
+        let (page, records) = try await nextPage(of: source, with: read)
         metrics[source].lag = page.last - (cursor[source]?.sequence ?? 0)
         let isComplete = !page.truncated || page.next >= goal
         let earlier = unconfirmed[source]
@@ -191,8 +258,9 @@ struct AuditFollower {
 
     /// A new log is read from its beginning.
     private mutating func nextPage(
-        of source: AuditSource
+        of source: AuditSource, with read: Read?
     ) async throws -> (page: AuditSource.Page, records: [ExportedRecord]) {
+        let fetched = try read?.result.get()
         if beginsAtEnd, position(in: source) == nil {
             var last = AuditSource.Request()
             last.newestFirst = true
@@ -202,7 +270,10 @@ struct AuditFollower {
         var request = request
         while true {
             request.after = position(in: source)?.sequence ?? 0
-            let (page, records) = try await source.page(request, by: client)
+            let (page, records) =
+                if let fetched, read?.after == request.after { fetched } else {
+                    try await source.page(request, by: client)
+                }
             guard let place = position(in: source) else { return (page, records) }
             guard place.log == Hexadecimal.encode(page.log) else {
                 Console.complain(

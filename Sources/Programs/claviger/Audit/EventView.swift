@@ -5,7 +5,7 @@ import ProgramSupport
 
 /// Prints one line for each event, in the order of time. As a destination it goes on with the events that follow.
 final class EventView: AuditDestination {
-    /// Longer than two rounds of a follower, so that every holder has been asked since it wrote its record.
+    /// Several rounds of a follower, so that every holder has been asked since it wrote its record.
     private static let delay = Duration.milliseconds(2500)
     /// Lines are written in pieces of about this many bytes.
     private static let bufferSize = 64 << 10

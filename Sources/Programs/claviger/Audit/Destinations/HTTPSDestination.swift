@@ -10,6 +10,8 @@ final class HTTPSDestination: AuditDestination {
     private static let attempts = 5
     /// How long Splunk may take to index a batch.
     private static let indexingPatience = Duration.seconds(300)
+    /// How long deliveries share a connection and its certificates. A handshake for each would add to the audit RPO.
+    private static let sessionLength = Duration.seconds(5)
 
     private let url: CollectorURL
     private let format: AuditFormat
@@ -18,6 +20,7 @@ final class HTTPSDestination: AuditDestination {
     private let splunk: SplunkCollector?
     /// The most bytes of a request with more than one record. An answer 413 lowers it for the rest of the run.
     private var batchLimit: Int
+    private var session: (connections: HTTPConnections, end: ContinuousClock.Instant)?
 
     init(
         _ url: CollectorURL, format: AuditFormat, tls: CollectorTLS, tokenFile: String?, headerFile: String?,
@@ -38,15 +41,22 @@ final class HTTPSDestination: AuditDestination {
     func deliver(_ records: [ExportedRecord]) async throws {
         var rest = records[...]
         do {
-            let connections = HTTPConnections(endpoint: url, tls: try tls?.context(), requiresCloseNotify: false)
-            defer { connections.close() }
+            let connections = try currentConnections()
             while !rest.isEmpty { rest = rest.dropFirst(try await deliverBatch(from: rest, over: connections)) }
         } catch {
+            session = nil
             let problem = (error as? CollectorRefusal)?.problem ?? "\(error)"
             throw DeliveryFailure(
                 description: "the collector at \(url) did not acknowledge the records: \(problem)",
                 receivedThrough: records.dropLast(rest.count).last?.sequence)
         }
+    }
+
+    private func currentConnections() throws -> HTTPConnections {
+        if let session, .now < session.end { return session.connections }
+        let connections = HTTPConnections(endpoint: url, tls: try tls?.context(), requiresCloseNotify: false)
+        session = (connections, .now + Self.sessionLength)
+        return connections
     }
 
     /// Delivers the first records, and returns how many.
