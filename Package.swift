@@ -215,6 +215,12 @@ let package = Package(
                 "ServiceCore",
             ]),
         .target(
+            name: "DrillOperations",
+            dependencies: [
+                "Audit", "AuditOperations", "Bytes", "Cluster", "Compliance", "KeyCrypto", "KeyModel", "KeyReplication",
+                "Peering", "Raft", "ServiceCore", "Storage", "Transport",
+            ]),
+        .target(
             name: "ComplianceOperations",
             dependencies: [
                 "AccessOperations",
@@ -248,7 +254,7 @@ let package = Package(
                 "Sovereignty", "Bytes", "Addressing", "UnaryGRPC", "KeyModel", "ClientAPI", "Telemetry", "Files",
                 "Identity",
                 "KeyOperations", "AuditFormats", "Compliance", "StrictJSON", "Raft", "Verification", "AccessOperations",
-                "AuditOperations", "ComplianceOperations", "EpochOperations", "FederationOperations",
+                "AuditOperations", "ComplianceOperations", "DrillOperations", "EpochOperations", "FederationOperations",
                 "RecoveryOperations", "ServiceCore", "Serving", "MetricsPort", "LoginOperations", "MountOperations",
                 "SecretOperations", "TransitOperations", nio, protobuf, deque,
             ]),
@@ -375,6 +381,7 @@ let package = Package(
                 "ProgramSupport", "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Storage", "Peering",
                 "Cluster", "KeyReplication", "KeyOperations", "NodeEndpoints", "Enrollment", "Sealing", "SealControl",
                 "Compliance", "Verification", "AccessOperations", "AuditOperations", "ComplianceOperations",
+                "DrillOperations",
                 "EpochOperations", "FederationOperations", "RecoveryOperations", "ServiceCore", "Serving", "Transport",
                 "AWSKMS", "HTTPEndpoints", "HTTPServer", "LoginOperations", "MountOperations", "SecretOperations",
                 "TransitOperations", "VaultAPI", nio, nioPosix, protobuf, logging, lifecycle, signals, arguments,
@@ -575,6 +582,7 @@ let rooms: KeyValuePairs = [
         "KeyFormats", "KeyReplication", "Sealing", "StreamEncryption",
     ],
     "Sources/Services": [
+        "DrillOperations",
         "AccessOperations", "AuditOperations", "ComplianceOperations", "EpochOperations", "FederationOperations",
         "KeyOperations", "LoginOperations", "MountOperations", "RecoveryOperations", "SecretOperations", "ServiceCore",
         "TransitOperations",

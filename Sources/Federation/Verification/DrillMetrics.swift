@@ -1,7 +1,25 @@
 /// A drill's outcome as Prometheus text, for the textfile collector of a node exporter.
 package enum DrillMetrics {
-    /// Families in a fixed order; each with its help and type.
-    package static func text(_ outcome: DrillOutcome) -> String {
+    /// The audit records of one placement that a silent node had not exported.
+    package struct AuditLoss: Sendable {
+        let node: String
+        let placement: String
+        let seconds: Double
+        let records: Int
+
+        package init(node: String, placement: String, seconds: Double, records: Int) {
+            self.node = node
+            self.placement = placement
+            self.seconds = seconds
+            self.records = records
+        }
+    }
+
+    /// Families in a fixed order; each with its help and type. Only a hard drill has recovery points and audit losses.
+    package static func text(
+        _ outcome: DrillOutcome, recoveryPoints: [(placement: String, seconds: Double)] = [],
+        auditLosses: [AuditLoss] = []
+    ) -> String {
         let drill = [("drill", outcome.drill), ("region", outcome.region)]
         let rows = outcome.rows.map { row in
             (row, drill + [("placement", row.placement), ("kind", row.kind.rawValue), ("clients", row.clients)])
@@ -19,6 +37,16 @@ package enum DrillMetrics {
         let written = outcome.written.map { ($0, drill + [("placement", $0.placement)]) }
         family("acknowledged_writes", "Writes that were acknowledged.", written.map { ($1, Double($0.acknowledged)) })
         family("lost_writes", "Acknowledged writes that are gone.", written.map { ($1, Double($0.lost)) })
+        if !recoveryPoints.isEmpty {
+            family(
+                "rpo_seconds", "How far back the remaining nodes lacked acknowledged writes.",
+                recoveryPoints.map { (drill + [("placement", $0.placement)], $0.seconds) })
+        }
+        if !auditLosses.isEmpty {
+            let losses = auditLosses.map { ($0, drill + [("placement", $0.placement), ("node", $0.node)]) }
+            family("audit_rpo_seconds", "Age of the oldest unexported audit record.", losses.map { ($1, $0.seconds) })
+            family("unexported_records", "Audit records not exported.", losses.map { ($1, Double($0.records)) })
+        }
         return lines.joined(separator: "\n") + "\n"
     }
 

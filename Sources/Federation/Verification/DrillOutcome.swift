@@ -85,6 +85,13 @@ package struct DrillCalls: Sendable, Equatable {
     private var answers: [Double] = []
     private var failures: [String: Int] = [:]
     private var longest = 0.0
+    /// From the beginning to the end of each.
+    package private(set) var firstFailures: [Range<Double>] = []
+
+    /// How many gaps and failed calls of one probe a time line shows.
+    private static let shown = 20
+    /// Two and a half times the pause between two calls.
+    private static let noticeableGap = 0.25
 
     package init() {}
 
@@ -92,14 +99,30 @@ package struct DrillCalls: Sendable, Equatable {
     package mutating func add(began: Double, ended: Double, error: String?) {
         longest = max(longest, ended - began)
         if let error { failures[error, default: 0] += 1 } else { answers.append(ended) }
+        if error != nil, firstFailures.count < Self.shown { firstFailures.append(began..<max(began, ended)) }
+    }
+
+    /// The longest time without an answer that ends after `fault`.
+    package func longestGap(after fault: Double, end: Double) -> Range<Double>? {
+        gaps(end: end).first { $0.upperBound > fault }
+    }
+
+    /// The times without an answer that a time line shows, the longest first.
+    package func noticeableGaps(end: Double) -> [Range<Double>] {
+        Array(gaps(end: end).prefix(Self.shown).prefix { $0.upperBound - $0.lowerBound > Self.noticeableGap })
+    }
+
+    /// The longest first.
+    private func gaps(end: Double) -> [Range<Double>] {
+        let edges = [0] + answers.sorted() + [end]
+        return zip(edges, edges.dropFirst()).filter { $0 <= $1 }.sorted { $0.1 - $0.0 > $1.1 - $1.0 }.map { $0..<$1 }
     }
 
     /// What it comes to. The gap begins or ends at the edges `0` and `end` too, and ends after `fault`.
     package func row(
         _ kind: DrillOutcome.Kind, placement: String, clients: String, bound: Double, fault: Double, end: Double
     ) -> DrillOutcome.Row {
-        let edges = [0] + answers.sorted() + [end]
-        let gap = zip(edges, edges.dropFirst()).filter { $1 > fault }.map { $1 - $0 }.max() ?? end
+        let gap = longestGap(after: fault, end: end).map { $0.upperBound - $0.lowerBound } ?? end
         let failed = failures.values.reduce(0, +)
         return DrillOutcome.Row(
             placement: placement, kind: kind, clients: clients, calls: answers.count + failed, failed: failed,

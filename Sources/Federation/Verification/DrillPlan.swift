@@ -1,17 +1,19 @@
 package import Files
 
-/// Which nodes a drill takes out of service when it plays the loss of a region, and what speaks against it.
+/// Which nodes a drill takes out of service when it plays the loss of a region or a cloud, and what speaks against it.
 package struct DrillPlan: Sendable, Equatable {
     /// A node as it was just found.
     package struct Node: Sendable, Equatable {
         package let name: String
         package let region: String
+        package let cloud: String
         /// Why it cannot be counted on; nil if it can.
         package let problem: String?
 
-        package init(name: String, region: String, problem: String? = nil) {
+        package init(name: String, region: String, cloud: String = "", problem: String? = nil) {
             self.name = name
             self.region = region
+            self.cloud = cloud
             self.problem = problem
         }
     }
@@ -27,34 +29,59 @@ package struct DrillPlan: Sendable, Equatable {
         }
     }
 
-    package let region: String
+    /// What is lost.
+    package enum Target: Sendable, Equatable {
+        case region(String)
+        case cloud(String)
+    }
+
+    /// Of the region or the cloud.
+    package let name: String
+    package let isOfCloud: Bool
+    package let lostRegions: Set<String>
     /// Nodes that leave service.
     package let leaving: [String]
-    /// Placements with a holder in the region, and so with something to be seen.
+    /// Placements with a holder among them, and so with something to be seen.
     package let placements: [Placement]
     /// Why the drill may take more away than it should, one sentence each.
     package let objections: [String]
     private let regions: [String: String]
 
-    /// Throws when there is no such region, or nothing in it that a drill could show.
-    package init(region: String, nodes: [Node], placements: [Placement]) throws(LocatedError) {
-        let known = Set(nodes.map(\.region))
-        guard known.contains(region) else {
-            throw LocatedError(
-                "--region", "there is no region '\(region)'; the regions are \(known.sorted().joined(separator: ", "))")
+    /// Throws when there is no such region or cloud, or nothing in it that a drill could show.
+    ///
+    /// - Parameter directoryVoters: given if the directory must keep a majority, too.
+    package init(
+        _ target: Target, nodes: [Node], placements: [Placement], directoryVoters: [String]? = nil
+    ) throws(LocatedError) {
+        let (kind, name, place): (String, String, KeyPath<Node, String>) =
+            switch target {
+            case .region(let name): ("region", name, \.region)
+            case .cloud(let name): ("cloud", name, \.cloud)
+            }
+        let inside = nodes.filter { $0[keyPath: place] == name }
+        guard !inside.isEmpty else {
+            let known = Set(nodes.map { $0[keyPath: place] }).sorted().joined(separator: ", ")
+            throw LocatedError("--\(kind)", "there is no \(kind) '\(name)'; the \(kind)s are \(known)")
         }
-        let inside = nodes.filter { $0.region == region }
         let names = Set(inside.map(\.name))
         let affected = placements.filter { $0.holders.contains(where: names.contains) }
-        guard !affected.isEmpty else { throw LocatedError("--region", "no placement has a replica in '\(region)'") }
-        self.region = region
+        guard !affected.isEmpty else { throw LocatedError("--\(kind)", "no placement has a replica in '\(name)'") }
+        self.name = name
         self.placements = affected
+        isOfCloud = target == .cloud(name)
+        lostRegions = Set(inside.map(\.region))
         leaving = inside.filter { $0.problem == nil }.map(\.name)
         regions = Dictionary(nodes.map { ($0.name, $0.region) }, uniquingKeysWith: { first, _ in first })
-        let problems = inside.compactMap { node in
+        var objections = inside.compactMap { node in
             node.problem.map { "\(node.name) must leave service for the drill, but cannot be asked: \($0)" }
         }
-        objections = problems + affected.flatMap { Self.objections(to: $0, without: names, nodes) }
+        for placement in affected {
+            objections += Self.objections(to: "placement \(placement.name)", "holders", placement.holders, names, nodes)
+        }
+        if let directoryVoters {
+            objections += Self.objections(to: "the directory", "voters", directoryVoters, names, nodes)
+        }
+        self.objections = objections
     }
 
     /// Regions with holders of a placement: where its probes come from.
@@ -65,19 +92,20 @@ package struct DrillPlan: Sendable, Equatable {
     }
 
     /// A real failure during the drill comes on top of the nodes that leave: so all that stay must be healthy.
-    private static func objections(to placement: Placement, without leaving: Set<String>, _ nodes: [Node]) -> [String] {
-        let staying = placement.holders.filter { !leaving.contains($0) }
+    private static func objections(
+        to group: String, _ role: String, _ members: [String], _ leaving: Set<String>, _ nodes: [Node]
+    ) -> [String] {
+        let staying = members.filter { !leaving.contains($0) }
         var objections: [String] = []
-        if staying.count * 2 <= placement.holders.count {
+        if staying.count * 2 <= members.count {
             objections.append(
-                "placement \(placement.name): \(staying.count) of \(placement.holders.count) holders would remain, "
-                    + "which is not a majority")
+                "\(group): \(staying.count) of \(members.count) \(role) would remain, which is not a majority")
         }
         for name in staying {
             let node = nodes.first { $0.name == name }
             guard node == nil || node?.problem != nil else { continue }
             objections.append(
-                "placement \(placement.name): \(name) would remain, but \(node?.problem ?? "is not known")")
+                "\(group): \(name) would remain, but \(node?.problem ?? "is not known")")
         }
         return objections
     }

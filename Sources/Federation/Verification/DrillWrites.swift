@@ -34,3 +34,22 @@ package struct DrillWrites: Sendable, Equatable {
         }
     }
 }
+
+/// What the remaining nodes have of the writes that were acknowledged before a loss.
+package struct RecoveryPoint: Sendable, Equatable {
+    /// The generation that a write was acknowledged with, and when, in seconds.
+    package typealias Write = (generation: UInt64, at: Double)
+
+    package let writes: Int
+    package let missing: Int
+    /// How many seconds before the loss the oldest missing write was acknowledged. This is the RPO.
+    package let age: Double
+
+    /// - Parameter found: the key's generation at a quorum of the remaining nodes, or zero if they have no such key.
+    package init(of acknowledged: [Write], found: UInt64, at loss: Double) {
+        let gone = acknowledged.filter { $0.generation > found }
+        writes = acknowledged.count
+        missing = gone.count
+        age = max(0, gone.map { loss - $0.at }.max() ?? 0)
+    }
+}

@@ -9,12 +9,21 @@ import ServiceCore
 import Serving
 import Topology
 import TransitOperations
+import Transport
 import UnaryGRPC
 
 /// The gRPC services of the API port.
 extension Node {
     /// What finds keys by other names than their own.
     static let keyNameResolvers: [KeyNameResolver] = [.aliases]
+
+    /// The limits of the API port, and what it answers in a hard drill.
+    static func api(_ settings: NodeSettings, under silence: Silence) -> UnaryServerConfiguration {
+        var configuration = settings.descriptors.server
+        configuration.silence = silence
+        configuration.methodsDuringSilence = DrillHandler.methodsDuringSilence
+        return configuration
+    }
 
     /// The handlers of keys, and of who may use them.
     static func keyHandlers(_ keys: KeyServices, core: NodeCore) -> [any NativeHandler] {

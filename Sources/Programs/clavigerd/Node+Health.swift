@@ -14,6 +14,7 @@ import Serving
 import Synchronization
 import Telemetry
 import Topology
+import Transport
 import Verification
 
 /// Gathers the node's facts, and gives their judgement to `NodeStatus`, `/metrics` and `/healthz`.
@@ -77,6 +78,9 @@ extension Node {
         }
     }
 
+    /// Whether a soft or a hard drill has taken the node out of service.
+    var isInDrill: Bool { isolation.isActive || silence.isActive }
+
     // MARK: Facts
 
     /// `groups` adds why replicas have stopped, which only their threads can tell.
@@ -86,7 +90,7 @@ extension Node {
         let refusal = refusalOfAllCalls(audit: auditState)
         facts.standing = standing
         facts.isDraining = runner.isDraining
-        facts.isIsolated = isolation.isActive
+        facts.isIsolated = isInDrill
         facts.replicas = replicaFacts(groups: groups)
         facts.placements = NodeHealth(core: core).assignedPlacements.map { placementFacts(of: $0, refusal: refusal) }
         facts.seals = seals.keyring.status.filter(\.isEnrolled).map { NodeFacts.Seal($0) }
@@ -119,7 +123,7 @@ extension Node {
         if cluster.fence != nil { return "the node is fenced" }
         if !openFlag.isSet { return "the node does not accept calls yet" }
         if runner.isDraining { return "the node is draining" }
-        if isolation.isActive { return "the node is out of service for a drill" }
+        if isInDrill { return "the node is out of service for a drill" }
         if let problem = identityReloader.problem { return problem }
         return audit == .failing ? "the audit log is failing" : nil
     }

@@ -168,7 +168,7 @@ extension Node {
         if let problem = identityReloader.problem { reasons.append("node \(settings.node.name): \(problem)") }
         if runner.isDraining { reasons.append("the node is draining") }
         if !openFlag.isSet { reasons.append("the node does not accept calls yet") }
-        if isolation.isActive { reasons.append("the node is out of service for a drill") }
+        if isInDrill { reasons.append("the node is out of service for a drill") }
         switch cluster.space?.level ?? .good {
         case .good: break
         case .low: reasons.append("the disk of node \(settings.node.name) is nearly full: the node accepts no writes")

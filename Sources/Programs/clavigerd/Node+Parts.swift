@@ -61,7 +61,7 @@ extension Node {
 
     static func network(
         _ settings: NodeSettings, identity: StoreIdentity, credentials: TLSCredentials, sealingKey: [UInt8],
-        logger: Logger
+        silence: Silence, logger: Logger
     ) throws -> TLSPeerNetwork {
         let node = settings.node
         let hello = PeerHello(
@@ -71,7 +71,7 @@ extension Node {
             configuration: PeeringConfiguration(
                 trustDomain: settings.topology.trustDomain, hello: hello, host: node.listen ?? node.host,
                 port: Int(node.listenPorts?.peer ?? node.peerPort)),
-            identity: TLSIdentity(credentials), peers: settings.peers, logger: logger)
+            identity: TLSIdentity(credentials), peers: settings.peers, silence: silence, logger: logger)
     }
 
     static func shard(_ settings: NodeSettings, replica: ReplicaID) throws -> ShardConfiguration {

@@ -41,6 +41,8 @@ final class Node: Sendable {
     let backups: NodeBackups
     let auditing: NodeAudit
     let compliance: NodeCompliance
+    let drills: NodeDrills
+    let silence: Silence
     let loops: MultiThreadedEventLoopGroup
     let server: UnaryServer
     let http: NodeHTTP?
@@ -81,39 +83,45 @@ final class Node: Sendable {
         runner = CallRunner(core: core, fence: fence, isolation: isolation, metrics: metrics)
         federation = FederationService(
             core: core, controller: controllers.directory, network: network, hints: controllers.hints,
-            startDrain: { [runner] in
-                // Whoever asks after the answer learns that this node is leaving.
-                runner.beginDrain()
-                kill(getpid(), SIGTERM)
-            }, isolation: isolation)
+            startDrain: { [runner] in Self.startDrain(of: runner) }, isolation: isolation)
         backups = NodeBackups(settings, on: resources, federation: federation)
         auditing = try NodeAudit(settings, on: resources, core: core, metrics: metrics, logger: logger)
         compliance = try NodeCompliance(
             settings, on: resources, core: core, lifecycle: keys.lifecycle, keyring: seals.keyring, metrics: metrics,
             logger: logger)
+        silence = resources.silence
+        drills = try NodeDrills(
+            settings, on: resources, core: core, audit: auditing.service,
+            isServing: { [runner, isolation] in !runner.isDraining && !isolation.isActive }, metrics: metrics,
+            logger: logger)
         loops = MultiThreadedEventLoopGroup(numberOfThreads: settings.threads.eventLoops)
         let refusals = RefusalLog(logger: logger)
         certificateEnd = CertificateEnd(credentials)
         var handlers = Self.keyHandlers(keys, core: core) + backups.handlers + auditing.handlers + compliance.handlers
-        handlers.append(CertificateHandler(federation: federation, admission: admission))
-        handlers.append(Self.credentialHandler(settings, core: core))
-        handlers.append(Self.loginHandler(settings, core: core))
+        handlers += [drills.handler, CertificateHandler(federation: federation, admission: admission)]
+        handlers += [Self.credentialHandler(settings, core: core), Self.loginHandler(settings, core: core)]
         handlers.append(
             Self.federationHandler(
                 settings, federation: federation, runner: runner, certificateEnd: certificateEnd, reporter: reporter))
         server = UnaryServer(
             services: Self.services(handlers, crypto: keys.crypto, core: core, runner: runner, reporter: reporter),
-            configuration: settings.descriptors.server, group: loops, onRefusal: { refusals.tell($0) })
+            configuration: Self.api(settings, under: silence), group: loops, onRefusal: { refusals.tell($0) })
         endpoints = AssignedEndpoints(
             of: settings.node, directory: controllers.directory, network: network, server: server, logger: logger)
         http = try NodeHTTP(
             settings, core: core, keys: keys, runner: runner, identity: credentials, reporter: reporter,
-            metrics: metrics, logger: logger)
+            silence: silence, metrics: metrics, logger: logger)
         identityReloader = Self.reloader(
             settings, watch, on: resources, server: server, http: http, end: certificateEnd, logger: logger)
         reporter.attach(self)
         registerMetrics()
         warnOfFewDescriptors()
+    }
+
+    private static func startDrain(of runner: CallRunner) {
+        // Whoever asks after the answer learns that this node is leaving.
+        runner.beginDrain()
+        kill(getpid(), SIGTERM)
     }
 
     private func warnOfFewDescriptors() {

@@ -44,7 +44,7 @@ final class NodeHTTP: Sendable {
     /// Nil for a node without an `httpPort`.
     init?(
         _ settings: NodeSettings, core: NodeCore, keys: KeyServices, runner: CallRunner, identity: TLSCredentials,
-        reporter: HealthReporter, metrics: MetricsRegistry, logger: Logger
+        reporter: HealthReporter, silence: Silence, metrics: MetricsRegistry, logger: Logger
     ) throws {
         guard let port = settings.node.httpPort else { return nil }
         self.logger = logger
@@ -60,9 +60,11 @@ final class NodeHTTP: Sendable {
         let vault = VaultEndpoint(core: core, keys: keys, node: description, runner: runner, failures: failures)
         let refusals = RefusalLog(logger: logger)
         loops = MultiThreadedEventLoopGroup(numberOfThreads: settings.threads.httpLoops)
+        var configuration = settings.descriptors.http
+        configuration.silence = silence
         server = try HTTP1Server(
             service: HTTPPort(core: core, aws: aws, vault: vault) { reporter.serves($0) },
-            configuration: settings.descriptors.http,
+            configuration: configuration,
             group: loops, credentials: first.credentials, onRefusal: { refusals.tell($0) })
         certificates = Mutex(first)
     }

@@ -30,6 +30,8 @@ struct NodeResources {
     let fence: NodeFence
     let directory = DirectoryView()
     let placements = PlacementTable()
+    /// A hard drill puts all connections of the node under it.
+    let silence = Silence()
 
     init(
         _ settings: NodeSettings, _ material: IdentityMaterial, seal: Keyring, metrics: MetricsRegistry, logger: Logger
@@ -54,7 +56,7 @@ struct NodeResources {
         }
         network = try Node.network(
             settings, identity: identity, credentials: TLSCredentials(material, admission.peers),
-            sealingKey: nodeKeys.publicKey, logger: logger)
+            sealingKey: nodeKeys.publicKey, silence: silence, logger: logger)
 
         // The groups on disk get their state machines here; the views are what the use cases read.
         let directory = directory

@@ -1,6 +1,7 @@
 import Addressing
 import Audit
 import Cluster
+import DrillOperations
 import FederationOperations
 import Glibc
 import HTTPEndpoints
@@ -20,6 +21,7 @@ import ServiceLifecycle
 import Serving
 import Telemetry
 import Topology
+import Transport
 import UnaryGRPC
 
 /// Runs a node: starts its parts in the order of their dependencies, and stops them on SIGTERM without failing a call.
@@ -59,7 +61,7 @@ struct NodeService {
                 { await membership.watchRemoval() }, { await node.seals.watch() },
                 { await node.endpoints.run(on: node.cluster) }, { await reportReadiness() },
                 { await node.backups.run() },
-                { await node.auditing.run() },
+                { await node.auditing.run() }, { await node.drills.service.run() },
                 { await node.compliance.run() }, { await node.http?.failures.run() },
             ]
             group.addTask { await membership.awaitReturnWithStores() ? .renewed : nil }
@@ -99,7 +101,7 @@ struct NodeService {
                 on: probeLoop, watching: Array(node.loops.makeIterator()), host: host, port: Int(place.metricsPort),
                 metrics: { [metrics = node.metrics] in metrics.exposition() },
                 readiness: { [node] in node.readiness() },
-                refusal: { [node] in node.refusal(in: $0) })
+                refusal: { [node] in node.refusal(in: $0) }, isSilent: { [node] in node.silence.isActive })
             node.cluster.start()
             try await node.network.start(delegate: node.cluster)
             await awaitPeersAndReplicas()
@@ -177,6 +179,7 @@ struct NodeService {
         node.runner.beginDrain()
         node.readinessTrigger.fire()
         node.isolation.close()
+        node.drills.service.close()
         logger.notice("draining")
         ServiceManager.notify(.stopping)
         await node.cluster.drain(timeout: .seconds(5))

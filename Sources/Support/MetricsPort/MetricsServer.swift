@@ -50,12 +50,16 @@ package final class MetricsServer: Sendable {
     ///   - group: preferably a loop of its own, because anybody who reaches the port can keep it busy.
     ///   - watched: the loops that serve callers. The program is alive while they run tasks.
     ///   - metrics: nil for a port that serves only the probes.
+    ///   - isSilent: whether a hard drill goes on. `/readyz` and `/healthz` then get no response, because a refusal
+    ///     would turn a load balancer away sooner than a real loss does.
     package static func open(
         at place: HostPort, on group: any EventLoopGroup, watching watched: [any EventLoop],
-        metrics: (@Sendable () -> String)?, readiness: @escaping @Sendable () -> Readiness, parts: PartProbe
+        metrics: (@Sendable () -> String)?, readiness: @escaping @Sendable () -> Readiness, parts: PartProbe,
+        isSilent: @escaping @Sendable () -> Bool = { false }
     ) async throws -> MetricsServer {
         let service = ProbeService(
-            metrics: metrics.map(CachedText.init), readiness: readiness, parts: parts, watched: watched)
+            metrics: metrics.map(CachedText.init), readiness: readiness, parts: parts, isSilent: isSilent,
+            watched: watched)
         let server = HTTP1Server(service: service, configuration: configuration, group: group)
         let address = try await server.listen(at: place)
         return MetricsServer(server: server, port: address.port)
@@ -115,6 +119,7 @@ private struct ProbeService: HTTPService {
     let metrics: CachedText?
     let readiness: @Sendable () -> Readiness
     let parts: PartProbe
+    let isSilent: @Sendable () -> Bool
     let watched: [any EventLoop]
 
     func handle(_ exchange: HTTPExchange) {
@@ -130,6 +135,8 @@ private struct ProbeService: HTTPService {
             exchange.respond(HTTPResponse(status: .ok, text: metrics.current, contentType: Self.metricsContentType))
         case "/livez":
             respondWhenAlive(to: exchange)
+        case let path where isSilent() && (path == "/readyz" || path.hasPrefix(Self.healthPrefix)):
+            break
         case "/readyz":
             let state = readiness()
             let text = state.isReady ? "ok\n" : state.reasons.map { "\($0)\n" }.joined()

@@ -9,7 +9,7 @@ struct DrillPlanTests {
     ) throws -> DrillPlan {
         let nodes = [("a", "eu-west"), ("b", "eu-central"), ("c", "eu-north"), ("d", "us-east"), ("a2", "eu-west")]
         return try DrillPlan(
-            region: region, nodes: nodes.map { .init(name: $0.0, region: $0.1, problem: problems[$0.0]) },
+            .region(region), nodes: nodes.map { .init(name: $0.0, region: $0.1, problem: problems[$0.0]) },
             placements: [.init(name: "eu", holders: holders), .init(name: "us", holders: ["d"])])
     }
 

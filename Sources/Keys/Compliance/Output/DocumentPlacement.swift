@@ -5,6 +5,8 @@ package enum DocumentPlacement {
     /// The value of the fact `placement`, or of a receipt's `name`, up to its first slash. Facts stand before all
     /// tables, each on a line of its own, and text from users never begins a line. Nil if there is no such fact.
     package static func find(in document: String, purpose: ReportSignature.Purpose) -> String? {
+        // A drill is about all placements of a region.
+        guard purpose != .drill else { return nil }
         let fact = purpose == .receipt ? "name" : "placement"
         let beginnings = [
             "\(fact) ", "  \"\(fact)\": \"", "facts,\(fact),", "<tr><th scope=\"row\">\(Report.heading(fact))</th>",

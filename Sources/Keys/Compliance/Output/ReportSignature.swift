@@ -7,7 +7,7 @@ package import KeyModel
 package enum ReportSignature {
     /// What a document is. The raw value is signed too, so that a signature of one kind never counts for the other.
     package enum Purpose: String, Sendable, CaseIterable {
-        case report, receipt
+        case report, receipt, drill
 
         /// What stands before the digits.
         package var label: String { "claviger-\(rawValue)-signature-v1:" }

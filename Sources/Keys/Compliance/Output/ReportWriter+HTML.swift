@@ -48,8 +48,13 @@ extension ReportWriter {
     /// One page without scripts that loads nothing.
     mutating func html(_ report: Report) {
         put(Self.head)
-        put("<title>\(escaped(report.title))</title>\n</head>\n<body>\n<h1>\(escaped(report.title))</h1>\n<table>\n")
-        for (name, value) in report.facts {
+        if report.purpose == .drill { put(Self.drillStyle) }
+        put("<title>\(escaped(report.title))</title>\n</head>\n<body>\n<h1>\(escaped(report.title))</h1>\n")
+        if let (text, isGood) = report.banner {
+            put("<p class=\"banner \(isGood ? "good" : "bad")\">\(escaped(text))</p>\n")
+        }
+        put("<table>\n")
+        for (name, value) in report.facts where report.banner == nil || !["result", "passed"].contains(name) {
             put("<tr><th scope=\"row\">\(Report.heading(name))</th>")
             html(value)
             put("</tr>\n")
@@ -65,6 +70,7 @@ extension ReportWriter {
     private mutating func html(_ table: Report.Table) {
         put("<section id=\"\(table.name)\">\n<h2>\(Report.heading(table.name))</h2>\n")
         if !table.note.isEmpty { put("<p class=\"note\">\(escaped(table.note))</p>\n") }
+        if let chart = table.chart { html(chart) }
         var isEmpty = true
         table.rows { row in
             if isEmpty {

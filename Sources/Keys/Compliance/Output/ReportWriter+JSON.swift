@@ -36,6 +36,7 @@ extension ReportWriter {
             put(escaping: text)
             put("\"")
         case .number(let number): put(String(number))
+        case .seconds(let milliseconds): put(Report.Value.decimal(thousandths: milliseconds))
         case .flag(let flag): put(String(flag))
         case .list(let items): put("[\(items.map { "\"\(escaped($0))\"" }.joined(separator: ", "))]")
         case .tags(let tags):

@@ -11,6 +11,8 @@ package struct Report {
     enum Value {
         case text(String)
         case number(UInt64)
+        /// A time in milliseconds, which is written in seconds.
+        case seconds(UInt64)
         case flag(Bool)
         case list([String])
         case tags([KeyTag])
@@ -24,11 +26,18 @@ package struct Report {
             milliseconds.flatMap { $0 > 0 ? .text(TimeText.date($0)) : nil } ?? .absent
         }
 
+        /// `1.250` for 1250, and `10` for 10000.
+        static func decimal(thousandths: UInt64) -> String {
+            let (whole, part) = thousandths.quotientAndRemainder(dividingBy: 1000)
+            return part == 0 ? "\(whole)" : "\(whole).\(String(part + 1000).dropFirst())"
+        }
+
         /// For people.
         var text: String {
             switch self {
             case .text(let text): text
             case .number(let number): String(number)
+            case .seconds(let milliseconds): "\(Self.decimal(thousandths: milliseconds)) s"
             case .flag(let flag): flag ? "yes" : "no"
             case .list, .tags, .absent: isEmpty ? "-" : items.joined(separator: ", ")
             }
@@ -39,7 +48,7 @@ package struct Report {
             switch self {
             case .list(let items): items
             case .tags(let tags): tags.map { PairText.text($0.key, $0.value) }
-            case .text, .number, .flag, .absent: []
+            case .text, .number, .seconds, .flag, .absent: []
             }
         }
 
@@ -48,7 +57,7 @@ package struct Report {
             case .list(let items): items.isEmpty
             case .tags(let tags): tags.isEmpty
             case .absent: true
-            case .text, .number, .flag: false
+            case .text, .number, .seconds, .flag: false
             }
         }
     }
@@ -59,6 +68,8 @@ package struct Report {
         let columns: [String]
         /// What a reader must know to draw no wrong conclusion.
         var note = ""
+        /// Stands above the rows in HTML.
+        var chart: DrillChart?
         /// Makes the rows one by one, so that those of all keys are never in memory together.
         let rows: (_ row: ([Value]) -> Void) -> Void
 
@@ -82,6 +93,8 @@ package struct Report {
     /// How many subjects its checks have found.
     package let findingCount: Int
     var purpose = ReportSignature.Purpose.report
+    /// The fact `result`, which HTML shows below the title in place of the facts `result` and `passed`.
+    var banner: (text: String, isGood: Bool)?
 
     /// `1 version` or `2 versions`.
     static func counted(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }

@@ -157,7 +157,12 @@ struct ReportCommand: ParsableCommand {
             let node = found.signer.node
             let digest = Hexadecimal.encode(found.digest)
             // Scripts written against 0.2 read the line about a report.
-            let signed = found.purpose == .report ? "signed" : "a \(found.purpose.rawValue), signed"
+            let signed =
+                switch found.purpose {
+                case .report: "signed"
+                case .receipt: "a receipt, signed"
+                case .drill: "a report on a drill, signed"
+                }
             try Output(global.output).item(
                 ["signer": node, "placement": trusted.placement, "sha256": digest, "document": found.purpose.rawValue],
                 text: "\(report): \(signed) by \(node), a holder of placement \(trusted.placement); SHA-256 \(digest)")

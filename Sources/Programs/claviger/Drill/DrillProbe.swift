@@ -8,6 +8,10 @@ final class DrillProbe: Sendable {
     private struct State {
         var calls = DrillCalls()
         var writes = DrillWrites()
+        var acknowledgements: [RecoveryPoint.Write] = []
+        /// The lowest generation that the writer has read since the silence began.
+        var lowestRead = UInt64.max
+        var recoveryPoint: RecoveryPoint?
     }
 
     let kind: DrillOutcome.Kind
@@ -16,7 +20,7 @@ final class DrillProbe: Sendable {
     let region: String
     private let client: FailoverClient
     private let key: String
-    private let began: ContinuousClock.Instant
+    private let log: DrillLog
     private let state = Mutex(State())
     private let isEnding = Atomic<Bool>(false)
 
@@ -25,14 +29,14 @@ final class DrillProbe: Sendable {
 
     init(
         _ kind: DrillOutcome.Kind, placement: String, region: String, client: FailoverClient,
-        began: ContinuousClock.Instant
+        log: DrillLog
     ) {
         self.kind = kind
         self.placement = placement
         self.region = region
         self.client = client
         key = DrillKey.name(in: placement)
-        self.began = began
+        self.log = log
     }
 
     /// Lets no more calls begin.
@@ -46,11 +50,9 @@ final class DrillProbe: Sendable {
         }
     }
 
-    func row(bound: Double, fault: Double, end: Double) -> DrillOutcome.Row {
-        state.withLock {
-            $0.calls.row(kind, placement: placement, clients: region, bound: bound, fault: fault, end: end)
-        }
-    }
+    var calls: DrillCalls { state.withLock { $0.calls } }
+    /// Nil unless `findRecoveryPoint` has had an answer.
+    var recoveryPoint: RecoveryPoint? { state.withLock { $0.recoveryPoint } }
 
     // MARK: - Writes
 
@@ -67,7 +69,10 @@ final class DrillProbe: Sendable {
                 let key = try await self.client.setKeyTags(
                     self.key, tags: ["drill": "\(sequence)"], expectedGeneration: expected, timeout: Self.timeout
                 ).key
-                self.state.withLock { $0.writes.acknowledge(generation: key.generation) }
+                self.state.withLock { state in
+                    state.writes.acknowledge(generation: key.generation)
+                    state.acknowledgements.append((key.generation, self.log.now))
+                }
                 return key.generation
             }
         }
@@ -77,11 +82,44 @@ final class DrillProbe: Sendable {
     private func confirmedGeneration() async throws(ClientError) -> UInt64 {
         do throws(ClientError) {
             let generation = try await client.describeKey(key, confirmed: true, timeout: Self.timeout).generation
-            state.withLock { $0.writes.read(generation: generation) }
+            noteRead(of: generation)
             return generation
         } catch {
-            if error.code == .keyNotFound { state.withLock { $0.writes.read(generation: nil) } }
+            if error.code == .keyNotFound { noteRead(of: nil) }
             throw error
+        }
+    }
+
+    private func noteRead(of generation: UInt64?) {
+        state.withLock { state in
+            state.writes.read(generation: generation)
+            state.lowestRead = min(state.lowestRead, generation ?? 0)
+        }
+    }
+
+    /// Looks for the writes that were acknowledged until now, while only the remaining nodes can answer. Call it when
+    /// the nodes have fallen silent. The times are those of the log.
+    func findRecoveryPoint(ofSilenceFrom start: Double, until end: Double) async {
+        let writes = state.withLock { state in
+            state.lowestRead = .max
+            return state.acknowledgements
+        }
+        while !Task.isCancelled {
+            var found: UInt64?
+            do {
+                found = try await client.describeKey(key, confirmed: true, timeout: Self.timeout).generation
+            } catch {
+                if error.code == .keyNotFound { found = 0 }
+            }
+            guard log.now < end else { return }
+            if let found {
+                // The writer goes on meanwhile. It reads before it builds on a lower generation, so it hides no loss.
+                let point = RecoveryPoint(of: writes, found: min(found, state.withLock { $0.lowestRead }), at: start)
+                state.withLock { $0.recoveryPoint = point }
+                let count = "\(point.writes - point.missing) of \(point.writes)"
+                return log.note("placement \(placement): the remaining nodes have \(count) writes", at: log.now)
+            }
+            try? await Task.sleep(for: Self.interval)
         }
     }
 
@@ -137,7 +175,7 @@ final class DrillProbe: Sendable {
     /// Notes how a call ended. Nil: without an answer.
     @discardableResult
     private func call<Value>(_ body: () async throws -> Value) async -> Value? {
-        let start = ContinuousClock.now
+        let from = log.now
         var value: Value?
         var failure: String?
         do {
@@ -149,8 +187,7 @@ final class DrillProbe: Sendable {
         } catch {
             failure = "\(error)"
         }
-        let from = (start - began) / .seconds(1)
-        let until = (ContinuousClock.now - began) / .seconds(1)
+        let until = log.now
         state.withLock { [failure] in $0.calls.add(began: from, ended: until, error: failure) }
         return value
     }

@@ -1,54 +1,40 @@
 import ClientAPI
+import Compliance
 import FoundationEssentials
-import NIOCore
-import ProgramSupport
-import Synchronization
 import Verification
 
-/// Isolates the nodes of a region for a limited time, while probes measure what callers see.
+/// Takes the nodes of a region or a cloud away for a limited time, while probes measure what callers see.
 final class RegionLossDrill: Sendable {
     struct Settings: Sendable {
-        /// How long the nodes are isolated.
+        let isHard: Bool
+        /// How long the nodes are away.
         let hold: Duration
         /// How long probes run before that, and after.
         let around: Duration
-        /// How long callers may be without an acknowledged write, and without an answered crypto call.
-        let bounds: (writes: Duration, crypto: Duration)
+        let objectives: DrillRecord.Objectives
+    }
+
+    /// In seconds since the beginning.
+    private struct Moments {
+        var fault = 0.0
+        var outageEnd = 0.0
+        var end = 0.0
     }
 
     private let plan: DrillPlan
     private let settings: Settings
-    /// Isolates nodes and ends that; no probe waits behind it.
+    private let outage: any Outage
+    private let log: DrillLog
+    /// No probe waits behind its calls.
     private let control: FailoverClient
     private let probes: [DrillProbe]
     private let clients: [FailoverClient]
-    private let began: ContinuousClock.Instant
-    private let started = Date()
-    private let problems = Mutex<[String]>([])
-    /// Nodes that were told to leave service and have not confirmed that they are back.
-    private let isolated = Mutex<Set<String>>([])
-
-    /// A node ends its isolation by itself so much later than it would be told to.
-    private static let grace: Duration = .seconds(15)
-    private static let timeout = TimeAmount.seconds(10)
-
-    private init(
-        _ plan: DrillPlan, _ settings: Settings, control: FailoverClient, probes: [DrillProbe],
-        clients: [FailoverClient], began: ContinuousClock.Instant
-    ) {
-        self.plan = plan
-        self.settings = settings
-        self.control = control
-        self.probes = probes
-        self.clients = clients
-        self.began = began
-    }
 
     /// Makes the drill's keys and a client for each region. `connect` makes a client that prefers the regions given.
-    static func prepare(
-        _ plan: DrillPlan, _ settings: Settings, control: FailoverClient,
+    init(
+        _ plan: DrillPlan, _ settings: Settings, control: FailoverClient, outage: (DrillLog) -> any Outage,
         connect: ([String]) async throws -> FailoverClient
-    ) async throws -> RegionLossDrill {
+    ) async throws {
         for placement in plan.placements { try await DrillKey.make(in: placement.name, control) }
         var clients: [String: FailoverClient] = [:]
         do {
@@ -59,119 +45,153 @@ final class RegionLossDrill: Sendable {
             for client in clients.values { await client.close() }
             throw error
         }
-        let began = ContinuousClock.now
+        let log = DrillLog(isAlwaysShown: settings.isHard)
         var probes: [DrillProbe] = []
         for placement in plan.placements {
             let regions = plan.regions(of: placement)
             // Writes go to the leader from anywhere, so their client is where no node leaves.
-            let writers = regions.first { $0 != plan.region } ?? plan.region
+            let writers = regions.first { !plan.lostRegions.contains($0) } ?? regions.first ?? ""
             for (kind, region, home) in [(DrillOutcome.Kind.writes, "", writers)] + regions.map({ (.crypto, $0, $0) }) {
                 guard let client = clients[home] else { continue }
-                probes.append(DrillProbe(kind, placement: placement.name, region: region, client: client, began: began))
+                probes.append(DrillProbe(kind, placement: placement.name, region: region, client: client, log: log))
             }
         }
-        return RegionLossDrill(
-            plan, settings, control: control, probes: probes, clients: Array(clients.values), began: began)
+        self.plan = plan
+        self.settings = settings
+        self.outage = outage(log)
+        self.log = log
+        self.control = control
+        self.probes = probes
+        self.clients = Array(clients.values)
     }
 
     /// Runs the drill. Whatever ends it, nodes are back in service, or will be when their time is over. Throws when it
-    /// was interrupted.
-    func run() async throws -> DrillOutcome {
-        let result: Result<DrillOutcome, CommandFailure>
+    /// was interrupted or refused.
+    func run() async throws -> DrillResult {
+        let result: Result<DrillResult, CommandFailure>
         do {
-            let (fault, end) = try await Interruption.guarding { try await self.measure() }
-            await restoreAtLast()
-            result = .success(await outcome(fault: fault, end: end))
+            let (moments, leaders) = try await Interruption.guarding { try await self.measure() }
+            await outage.endAtLast()
+            result = .success(await self.result(moments, leaders: leaders))
         } catch {
             // This task was not cancelled, so that these calls go out.
-            await restoreAtLast()
-            let open = problems.withLock { $0 }
-            let state = open.isEmpty ? "all nodes are back in service" : open.joined(separator: "; ")
-            result = .failure(CommandFailure("\(error); \(state)"))
+            await outage.endAtLast()
+            let state = log.problems.isEmpty ? "all nodes are back in service" : log.problems.joined(separator: "; ")
+            result = .failure(CommandFailure(error is DrillRefusal ? "\(error)" : "\(error); \(state)"))
         }
         for client in clients { await client.close() }
         return try result.get()
     }
 
-    /// When the first node left and when the probes ended, in seconds since the beginning.
-    private func measure() async throws -> (fault: Double, end: Double) {
+    /// Also returns who led each placement just before the outage.
+    private func measure() async throws -> (Moments, leaders: [String: String]) {
         try await withThrowingTaskGroup(of: Void.self) { group in
             for probe in probes { group.addTask { await probe.run() } }
             defer { for probe in probes { probe.end() } }
-            Console.progress("probes run")
+            log.announce("probes run")
             try await Task.sleep(for: settings.around)
-            let fault = now
-            Console.progress("\(plan.leaving.joined(separator: ", ")) leave service")
-            await isolate()
-            try await Task.sleep(for: settings.hold)
-            Console.progress("\(plan.leaving.joined(separator: ", ")) come back")
-            await restore()
+            let placements = (try? await control.describeFederation().placements) ?? []
+            try await outage.prepare()
+            var moments = Moments(fault: log.now)
+            await outage.begin()
+            try await hold(from: moments.fault)
+            moments.outageEnd = log.now
+            await outage.end()
             try await Task.sleep(for: settings.around)
-            let end = now
+            moments.end = log.now
+            log.note("probes end", at: moments.end)
             for probe in probes { probe.end() }
             try await group.waitForAll()
-            return (fault, end)
+            return (moments, Dictionary(placements.map { ($0.name, $0.leader) }) { first, _ in first })
         }
     }
 
-    private var now: Double { (ContinuousClock.now - began) / .seconds(1) }
+    /// In a hard drill, the writes from before the silence are looked for while it lasts.
+    private func hold(from fault: Double) async throws {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            let end = fault + settings.hold / .seconds(1)
+            for probe in probes where settings.isHard && probe.kind == .writes {
+                group.addTask { await probe.findRecoveryPoint(ofSilenceFrom: fault, until: end) }
+            }
+            defer { group.cancelAll() }
+            try await outage.hold()
+        }
+    }
 
-    private func outcome(fault: Double, end: Double) async -> DrillOutcome {
+    // MARK: - The result
+
+    private func result(_ moments: Moments, leaders: [String: String]) async -> DrillResult {
+        var record = DrillRecord()
         var written: [DrillOutcome.Written] = []
-        for probe in probes where probe.kind == .writes { written.append(await probe.written()) }
-        let rows = probes.map { probe in
-            let bound = probe.kind == .writes ? settings.bounds.writes : settings.bounds.crypto
-            return probe.row(bound: bound / .seconds(1), fault: fault, end: end)
+        var rows: [DrillOutcome.Row] = []
+        for probe in probes {
+            let bound = probe.kind == .writes ? settings.objectives.recoveryTime : settings.objectives.cryptoGap
+            let calls = probe.calls
+            let row = calls.row(
+                probe.kind, placement: probe.placement, clients: probe.region, bound: Double(bound) / 1000,
+                fault: moments.fault, end: moments.end)
+            rows.append(row)
+            record.probes.append(recorded(row, of: calls, end: moments.end))
+            guard probe.kind == .writes else { continue }
+            if settings.isHard, let gap = calls.longestGap(after: moments.fault, end: moments.end),
+                gap.upperBound < moments.end
+            {
+                log.note("placement \(probe.placement): the longest gap in writes ends", at: gap.upperBound)
+            }
+            let found = await probe.written()
+            written.append(found)
+            record.placements.append(
+                DrillRecord.Placement(found, leader: leaders[probe.placement] ?? "", point: probe.recoveryPoint))
         }
-        return DrillOutcome(
-            drill: "region-loss", region: plan.region, started: started.timeIntervalSince1970.rounded(),
-            isolated: plan.leaving, rows: rows, written: written, problems: problems.withLock { $0 })
+        record.isHard = settings.isHard
+        record.scope = plan.isOfCloud ? .cloud : .region
+        record.name = plan.name
+        record.nodes = plan.leaving
+        record.started = Int64(log.started.timeIntervalSince1970 * 1000)
+        record.outage = DrillRecord.Span(moments.fault..<moments.outageEnd)
+        record.end = moments.end.milliseconds
+        record.objectives = settings.objectives
+        record.unexported = outage.unexported
+        record.events = log.events
+        record.problems = log.problems
+        return DrillResult(record, started: log.started.timeIntervalSince1970.rounded(), rows: rows, written: written)
     }
 
-    // MARK: - Isolation
-
-    private func isolate() async {
-        let time = UInt32((settings.hold + Self.grace) / .seconds(1))
-        await withDiscardingTaskGroup { group in
-            for node in plan.leaving {
-                // Also if the answer is lost: it may have left.
-                _ = isolated.withLock { $0.insert(node) }
-                group.addTask {
-                    do throws(ClientError) {
-                        _ = try await self.control.isolateNode(node, seconds: time, timeout: Self.timeout)
-                    } catch {
-                        self.problems.withLock { $0.append("\(node) did not leave service: \(error)") }
-                    }
-                }
-            }
-        }
+    private func recorded(_ row: DrillOutcome.Row, of calls: DrillCalls, end: Double) -> DrillRecord.Probe {
+        var probe = DrillRecord.Probe()
+        probe.placement = row.placement
+        probe.clients = row.clients
+        probe.isInside = plan.lostRegions.contains(row.clients)
+        probe.calls = UInt32(clamping: row.calls)
+        probe.failures = row.failures.mapValues { UInt32(clamping: $0) }
+        probe.longestGap = row.longestGap.milliseconds
+        probe.gaps = calls.noticeableGaps(end: end).map(DrillRecord.Span.init)
+        probe.failedCalls = calls.firstFailures.map(DrillRecord.Span.init)
+        return probe
     }
+}
 
-    /// Ends the isolation of nodes, with a few attempts for each.
-    private func restore() async {
-        await withDiscardingTaskGroup { group in
-            for node in isolated.withLock({ $0 }) {
-                group.addTask {
-                    for attempt in 0..<3 {
-                        if attempt > 0 { try? await Task.sleep(for: .milliseconds(500)) }
-                        let answer = try? await self.control.isolateNode(node, seconds: 0, timeout: Self.timeout)
-                        guard answer == nil else {
-                            _ = self.isolated.withLock { $0.remove(node) }
-                            return
-                        }
-                    }
-                }
-            }
-        }
+/// A drill that did not begin, so that no node has left service.
+struct DrillRefusal: Error, CustomStringConvertible {
+    let description: String
+}
+
+extension DrillRecord.Span {
+    fileprivate init(_ seconds: Range<Double>) {
+        self.init(from: seconds.lowerBound.milliseconds, until: seconds.upperBound.milliseconds)
     }
+}
 
-    /// Tells nodes that are still isolated once more, and notes those that cannot be told.
-    private func restoreAtLast() async {
-        await restore()
-        for node in isolated.withLock({ $0.sorted() }) {
-            problems.withLock {
-                $0.append("\(node) could not be told to return to service, and returns automatically after --hold")
-            }
+extension DrillRecord.Placement {
+    fileprivate init(_ written: DrillOutcome.Written, leader: String, point: RecoveryPoint?) {
+        self.init()
+        name = written.placement
+        leaderBefore = leader
+        acknowledged = UInt32(clamping: written.acknowledged)
+        lost = written.isVerified ? UInt32(clamping: written.lost) : nil
+        recoveryPoint = point.map {
+            DrillRecord.RecoveryPoint(
+                writes: UInt32(clamping: $0.writes), missing: UInt32(clamping: $0.missing), age: $0.age.milliseconds)
         }
     }
 }

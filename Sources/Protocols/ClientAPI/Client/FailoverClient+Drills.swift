@@ -31,7 +31,8 @@ extension FailoverClient {
         let _: Claviger_V1_BeginSilenceResponse = try await ask(.beginSilence, request, .node(node))
     }
 
-    /// Ends a node's silence or reservation for a drill, or for any drill if none is named.
+    /// Ends a node's silence or reservation for a drill, or for any drill if none is named. A client that asks only
+    /// one node needs no name for it.
     package func endSilence(of node: String, drill: [UInt8] = []) async throws(ClientError)
         -> Claviger_V1_EndSilenceResponse
     {

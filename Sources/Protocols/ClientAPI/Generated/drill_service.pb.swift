@@ -105,6 +105,9 @@ package nonisolated struct Claviger_V1_EndSilenceResponse: Sendable {
 
   package var unexported: [Claviger_V1_EndSilenceResponse.UnexportedRecords] = []
 
+  /// How long the silence lasted.
+  package var silentMilliseconds: UInt32 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   /// The records of one placement that had not reached an exporter's destination when the node fell silent.
@@ -314,7 +317,7 @@ nonisolated extension Claviger_V1_EndSilenceRequest: SwiftProtobuf.Message, Swif
 
 nonisolated extension Claviger_V1_EndSilenceResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".EndSilenceResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}was_silent\0\u{3}is_ended_now\0\u{1}unexported\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}was_silent\0\u{3}is_ended_now\0\u{1}unexported\0\u{3}silent_milliseconds\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -325,6 +328,7 @@ nonisolated extension Claviger_V1_EndSilenceResponse: SwiftProtobuf.Message, Swi
       case 1: try { try decoder.decodeSingularBoolField(value: &self.wasSilent) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.isEndedNow) }()
       case 3: try { try decoder.decodeRepeatedMessageField(value: &self.unexported) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.silentMilliseconds) }()
       default: break
       }
     }
@@ -340,6 +344,9 @@ nonisolated extension Claviger_V1_EndSilenceResponse: SwiftProtobuf.Message, Swi
     if !self.unexported.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.unexported, fieldNumber: 3)
     }
+    if self.silentMilliseconds != 0 {
+      try visitor.visitSingularUInt32Field(value: self.silentMilliseconds, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -347,6 +354,7 @@ nonisolated extension Claviger_V1_EndSilenceResponse: SwiftProtobuf.Message, Swi
     if lhs.wasSilent != rhs.wasSilent {return false}
     if lhs.isEndedNow != rhs.isEndedNow {return false}
     if lhs.unexported != rhs.unexported {return false}
+    if lhs.silentMilliseconds != rhs.silentMilliseconds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

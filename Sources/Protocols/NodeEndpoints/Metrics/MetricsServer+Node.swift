@@ -11,7 +11,7 @@ extension MetricsServer {
     package static func open(
         on group: any EventLoopGroup, watching watched: [any EventLoop] = [], host: String, port: Int,
         metrics: @escaping @Sendable () -> String, readiness: @escaping @Sendable () -> Readiness,
-        refusal: (@Sendable (PlacementName) -> String?)? = nil
+        refusal: (@Sendable (PlacementName) -> String?)? = nil, isSilent: @escaping @Sendable () -> Bool = { false }
     ) async throws -> MetricsServer {
         let placements = PartProbe(placeholder: "PLACEMENT") { name in
             guard let placement = try? PlacementName(name) else {
@@ -22,6 +22,6 @@ extension MetricsServer {
         }
         return try await open(
             at: HostPort(host: host, port: port), on: group, watching: watched, metrics: metrics, readiness: readiness,
-            parts: placements)
+            parts: placements, isSilent: isSilent)
     }
 }
