@@ -40,7 +40,6 @@ final class CallRace {
     private var mayHaveHappened = false
     /// The node whose answer became the call's.
     private var answeredBy: String?
-    private var firstAsked: NodeLink?
 
     init(core: ClientCore, request: Request, completion: @escaping (Result<ByteBuffer, ClientError>) -> Void) {
         self.core = core
@@ -90,7 +89,6 @@ final class CallRace {
         let link = candidates[next]
         next += 1
         attempts += 1
-        firstAsked = firstAsked ?? link
         let attempt = attempts
         if request.mayHedge { hedgeIfSlow(attempt) }
         let bound = NIOLoopBound(self, eventLoop: core.eventLoop)
@@ -129,7 +127,7 @@ final class CallRace {
                 core.hedges.refund()
             }
             answeredBy = link.endpoint.node
-            if link !== firstAsked, request.route != .anywhere { core.configuration.onFailover?() }
+            core.noteAnswer(from: link, on: request.route)
             finish(.success(message))
         case .failure(let status):
             let verdict = AttemptVerdict(status)

@@ -22,7 +22,7 @@ package struct ClientConfiguration: Sendable {
     package var avoidance = TimeAmount.milliseconds(500)
     package var refreshInterval = TimeAmount.seconds(10)
     package var connection = UnaryClientConfiguration()
-    /// Called on the client's loop for each call about a key that was served by another node than the first one asked.
+    /// Called on the client's loop whenever the calls about a placement move to a holder that is not the preferred one.
     package var onFailover: (@Sendable () -> Void)?
 
     package init(endpoints: [ClientEndpoint], credentials: TLSCredentials, preferredRegions: [String] = []) {

@@ -17,6 +17,7 @@ final class ClientCore {
     /// Why the last attempt to learn the federation failed.
     private var refreshError: ClientError?
     private var links: [ClientEndpoint: NodeLink] = [:]
+    private var lastAnswered: [CallRoute: ClientEndpoint] = [:]
     private var waiting: [() -> Void] = []
     private var isRefreshing = false
     private var isRefreshPlanned = false
@@ -44,6 +45,14 @@ final class ClientCore {
 
     /// The links to all known nodes.
     var knownLinks: [NodeLink] { map.nodes.compactMap { links[$0] } }
+
+    /// Reports a failover. A refresh often finds a lost node before any call does, so failed attempts would miss it.
+    func noteAnswer(from link: NodeLink, on route: CallRoute) {
+        guard let onFailover = configuration.onFailover, case .holders = route else { return }
+        guard lastAnswered.updateValue(link.endpoint, forKey: route) != link.endpoint else { return }
+        let preferred = map.candidates(for: route, preferring: configuration.preferredRegions)?.first
+        if link.endpoint != preferred { onFailover() }
+    }
 
     /// Nil until the federation has described the placement.
     func holderCount(of placement: String) -> FailoverClient.HolderCount? {

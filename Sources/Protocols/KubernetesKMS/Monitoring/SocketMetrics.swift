@@ -28,7 +28,7 @@ package final class SocketMetrics: Sendable {
         checkDuration = registry.histogram(
             MetricName.pluginCheckDuration, help: "Time of the background checks of the key.", labels: labels)
         failovers = registry.counter(
-            MetricName.pluginFailovers, help: "Requests served by another node than the first one asked.",
+            MetricName.pluginFailovers, help: "Changes to a holder that is not the preferred one.",
             labels: labels)
         lostVersions = registry.counter(
             MetricName.pluginLostVersions, help: "How often the federation has lost the key version in use.",
