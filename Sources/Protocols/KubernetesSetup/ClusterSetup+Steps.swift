@@ -83,9 +83,10 @@ extension ClusterSetup {
         }
         let stem = "\(settings.folder)/\(renewalUnit)"
         return Step(
-            id: "renewal", place: .machine, text: "Renew the certificate automatically.",
+            id: "renewal", place: .machine, text: "Try the renewal of the certificate, and schedule it.",
             commands: [
                 "install -m 644 \(stem).service \(stem).timer /etc/systemd/system",
+                "systemctl start \(renewalUnit).service",
                 "systemctl enable --now \(renewalUnit).timer",
             ])
     }
@@ -115,13 +116,16 @@ extension ClusterSetup {
 
     private var finalSteps: [Step] {
         let names = keys.map(\.key)
+        let resources = keys.flatMap(\.resourceNames)
+        // Only the API server knows what a wildcard covers. Without --resource, the command finds that out.
+        let selection = resources.contains { $0.hasPrefix("*") } ? [] : resources.map { "--resource \($0)" }
         let recorded = names.map { "--record-key \($0)" }.joined(separator: " ")
         return [
             Step(
                 id: "rewrite", place: .operator,
                 text: "When every API server uses the keys, encrypt the objects that were stored before. The command "
                     + "uses your kubeconfig. If it cannot find every API server, name each with --api-server URL.",
-                commands: ["claviger kubernetes rewrite \(names.joined(separator: " "))"]),
+                commands: ["claviger kubernetes rewrite \((names + selection).joined(separator: " "))"]),
             Step(
                 id: "record", place: .operator,
                 text: "Check what etcd contains, and protect the key versions that the cluster needs. ETCD is the URL "
