@@ -39,6 +39,8 @@ class FakeServer:
     key_id: str
     is_healthy: bool = True
     is_reachable: bool = True
+    # What the first provider puts before a value.
+    write_prefix: str = PREFIX
     renewed: str = "2031-05-01T12:00:00.000000Z"
     # The counters of the metrics, by their names and labels.
     samples: Counter[str] = field(default_factory=Counter)
@@ -62,11 +64,10 @@ class FakeCluster:
         self.servers = [FakeServer("one", key_id), FakeServer("two", key_id)]
         # The key_id of each Secret, which also serves as its resourceVersion.
         self.secrets = {f"secret-{number}": old_key_id for number in range(8)}
-        self.write_prefix = PREFIX
         self.token: str | None = "admin"
         self.patched: list[str] = []
-        # When each patch arrived.
-        self.arrivals: list[float] = []
+        # When the patches of each object arrived.
+        self.arrivals: dict[str, list[float]] = {}
         # Is called with the method and the target of each request, and may answer it.
         self.intercept: Callable[[str, str], Answer | None] = lambda method, target: None
         self._turns = itertools.count()
@@ -116,9 +117,10 @@ class FakeCluster:
 
     def _patch(self, server: FakeServer, name: str) -> None:
         self.patched.append(name)
-        if self.secrets[name] != server.key_id:
-            self.secrets[name] = server.key_id
-            server.count("to_storage", self.write_prefix)
+        stored = server.key_id if server.write_prefix else "plaintext"
+        if self.secrets[name] != stored:
+            self.secrets[name] = stored
+            server.count("to_storage", server.write_prefix)
 
     def _page(self, *, after: str, limit: int) -> Answer:
         names = [name for name in sorted(self.secrets) if name > after]
@@ -153,7 +155,7 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_PATCH(self) -> None:
         assert self.rfile.read(int(self.headers["Content-Length"])) == b"{}"
-        self.cluster.arrivals.append(time.monotonic())
+        self.cluster.arrivals.setdefault(self.path.rpartition("/")[2], []).append(time.monotonic())
         self.do_GET()
 
     def log_message(self, *_: object) -> None:

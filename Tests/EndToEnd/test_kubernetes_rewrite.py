@@ -90,7 +90,7 @@ def test_the_encrypted_resources_are_found_and_rewritten_at_the_rate(site, clust
     assert report["resources"] == [
         {"resource": "secrets", "rewritten": 7, "alreadyCurrent": 1, "deleted": 1, "failed": 0}
     ]
-    assert cluster.arrivals[-1] - cluster.arrivals[0] >= (len(cluster.arrivals) - 2) / 20
+    assert cluster.arrivals["secret-7"][0] - cluster.arrivals["secret-0"][0] >= 7 / 20
 
 
 @pytest.mark.parametrize(
@@ -128,7 +128,7 @@ def test_a_write_with_an_old_version_during_the_run_is_noticed(site, cluster):
     def write_with_old_version():
         server = cluster.servers[1]
         server.key_id = site.key_ids[0]
-        server.count("to_storage", cluster.write_prefix)
+        server.count("to_storage", server.write_prefix)
         server.key_id = site.key_ids[-1]
 
     once(cluster, "PATCH", "secret-5", write_with_old_version)
@@ -141,13 +141,16 @@ def test_a_write_with_an_old_version_during_the_run_is_noticed(site, cluster):
 def test_a_resource_that_the_key_does_not_encrypt_is_no_success(site, cluster):
     unlisted = site.rewrite("--resource", "configmaps")
     misspelled = site.rewrite("--resource", "secret")
-    cluster.write_prefix = ""
+    cluster.servers[1].write_prefix = ""
+    differing = site.rewrite()
+    cluster.servers[0].write_prefix = ""
     decrypting = site.rewrite()
 
     assert unlisted.code == 1 and "the EncryptionConfiguration does not list it" in unlisted.text
     assert misspelled.code == 1 and "no resource 'secret'" in misspelled.stderr
     assert decrypting.code == 1 and "writes it with the provider identity" in decrypting.text
-    assert cluster.patched == ["secret-0"]
+    assert differing.code == 1 and "on two, the API server writes it with the provider identity" in differing.text
+    assert set(cluster.patched) == {"secret-0"}
 
 
 def test_throttling_and_expired_lists_are_outlasted(site, cluster):
@@ -158,7 +161,7 @@ def test_throttling_and_expired_lists_are_outlasted(site, cluster):
     result = site.rewrite("--output", "json")
 
     assert result.code == 0 and site.is_current(cluster)
-    assert cluster.arrivals[2] - cluster.arrivals[1] >= 1
+    assert cluster.arrivals["secret-1"][1] - cluster.arrivals["secret-1"][0] >= 1
     (counts,) = json.loads(result.stdout)["resources"]
     assert counts["rewritten"] + counts["alreadyCurrent"] == 8
 
@@ -199,7 +202,7 @@ def test_a_killed_run_continues_at_its_last_page(site, cluster, tmp_path):
 
     report = json.loads(site.rewrite("--state", str(state), "--output", "json").stdout)
 
-    assert cluster.patched == ["secret-0", "secret-6", "secret-7"]
+    assert set(cluster.patched) == {"secret-0", "secret-6", "secret-7"}
     assert report["resources"][0]["rewritten"] == 8 and site.is_current(cluster)
     assert not state.exists()
     assert "is not overwritten" in site.rewrite("--state", str(site.kubeconfig)).stderr

@@ -61,6 +61,8 @@ extension KubernetesCommand {
         @Flag(help: "Also shows the resources that have no encrypted object.")
         var all = false
 
+        @OptionGroup var record: RecordOptions
+
         func validate() throws {
             guard etcd.isEmpty != snapshot.isEmpty else { throw ValidationError("specify either --etcd or --snapshot") }
             guard (etcdCert == nil) == (etcdKey == nil) else {
@@ -78,6 +80,7 @@ extension KubernetesCommand {
         func run() async throws {
             // A core file would put the unencrypted objects that pass through this process on a disk.
             guard claviger_forbid_dumps() == 0 else { throw CommandFailure("core dumps cannot be disabled") }
+            let recorder = try await record.begin(etcd.isEmpty ? .snapshot : .live, in: federation)
             var inventory = Inventory(prefix: StoragePrefix(prefix), nameLimit: names)
             let sources = try await read(into: &inventory)
             guard inventory.hasNamespaces || inventory.groups.contains(where: \.protection.isEncrypted) else {
@@ -85,9 +88,11 @@ extension KubernetesCommand {
             }
             var report = InspectionReport(of: inventory, from: sources, expecting: resource)
             await report.nameKeys(in: federation)
+            if report.complete { report.record = try await recorder?.finish(report.recordedCounts) }
             try federation.output.item(report, text: report.text(showingAll: all))
+            try report.record?.conclude()
             guard let gap = report.gap else { return }
-            throw CommandFailure("the inspection is incomplete: " + gap)
+            throw CommandFailure((recorder == nil ? "the inspection is incomplete: " : "nothing was recorded: ") + gap)
         }
 
         private func read(into inventory: inout Inventory) async throws -> [InspectedSource] {

@@ -30,6 +30,7 @@ struct InspectionReport: Encodable {
     /// Why the cluster may need versions that the counts do not show.
     @Nullable private(set) var gap: String?
     let complete: Bool
+    var record: ClusterRecordReport?
 
     init(of inventory: Inventory, from sources: [InspectedSource], expecting expected: [String]) {
         let groups = inventory.groups
@@ -64,6 +65,17 @@ struct InspectionReport: Encodable {
     static func lackOfNamespaces(below prefix: StoragePrefix) -> String {
         "there are no namespaces below \(prefix), so this is not a whole cluster; check that --prefix is the API "
             + "server's --etcd-prefix, and add the etcd cluster of its --etcd-servers"
+    }
+
+    var recordedCounts: [ClusterRecorder.Count] {
+        counts.compactMap { row in
+            guard let placement = row.placement, let keyID = row.keyID.flatMap(Hexadecimal.decode),
+                let version = row.version
+            else { return nil }
+            return ClusterRecorder.Count(
+                resource: row.resource, placement: placement, keyID: keyID, version: version,
+                objects: UInt64(row.objects))
+        }
     }
 
     /// Looks the keys up by their IDs. The counts hold without the names, so a failure is only noted.
@@ -127,7 +139,7 @@ struct InspectionReport: Encodable {
         }
         let paragraphs =
             [Self.paragraph(origins), shown.isEmpty ? "" : Output.table(columns, of: shown)]
-            + counts.map { Self.paragraph($0.listing) } + [Self.paragraph(remarks)]
+            + counts.map { Self.paragraph($0.listing) } + [Self.paragraph(remarks), record?.text ?? ""]
         return paragraphs.filter { !$0.isEmpty }.joined(separator: "\n\n")
     }
 

@@ -24,8 +24,8 @@ struct ResourceRewriter {
     private var pageSize = 500
     private(set) var counts: RewriteReport.Counts
     private(set) var problems: [RewriteReport.Finding] = []
-    /// The object whose patch has shown the resource's provider.
-    private var probed: (name: String, outcome: Outcome)?
+    /// The object whose patch shows the resource's provider.
+    private(set) var probe: (object: ObjectMetadata, outcome: Outcome)?
     /// Whether the API server has accepted a patch in this run.
     private(set) var hasPatched = false
 
@@ -50,7 +50,7 @@ struct ResourceRewriter {
     mutating func patchFirst() async throws {
         guard let first = try await first() else { return }
         let outcome = try await patch(first)
-        if outcome == .rewritten { probed = (first.fullName, outcome) }
+        if hasPatched { probe = (first, outcome) }
     }
 
     /// Objects that are created meanwhile have the new version, so the pages need not be of one revision.
@@ -71,8 +71,9 @@ struct ResourceRewriter {
             let later = page.next == nil ? 0 : page.metadata.remainingItemCount.map(Int.init)
             let total = later.map { counts.total + page.objects.count + $0 }
             for object in page.objects {
-                let known = probed?.name == object.fullName ? probed?.outcome : nil
-                let outcome = if let known { known } else { try await patch(object) }
+                var outcome = try await patch(object)
+                let wasProbe = probe?.outcome == .rewritten && probe?.object.fullName == object.fullName
+                if wasProbe, outcome == .alreadyCurrent { outcome = .rewritten }
                 count(outcome, of: object)
                 tell(.progress(resource: resource.name, done: counts.total, total: total))
             }
@@ -112,7 +113,7 @@ struct ResourceRewriter {
         do {
             return try answer.decoded(as: "its list")
         } catch {
-            let advice = ". One object that cannot be decrypted fails the list; 'claviger kubernetes inspect' finds it"
+            let advice = ". One object that cannot be decrypted fails the list, and the API server's log names it"
             throw Refusal(message: error.description + (answer.code == 500 ? advice : ""))
         }
     }

@@ -138,7 +138,7 @@ package final class Rewrite {
         return listed.filter { activity.hasTransformed($0) || $0.name == "secrets" && empty.contains($0) }
     }
 
-    /// Patches one object of each resource, and keeps the resources that no other provider is shown to encrypt.
+    /// Has every API server patch one object of each resource, and drops the resources that the keys do not encrypt.
     private func probed(_ resources: [APIResource], since start: Agreement) async throws -> [ResourceRewriter] {
         var rewriters: [ResourceRewriter] = []
         for resource in resources {
@@ -150,9 +150,15 @@ package final class Rewrite {
                 addProblem(refusal.message, of: resource)
             }
         }
-        let activity = StorageActivity(
-            from: start.survey, to: try await agreement(still: start).survey, keys: start.keys)
+        var probes: [APIResource: ObjectMetadata] = [:]
+        for rewriter in rewriters { probes[rewriter.resource] = rewriter.probe?.object }
+        let present = try await agreement(still: start, probes: probes)
+        let activity = StorageActivity(from: start.survey, to: present.survey, keys: start.keys)
         return rewriters.filter { rewriter in
+            if let disagreement = activity.disagreement(about: rewriter.resource) {
+                addProblem("\(disagreement); give all of them the same providers", of: rewriter.resource)
+                return false
+            }
             guard rewriter.hasPatched, let objection = activity.verdict(on: rewriter.resource).objection else {
                 return true
             }
@@ -171,17 +177,21 @@ package final class Rewrite {
 
     // MARK: - The API servers
 
-    private func agreement(still start: Agreement) async throws -> Agreement {
-        let present = try await agreement(orElse: "the rewrite is not confirmed")
+    private func agreement(still start: Agreement, probes: [APIResource: ObjectMetadata] = [:]) async throws
+        -> Agreement
+    {
+        let present = try await agreement(orElse: "the rewrite is not confirmed", probes: probes)
         guard present.keys == start.keys else { throw Rotation(agreement: present) }
         return present
     }
 
-    private func agreement(orElse consequence: String) async throws -> Agreement {
+    private func agreement(orElse consequence: String, probes: [APIResource: ObjectMetadata] = [:]) async throws
+        -> Agreement
+    {
         let deadline = ContinuousClock.now + options.patience
         var told: [String] = []
         while true {
-            let survey = try await surveyor.survey()
+            let survey = try await surveyor.survey(probes: probes)
             // The keys come second, so that no server can know a later version than they do.
             let keys = try await describeKeys()
             let obstacles = survey.obstacles(to: keys)

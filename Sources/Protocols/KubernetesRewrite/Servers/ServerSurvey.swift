@@ -37,6 +37,8 @@ struct ObservedServer {
     let metrics: ServerMetrics
     /// Whether the checks of the KMS providers passed after the metrics were read.
     let isHealthy: Bool
+    /// The resources of which this server had tried to patch an object when the metrics were read.
+    let probed: Set<APIResource>
 
     var process: Process { Process(identityHash: metrics.identityHash, startTime: metrics.startTime) }
 
@@ -106,7 +108,7 @@ struct ServerSurvey {
         }
     }
 
-    private func name(of server: ObservedServer) -> String {
+    func name(of server: ObservedServer) -> String {
         leases.first { ServerMetrics.hash($0.name) == server.metrics.identityHash }?.host ?? server.address
     }
 

@@ -58,13 +58,14 @@ final class ServerSurveyor {
         self.stoppedHosts = stoppedHosts
     }
 
-    func survey() async throws -> ServerSurvey {
+    /// - Parameter probes: an object of each of some resources, which every server is asked to patch.
+    func survey(probes: [APIResource: ObjectMetadata]) async throws -> ServerSurvey {
         var survey = ServerSurvey(stoppedHosts: stoppedHosts, areServersNamed: !namedServers.isEmpty)
         survey.leases = try await leases()
         let endpoints = try await endpoints()
         survey.endpointCount = endpoints.count
         for address in namedServers {
-            if let failure = try await observe(address, in: &survey) {
+            if let failure = try await observe(address, probes: probes, in: &survey) {
                 survey.namedFailures.append("\(failure); start that API server, or correct --api-server")
             }
         }
@@ -73,7 +74,7 @@ final class ServerSurveyor {
         let others = endpoints.filter { !unreachable.contains($0) } + Array(repeating: shared, count: connections)
         // The server behind the kubeconfig's address does the rewriting, so it is always asked.
         for (attempt, address) in ([shared] + others).enumerated() where attempt == 0 || !survey.hasSeenAll {
-            guard let failure = try await observe(address, in: &survey) else { continue }
+            guard let failure = try await observe(address, probes: probes, in: &survey) else { continue }
             survey.lastFailure = failure
             unreachable.insert(address)
         }
@@ -83,12 +84,20 @@ final class ServerSurveyor {
 
     /// Returns why there is no observation, or nil. It makes a new connection, and sends no request twice, because the
     /// answers must be those of one server.
-    private func observe(_ address: APIServerAddress, in survey: inout ServerSurvey) async throws -> String? {
+    private func observe(
+        _ address: APIServerAddress, probes: [APIResource: ObjectMetadata], in survey: inout ServerSurvey
+    ) async throws -> String? {
         let connection = APIConnection(to: address, session: session)
         let readiness = APIRequest(target: "/readyz?verbose", accept: "*/*")
         do {
             // This makes the server ask its plugins, unless it has done so in the last 20 s.
             _ = try await connection.send(readiness)
+            var probed: Set<APIResource> = []
+            for (resource, object) in probes {
+                let answer = try await connection.send(.metadata(of: resource.path(of: object), isPatch: true))
+                // A server that lacks the provider cannot read the object, and answers 500.
+                if [200, 500].contains(answer.code) { probed.insert(resource) }
+            }
             let answer = try await connection.send(APIRequest(target: "/metrics", accept: "text/plain"))
             if answer.code == 403 { throw Self.forbidden(answer) }
             guard answer.code == 200 else { return "\(address)/metrics: \(answer.refusal)" }
@@ -98,7 +107,8 @@ final class ServerSurveyor {
             let checks = String(decoding: health.body, as: UTF8.self).split(separator: "\n")
                 .filter { $0.dropFirst("[+]".count).hasPrefix("kms-provider") }
             let isHealthy = !checks.isEmpty && checks.allSatisfy { $0.hasPrefix("[+]") }
-            survey.add(ObservedServer(address: address.description, metrics: metrics, isHealthy: isHealthy))
+            survey.add(
+                ObservedServer(address: address.description, metrics: metrics, isHealthy: isHealthy, probed: probed))
             return nil
         } catch let failure as NoAnswer {
             return failure.description

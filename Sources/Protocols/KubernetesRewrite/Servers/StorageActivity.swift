@@ -24,12 +24,21 @@ struct StorageActivity {
         }
     }
 
-    private var accesses: [(transformation: ServerMetrics.Transformation, isOfTarget: Bool)] = []
+    private struct Access {
+        let process: ObservedServer.Process
+        let transformation: ServerMetrics.Transformation
+        /// Whether the provider is that of one of the keys.
+        let isOfTarget: Bool
+    }
+
+    private let survey: ServerSurvey
+    private var accesses: [Access] = []
     /// Whether a server has written with another version of the keys.
     private(set) var hasOtherVersionWritten = false
     let countsByResource: Bool
 
     init(from earlier: ServerSurvey, to later: ServerSurvey, keys: [TargetKey]) {
+        survey = later
         countsByResource = later.servers.allSatisfy {
             $0.metrics.transformations.keys.allSatisfy { $0.resource != nil }
         }
@@ -38,7 +47,8 @@ struct StorageActivity {
             let prefixes = server.providers(of: keys).map { "k8s:enc:kms:v2:\($0):" }
             for (transformation, count) in server.metrics.transformations
             where count > before?.transformations[transformation] ?? 0 {
-                accesses.append((transformation, prefixes.contains(transformation.prefix)))
+                let isOfTarget = prefixes.contains(transformation.prefix)
+                accesses.append(Access(process: server.process, transformation: transformation, isOfTarget: isOfTarget))
             }
             for (use, count) in server.metrics.writes where count > before?.writes[use] ?? 0 {
                 let isOther = keys.contains { $0.versions[use.keyHash] ?? $0.version != $0.version }
@@ -54,7 +64,21 @@ struct StorageActivity {
 
     /// Requires that an object of the resource was patched. The API server has then either written it with the first
     /// provider, or found that this provider had written it.
-    func verdict(on resource: APIResource) -> Verdict {
+    func verdict(on resource: APIResource) -> Verdict { verdict(on: resource, by: accesses) }
+
+    /// Describes a server that does not write the resource with the key although another does, as happens while the
+    /// EncryptionConfiguration is being changed.
+    func disagreement(about resource: APIResource) -> String? {
+        let verdicts = survey.servers.filter { $0.probed.contains(resource) }.map { server in
+            (server: server, verdict: verdict(on: resource, by: accesses.filter { $0.process == server.process }))
+        }
+        guard verdicts.contains(where: { $0.verdict == .targetKey }) else { return nil }
+        return verdicts.compactMap { server, verdict in
+            verdict.objection.map { "the API servers differ: on \(survey.name(of: server)), \($0)" }
+        }.min()
+    }
+
+    private func verdict(on resource: APIResource, by accesses: [Access]) -> Verdict {
         guard countsByResource else { return .unknown }
         let own = accesses.filter { $0.transformation.resource == resource.name && $0.transformation.succeeded }
         let writes = own.filter(\.transformation.isWrite)
