@@ -1,6 +1,7 @@
 """Runs etcd, and reads it behind the API server's back."""
 
 import base64
+from collections.abc import Sequence
 from http.client import HTTPConnection
 
 from kubernetes_demo.exchange import TIMEOUT_SECONDS, RequestError, exchange
@@ -12,21 +13,27 @@ from local_federation.ports import HOST
 class Etcd:
     """One member, whose files are in the federation's folder."""
 
-    def __init__(self, federation: Federation) -> None:
+    def __init__(self, federation: Federation, *, name: str = "etcd", tls: Sequence[str] = ()) -> None:
+        """With `tls`, which are etcd's options for its certificates, the member also listens at `tls_url`."""
+        self._federation = federation
+        self.database = federation.folder / name / "member/snap/db"
         self._port = federation.ports.reserve()
         self.url = f"http://{HOST}:{self._port}"
+        self.tls_url = f"https://{HOST}:{federation.ports.reserve()}"
+        client_urls = f"{self.url},{self.tls_url}" if tls else self.url
         peer_url = f"http://{HOST}:{federation.ports.reserve()}"
         command = [
             find_program("etcd"),
             "--name=demo",
-            f"--data-dir={federation.folder / 'etcd'}",
-            f"--listen-client-urls={self.url}",
+            f"--data-dir={federation.folder / name}",
+            f"--listen-client-urls={client_urls}",
             f"--advertise-client-urls={self.url}",
             f"--listen-peer-urls={peer_url}",
             f"--initial-advertise-peer-urls={peer_url}",
             f"--initial-cluster=demo={peer_url}",
+            *tls,
         ]
-        log = federation.folder / "etcd.log"
+        log = federation.folder / f"{name}.log"
         self._server = Server(command, log=log, environment=federation.programs.environment())
 
     def start(self) -> None:
@@ -34,6 +41,11 @@ class Etcd:
 
     def kill(self) -> None:
         self._server.kill()
+
+    def control(self, *arguments: str, stdin: bytes = b"") -> bytes:
+        """Runs etcdctl, and returns what it prints."""
+        options = [f"--endpoints={self.url}", "--dial-timeout=60s", "--command-timeout=120s"]
+        return self._federation.run(find_program("etcdctl"), *options, *arguments, stdin=stdin).stdout
 
     def values(self, folder: str) -> dict[str, bytes]:
         """Returns the stored bytes of every key below `folder`, by the rest of the key."""
