@@ -122,6 +122,6 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The new identity of socket {{ $labels.socket }} on {{ $labels.instance }} cannot use the key"
+          summary: "The identity on disk of socket {{ $labels.socket }} on {{ $labels.instance }} cannot use the key"
           reason: The plugin still uses the former identity, but would not have it after a restart.
           action: Read the plugin's log, and correct the files or the policy before the plugin restarts.

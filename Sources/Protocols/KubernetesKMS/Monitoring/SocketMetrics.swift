@@ -37,7 +37,7 @@ package final class SocketMetrics: Sendable {
         reachableHolders = registry.gauge(
             MetricName.pluginReachableHolders, help: "Holders that the plugin can use.", labels: labels)
         identityRefused = registry.gauge(
-            MetricName.pluginIdentityRefused, help: "1 while a new identity on disk cannot use the key.", labels: labels
+            MetricName.pluginIdentityRefused, help: "1 while the identity on disk cannot use the key.", labels: labels
         )
         var calls: [Outcome: Counter] = [:]
         var durations: [Method: Histogram] = [:]

@@ -65,8 +65,9 @@ package final class FederationAccess: Sendable {
                 let term = upstream.term
                 if let left = reminder.due(term) { remind(term, left) }
                 try? await Task.sleep(for: lookInterval)
-                guard let now = IdentityFiles(directory: configuration.identity), now != inUse else {
-                    metrics.identityRefused.set(0)
+                let found = IdentityFiles(directory: configuration.identity)
+                guard let now = found, now != inUse else {
+                    metrics.identityRefused.set(found == nil ? 1 : 0)
                     continue
                 }
                 guard let former = await reload(isQuiet: now == refused) else {

@@ -13,6 +13,7 @@ import Testing
 
     private let upstream = TableUpstream()
     private let log = Log()
+    private let registry = MetricsRegistry()
     private let plugin: KMSPlugin
     private let backup: UpstreamKey
     private let rotated: UpstreamKey
@@ -26,7 +27,8 @@ import Testing
         }
         var timing = PluginTiming()
         timing.callTimeout = .seconds(60)
-        plugin = KMSPlugin(upstream: upstream, timing: timing, logger: logger)
+        plugin = KMSPlugin(
+            upstream: upstream, timing: timing, logger: logger, metrics: SocketMetrics(socket: "a", in: registry))
         try await plugin.prepare()
     }
 
@@ -39,6 +41,7 @@ import Testing
         #expect(present != KeyIdentifier.make(rotated))
         #expect(try plugin.status() == KMSPlugin.Status(healthz: "ok", keyID: present))
         #expect(losses.count == 1)
+        #expect(registry.exposition().contains("claviger_plugin_lost_versions_total{socket=\"a\"} 1\n"))
         for text in [cause, "do not restart any API server", KeyIdentifier.make(rotated)] {
             #expect(losses.first?.contains(text) == true, "\(text)")
         }

@@ -4,6 +4,7 @@ import Foundation
 import KubernetesKMS
 import Logging
 import Synchronization
+import Telemetry
 import TestSupport
 import Testing
 import UnaryGRPC
@@ -56,6 +57,28 @@ import UnaryGRPC
         try await follow("third", node, access)
         following.cancel()
         await following.value
+    }
+
+    @Test func `the metrics show an identity on disk that would not survive a restart`() async throws {
+        let registry = MetricsRegistry()
+        let access = try await FederationAccess(
+            try node.configuration.sockets[0], logger: Logger(label: "test"),
+            metrics: SocketMetrics(socket: "a", in: registry), lookInterval: .milliseconds(20),
+            closingDelay: .milliseconds(1))
+        let following = Task { await access.followIdentity() }
+        let certificate = node.directory + "/me/cert.pem"
+        let series = #"claviger_plugin_identity_refused{socket="a"}"#
+        for isRemoved in [false, true] {
+            try FileManager.default.removeItem(atPath: certificate)
+            if !isRemoved { try Data("garbage".utf8).write(to: URL(fileURLWithPath: certificate)) }
+            let isShown = await eventually { registry.exposition().contains("\(series) 1") }
+            try node.renewIdentity(by: node.authority)
+            let isCleared = await eventually { registry.exposition().contains("\(series) 0") }
+            #expect(isShown && isCleared)
+        }
+        following.cancel()
+        await following.value
+        await access.close()
     }
 
     private func follow(_ workload: String, _ node: FakeNode, _ access: FederationAccess) async throws {
