@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from key_services.google import Google
 
 from local_federation import Federation, wait_for
 from local_federation.sealed_node import SealedNode
@@ -65,3 +66,15 @@ def test_a_node_without_a_seals_file_runs_where_no_socket_fits(node: SealedNode)
     node.start()
     assert "seal commands cannot reach this node" in (node.folder / "node.log").read_text()
     wait_for("the passphrase was tried", lambda: node.up("passphrase") == "1")
+
+
+def test_a_node_starts_by_a_key_service_and_follows_its_rotation(node: SealedNode, tmp_path: Path) -> None:
+    with Google(tmp_path) as service:
+        node.passphrase.unlink()
+        node.configure(kms=service.seal())
+        node.start()
+        service.rotate()
+        node.seal("rewrap")
+        service.destroy_old_versions()
+        node.start()
+        assert node.row("kms")["keyVersion"] == "2"

@@ -3,11 +3,14 @@
 import json
 import re
 import shutil
+import urllib.parse
 import urllib.request
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
 from local_federation.commands import Result
+from local_federation.errors import RunError
 from local_federation.federation import Federation
 from local_federation.ports import HOST
 from local_federation.programs import ROOT
@@ -18,6 +21,21 @@ from local_federation.waiting import wait_for
 NAME = "eu-north"
 
 
+def write_seals(path: Path, seals: Mapping[str, Any]) -> None:
+    """Writes a seals file. It refuses a key service that could use a default address, or any but a loopback one."""
+    for name, seal in seals.items():
+        for kind, fields in seal.items():
+            if kind in ("pkcs11", "passphraseFile", "escrow"):
+                continue
+            for field in ["address"] if kind == "transit" else ["endpoint", "credentialsEndpoint"]:
+                if urllib.parse.urlsplit(fields.get(field, "")).hostname != HOST:
+                    raise RunError(f"The seal {name} must name {HOST} in {field}. Tests reach no other address.")
+    # A running node may read the file at any moment.
+    draft = path.with_suffix(".new")
+    draft.write_text(json.dumps({"seals": seals}), encoding="utf-8")
+    draft.rename(path)
+
+
 class SealedNode:
     """It borrows an identity from a federation of topology/three.yaml, and has ports and data of its own."""
 
@@ -26,6 +44,8 @@ class SealedNode:
         self.data = folder / "data"
         self.passphrase = folder / "passphrase"
         self.passphrase.write_text("first words\n", encoding="utf-8")
+        # Added to the environment of the next start.
+        self.variables: dict[str, str] = {}
         self._lender = lender
         self._server: Server | None = None
         topology = on_free_ports(ROOT / "topology/three.yaml", lender.ports)
@@ -34,7 +54,7 @@ class SealedNode:
 
     def configure(self, **seals: Any) -> None:
         """Writes the seals file. A node that starts before the first call has no --seals."""
-        (self.folder / "seals.yaml").write_text(json.dumps({"seals": seals}), encoding="utf-8")
+        write_seals(self.folder / "seals.yaml", seals)
 
     def start(self, *, programs: Path | None = None, sealed: bool = False) -> None:
         """Starts the node anew, and waits until it is open or, with `sealed`, says that it waits for a seal."""
@@ -51,7 +71,9 @@ class SealedNode:
             command += ["--seal-passphrase-file", str(self.passphrase)]
         if (self.folder / "seals.yaml").exists():
             command += ["--seals", str(self.folder / "seals.yaml")]
-        self._server = Server(command, log=log, environment=self._lender.programs.environment())
+        inherited = self._lender.programs.environment().items()
+        environment = {name: value for name, value in inherited if not name.startswith(("AWS_", "AZURE_"))}
+        self._server = Server(command, log=log, environment=environment | self.variables)
         self._server.start(is_ready=lambda: self.metric("claviger_sealed") is not None)
         if not sealed:
             self.wait_until_open()
@@ -68,8 +90,12 @@ class SealedNode:
 
     def problem(self, seal: str) -> str:
         """Returns why the seal failed when it was last asked, or an empty text."""
+        return str(self.row(seal)["problem"] or "")
+
+    def row(self, seal: str) -> Any:
+        """Returns what `claviger seal list` says of the seal."""
         rows = json.loads(self.seal("list", "--output", "json").stdout)["seals"]
-        return str(next(row["problem"] or "" for row in rows if row["name"] == seal))
+        return next(row for row in rows if row["name"] == seal)
 
     def metric(self, series: str) -> str | None:
         """Returns the value of a series, or None if there is none or the node does not answer."""

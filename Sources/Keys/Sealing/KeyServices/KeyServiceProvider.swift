@@ -104,6 +104,7 @@ struct KeyServiceProvider: SealProvider {
             throw SealError(.rejected, "the keyring's entry for this seal is not one that a node has written")
         }
         var plaintext = try service.decrypt(wrap.ciphertext)
+        guard plaintext.count == KeyringFile.rootKeySize else { throw SealError(.rejected, SealError.otherKeyOrOwner) }
         return try SealError.catching { SharedSecret(try SecretBytes(wiping: &plaintext)) }
     }
 

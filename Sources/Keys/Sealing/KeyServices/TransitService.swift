@@ -96,6 +96,8 @@ struct TransitService: KeyService {
         if answer.status == 503 {
             return answer.failure(.unavailable, code: nil, "it is sealed or has no active node, and the node retries")
         }
+        // Some login methods answer 500 for a mistake in their configuration, which only the advice tells.
+        if answer.status == 500 { return answer.failure(.unavailable, code: nil, advice) }
         // A performance standby answers 412 until it has caught up with a new token.
         return answer.status == 412 ? answer.transientFailure(code: nil) : answer.refusalOfLogin(code: nil, advice)
     }
