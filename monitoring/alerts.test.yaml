@@ -233,6 +233,14 @@ tests:
         exp_samples: [{labels: '{}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'claviger_seal_rewrap_up{job="claviger",seal="kms"}', values: 1x9 0x9 1x39 0x90}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerSealNotRewrapped",alertstate="firing"}', eval_time: 19m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerSealNotRewrapped",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'claviger_sealed{job="claviger"}', values: 0x59 1x90}
     promql_expr_test:
       - {expr: 'ALERTS{alertname="ClavigerNodeSealed"}', eval_time: 59m, exp_samples: []}

@@ -288,6 +288,15 @@ groups:
           reason: The node serves on, but its next start may need this seal. Five minutes outlast the restart of an HSM.
           action: Run claviger seal list on that machine. Restart no node there until a seal answers.
 
+      - alert: ClavigerSealNotRewrapped
+        expr: claviger_seal_rewrap_up == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The seal {{ $labels.seal }} of {{ $labels.instance }} cannot follow the rotation of its key"
+          reason: The node may still need an old version of the key. It retries every five minutes.
+          action: Destroy no version of that key. Run claviger seal rewrap on that machine for the cause.
+
       - alert: ClavigerNodeSealed
         expr: claviger_sealed == 1
         for: 1m

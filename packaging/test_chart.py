@@ -115,6 +115,55 @@ class Nodes(unittest.TestCase):
         self.assertEqual(render("StatefulSet", nodes(3) | absent), render("StatefulSet", nodes(3)))
 
 
+class KeyServices(unittest.TestCase):
+    def test_a_node_gets_its_own_account_and_a_token_where_its_seal_reads(self) -> None:
+        template = render("StatefulSet", FULL)["claviger-eu-1"]["spec"]["template"]
+        node = template["spec"]
+        account = render("ServiceAccount", FULL)[node["serviceAccountName"]]
+        self.assertEqual(
+            account["metadata"], {"name": "claviger-eu-1", "annotations": {"example.org/role": "claviger"}}
+        )
+        self.assertFalse(node["automountServiceAccountToken"])
+        (token,) = [item["serviceAccountToken"] for item in named(node["volumes"], "tokens")["projected"]["sources"]]
+        path = f"{named(node['containers'][0]['volumeMounts'], 'tokens')['mountPath']}/{token['path']}"
+        self.assertEqual(path, FULL["seals"]["definitions"]["aws"]["awsKMS"]["tokenFile"])
+        self.assertEqual(token["audience"], "sts.amazonaws.com")
+        expected = FULL["seals"]["podLabels"] | {"claviger/node": "eu-1"}
+        self.assertLessEqual(expected.items(), template["metadata"]["labels"].items())
+
+    def test_nodes_can_share_an_account_that_is_made_once_or_exists(self) -> None:
+        for create in (True, False):
+            values = nodes(3) | {"seals": {"serviceAccount": {"create": create, "name": "keys"}}}
+            self.assertEqual(helm(values).stdout.count("kind: ServiceAccount"), int(create))
+            names = {pod(item)["serviceAccountName"] for item in render("StatefulSet", values).values()}
+            self.assertEqual(names, {"keys"})
+
+    def test_a_node_can_still_reach_its_peers_and_its_signer(self) -> None:
+        own, services = render("NetworkPolicy", FULL)["claviger-eu-1-egress"]["spec"]["egress"]
+        self.assertEqual([port["port"] for port in own["ports"]], [53, 53, 7101, 7401])
+        self.assertEqual([services], FULL["seals"]["networkPolicy"]["egress"])
+
+    def test_a_key_service_can_be_the_only_seal(self) -> None:
+        seals = FULL["seals"] | {"passphrase": False, "definitions": {"aws": FULL["seals"]["definitions"]["aws"]}}
+        self.assertEqual(helm(nodes(1) | {"seals": seals}).stderr, "")
+
+    def test_seals_that_cannot_work_are_refused(self) -> None:
+        key = FULL["seals"]["definitions"]["aws"]["awsKMS"]
+        cases: list[tuple[dict[str, Any], str]] = [
+            ({"definitions": {"a": {"awsKMS": key}}}, "no audience for aws"),
+            ({"definitions": {"a": {"googleKMS": key}}}, "credentials"),
+            ({"definitions": {"a": {"transit": {"key": "root", "credentials": "jwt"}}}}, "jurisdictions"),
+            ({"serviceAccount": {"annotations": {"a": "b"}}}, "needs seals.serviceAccount.create"),
+        ]
+        for seals, words in cases:
+            with self.subTest(words):
+                self.assertIn(words, helm(nodes(1) | {"seals": seals}).stderr)
+
+    def test_the_example_of_the_manual_renders(self) -> None:
+        example = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/guides/key-services.md").read_text(), re.DOTALL)[-1]
+        self.assertEqual(len(render("ServiceAccount", yaml.safe_load(example))), 1)
+
+
 class HTTPPort(unittest.TestCase):
     def test_the_port_is_closed_unless_it_is_set(self) -> None:
         ports = render("Service", nodes(1))["claviger-n0"]["spec"]["ports"]

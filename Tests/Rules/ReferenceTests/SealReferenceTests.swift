@@ -19,7 +19,17 @@ struct SealReferenceTests {
         #expect(Self.refusal(of: example) == nil)
         let known = KeyProbe.keys(in: example, refusal: Self.refusal).compactMap { $0.split(separator: ".").last }
         let listed = page.keys.compactMap { $0.split(separator: ".").last }
-        #expect(Set(known).count == 10 && Set(known).subtracting(listed) == ["seals"])
+        #expect(Set(known).count == 14 && Set(known).subtracting(listed) == ["seals"])
+    }
+
+    @Test("The example of key services is valid, and its page has exactly their fields")
+    func keyServices() throws {
+        let page = try ReferencePage("guides/key-services.md")
+        let example = try #require(page.examples.first).text
+        #expect(Self.refusal(of: example) == nil)
+        let paths = KeyProbe.keys(in: example, refusal: Self.refusal).map { $0.split(separator: ".") }
+        let known = Set(paths.filter { $0.count == 4 }.map { String($0[3]) })
+        #expect(known == page.keys)
     }
 
     @Test("The packaged file names no seal") func packaged() throws {

@@ -48,6 +48,15 @@ seals:
   volumeMounts: []
   initContainers: []
   supplementalGroups: []
+  # The identity for a key service; see docs/guides/key-services.md. `create` makes an account for each node, named
+  # RELEASE-NAME unless `name` is set. Without `create`, `name` is an account that exists.
+  serviceAccount: {create: false, name: "", annotations: {}}
+  # Audiences by file name. Tokens of the service account for them appear in /etc/claviger/tokens.
+  tokens: {}
+  # For a platform that gives an identity only to pods with a label.
+  podLabels: {}
+  # Lets a node connect only to DNS, the peer port, the signer's port, and what the rules under `egress` allow.
+  networkPolicy: {enabled: false, egress: []}
 
 # CronJobs, one entry for each placement; see docs/guides/jobs.md. No task runs unless it is enabled.
 #   - placement: eu

@@ -16,6 +16,17 @@ seals:
     hsm:
       pkcs11: {module: /opt/hsm/libvendor.so, token: claviger, key: root, pinFile: /etc/claviger/secret/pin}
     safe: {escrow: /etc/claviger/seals/safe.pub}
+    aws:
+      awsKMS:
+        key: arn:aws:kms:eu-west-1:111122223333:key/1234abcd
+        credentials: webIdentity
+        role: arn:aws:iam::111122223333:role/claviger
+        tokenFile: /etc/claviger/tokens/aws
+        jurisdictions: [EU]
+  serviceAccount: {create: true, annotations: {example.org/role: claviger}}
+  tokens: {aws: sts.amazonaws.com}
+  podLabels: {azure.workload.identity/use: "true"}
+  networkPolicy: {enabled: true, egress: [{ports: [{port: 443}]}]}
   files: {safe.pub: "-----BEGIN PUBLIC KEY-----\n"}
   volumes: [{name: module, emptyDir: {}}]
   volumeMounts: [{name: module, mountPath: /opt/hsm, readOnly: true}]

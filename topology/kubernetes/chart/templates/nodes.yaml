@@ -1,5 +1,6 @@
 {{- /* `helm upgrade --reuse-values` brings no defaults for values that the former chart lacked. */}}
 {{- $seals := .Values.seals | default dict }}
+{{- $accounts := dict }}
 {{- range .Values.nodes }}
 {{- $name := printf "%s-%s" $.Release.Name .name }}
 {{- if gt (len $name) 52 }}{{ fail (printf "%s: a StatefulSet's name has 52 characters at most" $name) }}{{ end }}
@@ -12,11 +13,53 @@
 {{- $startsAlone := $usesPassphrase }}
 {{- range $definitions }}{{ if not .escrow }}{{ $startsAlone = true }}{{ end }}{{ end }}
 {{- if not $startsAlone }}
-{{- fail (printf "node %s: without seals.passphrase, seals.definitions needs a pkcs11 or a passphraseFile" .name) }}
+{{- fail (printf "node %s: without seals.passphrase, seals.definitions needs a pkcs11 or a passphraseFile, or a key service" .name) }}
 {{- end }}
+{{- $account := $own.serviceAccount | default dict }}
+{{- $accountName := $account.name | default (ternary "" $name (empty $account.create)) }}
+{{- if and $account.annotations (not $account.create) }}
+{{- fail (printf "node %s: seals.serviceAccount.annotations needs seals.serviceAccount.create" .name) }}
+{{- end }}
+{{- range $seal, $kinds := $definitions }}{{ range $kinds }}{{ if kindIs "map" . }}
+{{- $file := .tokenFile | default "" }}
+{{- if and (hasPrefix "/etc/claviger/tokens/" $file) (not (hasKey ($own.tokens | default dict) (base $file))) }}
+{{- fail (printf "seal %s: seals.tokens has no audience for %s" $seal (base $file)) }}
+{{- end }}
+{{- end }}{{ end }}{{ end }}
 {{- $certificate := dig "httpCertificateSecret" ($.Values.http | default dict).certificateSecret . }}
 {{- if and $certificate (not $.Values.ports.http) }}
 {{- fail (printf "node %s: a certificate for the HTTP port needs ports.http" .name) }}
+{{- end }}
+{{- if and $account.create (not (hasKey $accounts $accountName)) }}
+{{- $_ := set $accounts $accountName true }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ quote $accountName }}
+  annotations: {{ toJson ($account.annotations | default dict) }}
+automountServiceAccountToken: false
+{{- end }}
+{{- if ($own.networkPolicy | default dict).enabled }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ $name }}-egress
+spec:
+  podSelector:
+    matchLabels: {{ $labels }}
+  policyTypes: [Egress]
+  egress:
+    # A policy closes every destination that it does not name.
+    - ports:
+        - {port: 53, protocol: UDP}
+        - {port: 53, protocol: TCP}
+        - {port: {{ $.Values.ports.peer }}}
+        {{- with $.Values.signer }}
+        - {port: {{ splitList ":" . | last | int }}}
+        {{- end }}
+    {{- with $own.networkPolicy.egress }}{{ toYaml . | nindent 4 }}{{ end }}
 {{- end }}
 ---
 apiVersion: v1
@@ -64,8 +107,15 @@ spec:
     matchLabels: {{ $labels }}
   template:
     metadata:
+      {{- with $own.podLabels }}
+      labels: {{ merge (printf "labels: %s" $labels | fromYaml).labels . | toJson }}
+      {{- else }}
       labels: {{ $labels }}
+      {{- end }}
     spec:
+      {{- with $accountName }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: 60
@@ -131,6 +181,9 @@ spec:
           {{- include "claviger.nodeContainer" $ | nindent 10 }}
             # No subPath: a kubelet brings changes only to a whole directory, and `claviger seal add` needs them.
             - {name: seals, mountPath: /etc/claviger/seals, readOnly: true}
+            {{- if $own.tokens }}
+            - {name: tokens, mountPath: /etc/claviger/tokens, readOnly: true}
+            {{- end }}
             {{- if $certificate }}
             - {name: http-certificate, mountPath: /etc/claviger/http, readOnly: true}
             {{- end }}
@@ -158,6 +211,15 @@ spec:
         {{- with $certificate }}
         - name: http-certificate
           {{- include "claviger.certificateVolume" . | nindent 10 }}
+        {{- end }}
+        {{- with $own.tokens }}
+        - name: tokens
+          projected:
+            defaultMode: 288
+            sources:
+              {{- range $file, $audience := . }}
+              - serviceAccountToken: {path: {{ quote $file }}, audience: {{ quote $audience }}, expirationSeconds: 3600}
+              {{- end }}
         {{- end }}
         {{- with $own.volumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
