@@ -447,7 +447,9 @@ let package = Package(
         .testTarget(
             name: "LocalDeploymentTests",
             dependencies: ["Files", "Topology", "Identity", "Authority", "LocalDeployment", "TestSupport"]),
-        .testTarget(name: "VerificationTests", dependencies: ["Files", "Topology", "Verification", "TestSupport"]),
+        .testTarget(
+            name: "VerificationTests",
+            dependencies: ["Sovereignty", "Files", "Topology", "Verification", "TestSupport"]),
         .testTarget(name: "AddressingTests", dependencies: ["Addressing"]),
         .testTarget(name: "RaftTests", dependencies: ["Raft", "Simulation", "TestSupport"], exclude: ["scenarios"]),
         .testTarget(name: "KeyModelTests", dependencies: ["Sovereignty", "Raft", "KeyModel", "InMemoryTables"]),
@@ -464,7 +466,8 @@ let package = Package(
             name: "AuditTests", dependencies: ["KeyModel", "Telemetry", "Audit", "TestSupport", "KeyCrypto", "SQLite"]),
         .testTarget(name: "BackupTests", dependencies: ["Backup", "KeyCrypto", "TestSupport"]),
         .testTarget(
-            name: "ComplianceTests", dependencies: ["Compliance", "KeyCrypto", "KeyModel", "TestSupport", "YAMLGuard"]),
+            name: "ComplianceTests",
+            dependencies: ["Sovereignty", "Compliance", "KeyCrypto", "KeyModel", "TestSupport", "YAMLGuard"]),
         .testTarget(
             name: "ObjectStorageTests", dependencies: ["Files", "ObjectStorage", "RequestSigning", "TestSupport"]),
         .testTarget(name: "TelemetryTests", dependencies: ["Telemetry", logging]),

@@ -61,7 +61,8 @@ struct RuleTests {
         "Banned calls are found",
         arguments: [
             ("fatalError(\"x\")", 1), ("Task.detached { }", 1), ("// SAFETY: nobody calls it\nfatalError()", 0),
-            ("Task { }", 0), ("// fatalError(a)", 0),
+            ("Task { }", 0), ("rule.survive == .region", 1), ("rule.survive.covers(.region)", 0),
+            ("// fatalError(a)", 0),
         ]) func calls(text: String, count: Int)
     { #expect(lines(WordRules.calls, text).count == count) }
 

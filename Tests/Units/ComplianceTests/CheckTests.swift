@@ -1,5 +1,6 @@
 import Compliance
 import KeyModel
+import Sovereignty
 import Testing
 import YAMLGuard
 
@@ -17,6 +18,12 @@ struct CheckTests {
         #expect(try failing { $0.holders[2] = Sample.holder(3, in: "c", under: "US") } == [.holderOutside])
         #expect(try failing { $0.holders[2] = Sample.holder(3, in: "us") } == [.holderOutside])
         #expect(try failing { $0.holders[2] = Sample.holder(3, in: "a") } == [.regionHasMajority])
+        #expect(try failing { $0.record.placement.survive = .cloud } == [.cloudHasMajority])
+        let crowded = try failing { state in
+            state.record.placement.survive = .cloud
+            state.holders[2] = Sample.holder(3, in: "a")
+        }
+        #expect(crowded == [.regionHasMajority, .cloudHasMajority])
         #expect(try failing { $0.holders.removeLast() } == [.tooFewHolders])
         #expect(try failing { $0.epochs[0].receipts.removeLast() } == [.epochKeyMissing])
         #expect(

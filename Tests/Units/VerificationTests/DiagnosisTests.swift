@@ -1,4 +1,5 @@
 import Files
+import Sovereignty
 import Testing
 import Verification
 
@@ -34,6 +35,13 @@ import Verification
     @Test("Of five in three regions, only a region with two working voters is too many") func five() {
         let found = complaints(health(["a", "a", "b", "b", "c"], down: ["n0"]))
         #expect(found == ["failure node n0", "warning quorum eu", "warning loss region b"])
+    }
+
+    @Test("Voters that contradict `survive: cloud` are a warning, also those of the directory") func cloudGoal() {
+        var federation = SampleFederation(cloud: "aws", withDirectory: true)
+        federation.groups[1] = FederationHealth.Group(id: 2, placement: "eu", holders: [], survive: .cloud)
+        #expect(complaints(federation) == ["warning loss cloud aws", "warning loss cloud aws"])
+        #expect(federation.advice(.loss, "cloud aws").contains("directory.voters"))
     }
 
     @Test("What the topology does not survive is a note, and a failure for who plans it") func design() {

@@ -8,6 +8,9 @@ enum WordRules {
             if line.has("detached"), line.contains(/\bTask\s*\.\s*detached\b/) {
                 return "a detached task escapes the shutdown"
             }
+            if file.path.hasPrefix("Sources/"), line.has("survive"), line.contains(/\bsurvive [!=]= \./) {
+                return "ask what the goal covers, because equality misses the larger goals"
+            }
             return nil
         }.map { file.finding(.calls, at: $0, $1) }
     }
