@@ -71,15 +71,23 @@ class FakeCluster:
         # Is called with the method and the target of each request, and may answer it.
         self.intercept: Callable[[str, str], Answer | None] = lambda method, target: None
         self._turns = itertools.count()
-        self._listener = ThreadingHTTPServer((HOST, 0), lambda *arguments: Handler(self, *arguments))
-        if tls:
-            self._listener.socket = tls.wrap_socket(self._listener.socket, server_side=True)
-        self.url = f"{'https' if tls else 'http'}://{HOST}:{self._listener.server_port}"
-        threading.Thread(target=self._listener.serve_forever, args=(0.01,), daemon=True).start()
+        self._tls = tls
+        self._listeners: list[ThreadingHTTPServer] = []
+        self.url = f"{'https' if tls else 'http'}://{HOST}:{self.listen(self.next_server)}"
+
+    def listen(self, choose: Callable[[], FakeServer]) -> int:
+        """Returns a new port. `choose` names the server of each connection."""
+        listener = ThreadingHTTPServer((HOST, 0), lambda *arguments: Handler(self, choose(), *arguments))
+        if self._tls:
+            listener.socket = self._tls.wrap_socket(listener.socket, server_side=True)
+        threading.Thread(target=listener.serve_forever, args=(0.01,), daemon=True).start()
+        self._listeners.append(listener)
+        return listener.server_port
 
     def close(self) -> None:
-        self._listener.shutdown()
-        self._listener.server_close()
+        for listener in self._listeners:
+            listener.shutdown()
+            listener.server_close()
 
     def next_server(self) -> FakeServer:
         reachable = [server for server in self.servers if server.is_reachable]
@@ -135,9 +143,9 @@ class Handler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
 
-    def __init__(self, cluster: FakeCluster, *arguments) -> None:
+    def __init__(self, cluster: FakeCluster, backend: FakeServer, *arguments) -> None:
         self.cluster = cluster
-        self.backend = cluster.next_server()
+        self.backend = backend
         super().__init__(*arguments)
 
     def do_GET(self) -> None:

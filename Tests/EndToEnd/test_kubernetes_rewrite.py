@@ -12,6 +12,7 @@ from fake_cluster import Answer, FakeCluster, refusal
 
 from kubernetes_demo.evidence import PluginLog
 from local_federation import wait_for
+from local_federation.ports import HOST
 
 KEY = "eu/rewritten/kubernetes"
 
@@ -262,11 +263,11 @@ def test_a_wrong_kubeconfig_is_refused_without_quoting_a_credential(site, cluste
     assert "hunter2" not in result.stderr
 
 
-def test_client_certificates_are_read_from_files_and_from_data(site):
+def test_client_certificates_work_with_the_load_balancer_and_with_the_endpoints(site):
     folder = site.federation.folder
     for name in ("fake", "user"):
         key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", f"{name}.key"]
-        names = ["-subj", f"/CN={name}", "-addext", f"subjectAltName=DNS:{name}.test"]
+        names = ["-subj", f"/CN={name}", "-addext", f"subjectAltName=DNS:{name}.test,DNS:kubernetes.default.svc"]
         site.federation.run("openssl", "req", "-x509", *key, *names, "-out", f"{name}.crt")
     tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=folder / "user.crt")
     tls.verify_mode = ssl.CERT_REQUIRED
@@ -283,4 +284,12 @@ def test_client_certificates_are_read_from_files_and_from_data(site):
         assert "does not name other.test" in rewrite(files, name="other.test").stderr
         assert "TLS failed" in rewrite(files, authority="user.crt").stderr
         assert rewrite(files).code == 0
-        assert rewrite(data).code == 0
+
+        # Now only its address in the Service `kubernetes` leads to the second server.
+        cluster.servers[1].is_reachable = False
+        endpoints = {
+            "endpoints": [{"addresses": [HOST]}],
+            "ports": [{"port": cluster.listen(lambda: cluster.servers[1])}],
+        }
+        cluster.intercept = lambda _, target: Answer(200, endpoints) if "endpointslices" in target else None
+        assert "The API servers on one, two use" in rewrite(data).text

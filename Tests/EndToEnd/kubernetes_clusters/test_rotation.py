@@ -275,6 +275,17 @@ def test_the_shipped_roles_suffice(small_cluster):
     wait_for("the roles suffice", lambda: small_cluster.rewrite(*named, kubeconfig=file).code == 0, seconds=60)
     assert "with --resource" in small_cluster.rewrite(kubeconfig=file).stderr
 
+    # The account's files lie where a pod has them, in a mount namespace of this command alone.
+    folder = "/var/run/secrets/kubernetes.io/serviceaccount"
+    steps = ["mount -t tmpfs none /var/run", f"mkdir -p {folder}", f"cp {api.authority} {folder}/ca.crt"]
+    pod = " && ".join([*steps, f"cat > {folder}/token", 'exec "$@"'])
+    address = urlsplit(api.url)
+    variables = [f"KUBERNETES_SERVICE_HOST={address.hostname}", f"KUBERNETES_SERVICE_PORT={address.port}"]
+    command = ["env", "-u", "HOME", "-u", "KUBECONFIG", *variables, "claviger", "kubernetes", "rewrite", KEY, *named]
+    small_cluster.federation.run(
+        "unshare", "--mount", "sh", "-c", pod, "sh", *command, stdin=token["status"]["token"].encode()
+    )
+
 
 def test_objects_that_are_refused_or_unreadable_are_reported(small_cluster):
     api = small_cluster.api
