@@ -107,19 +107,21 @@ final class HardOutage: Outage {
     private func each(
         _ nodes: [String], _ call: @escaping @Sendable (String) async throws(ClientError) -> Void
     ) async -> [(node: String, error: ClientError)] {
-        let failures = Mutex<[(node: String, error: ClientError)]>([])
-        await withDiscardingTaskGroup { group in
+        await withTaskGroup(of: (node: String, error: ClientError)?.self) { group in
             for node in nodes {
                 group.addTask {
                     do throws(ClientError) {
                         try await call(node)
+                        return nil
                     } catch {
-                        failures.withLock { $0.append((node, error)) }
+                        return (node, error)
                     }
                 }
             }
+            var failures: [(node: String, error: ClientError)] = []
+            for await case let failure? in group { failures.append(failure) }
+            return failures.sorted { $0.node < $1.node }
         }
-        return failures.withLock { $0 }.sorted { $0.node < $1.node }
     }
 
     private func release() async {
