@@ -43,6 +43,8 @@ package protocol SystemUnderTest: LoadEnvironment {
     var restores: [RunRecord.Restore] { get }
     /// Runs `claviger doctor`, and adds its verdict to `operations`. The run counts from the time `since`.
     func consultDoctor(expecting checks: [String], since: Int64) async throws
+    /// Runs a hard drill, and adds it to `operations`. Returns when the region's nodes answer again.
+    func drill(_ region: String, hold: Duration, killsCommand: Bool) async throws
     /// What is known so far.
     var operations: RunRecord.Operations { get }
     /// Of all holders of the placements that were restored or recovered, each placement's at one log entry.
@@ -94,6 +96,7 @@ extension SystemUnderTest {
     package func change(_ change: FederationChange) async throws { throw cannot("be changed") }
     package var restores: [RunRecord.Restore] { [] }
     package func consultDoctor(expecting checks: [String], since: Int64) async throws { throw cannot("ask a doctor") }
+    package func drill(_ region: String, hold: Duration, killsCommand: Bool) async throws { throw cannot("drill") }
     package var operations: RunRecord.Operations { RunRecord.Operations() }
     package func replicaDigests() async throws -> [RunRecord.ReplicaDigest] { [] }
 

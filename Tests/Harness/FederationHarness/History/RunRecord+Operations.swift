@@ -6,8 +6,36 @@ extension RunRecord {
         /// `.max` if it never was.
         package var fences: [Affected] = []
         package var races: [RestoreRace] = []
+        package var drills: [DrillRun] = []
+        package var exported: [ExportedRow] = []
 
         package init() {}
+    }
+
+    /// The silence of one hard drill.
+    package struct DrillRun: Sendable, Equatable {
+        package var from: Int64
+        package var until: Int64
+        /// In seconds. Nil if the command was killed.
+        package var reportedRTO: Double?
+
+        package init(from: Int64, until: Int64) {
+            self.from = from
+            self.until = until
+        }
+    }
+
+    /// The audit record of a call that a node served, and when it reached the exporter's destination.
+    package struct ExportedRow: Sendable, Equatable {
+        package var node: String
+        package var written: Int64
+        package var arrived: Int64
+
+        package init(node: String, written: Int64, arrived: Int64) {
+            self.node = node
+            self.written = written
+            self.arrived = arrived
+        }
     }
 
     /// One run of `claviger doctor` at a moment at which it must fail.

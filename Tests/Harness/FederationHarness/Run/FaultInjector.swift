@@ -133,6 +133,7 @@ package final class FaultInjector: Sendable {
             return Parties(sides)
         case .loseRegion(let target), .rejoin(let target), .transfer(_, let target), .pull(_, let target):
             return Parties([try await resolve([target])])
+        case .drill(let target, _, _): return Parties([try await resolve([target])])
         case .mend, .disableKey, .storm, .overload, .doctor, .change: return Parties()
         }
     }
@@ -197,6 +198,8 @@ package final class FaultInjector: Sendable {
             // A node that was told to end may still be draining.
             try await line.perform(on: state.withLock { $0.down.sorted() }) {}
             try await system.consultDoctor(expecting: checks, since: asked)
+        case .drill(_, let hold, let killsCommand):
+            try await system.drill(system.region(of: nodes.first ?? ""), hold: hold, killsCommand: killsCommand)
         case .change(let change): try await carryOut(change)
         }
         return {}
@@ -334,7 +337,8 @@ extension Fault {
     /// Whether nothing of it goes on when it was performed. Of one that goes on, only its own undoing is an end.
     fileprivate var isOver: Bool {
         switch self {
-        case .start, .resume, .roll, .wipe, .rejoin, .transfer, .pull, .mend, .storm, .doctor, .change, .killModules:
+        case .start, .resume, .roll, .wipe, .rejoin, .transfer, .pull, .mend, .storm, .doctor, .change, .killModules,
+            .drill:
             true
         default: false
         }

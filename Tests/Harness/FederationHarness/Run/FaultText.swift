@@ -32,6 +32,7 @@ enum FaultText {
             "\(clusters) API servers of \(placement) begin, \(seeds) seeds each"
         case .overload(let placement, let callers): "\(callers) callers of \(placement) in each region without pause"
         case .pull(let placement, _): "attempts to pull \(placement) to \(place)"
+        case .drill(_, _, let killsCommand): "hard drill of \(place)\(killsCommand ? ", command killed" : "")"
         case .doctor: "ask the doctor"
         case .change(let change): text(of: change)
         }

@@ -65,6 +65,17 @@ package enum Measure: String, Sendable, CaseIterable, Codable {
     case goodput
     /// Answered crypto calls of ordinary callers per second in the overload, against just before.
     case ordinaryShare
+    /// Age of the oldest audit record that a lost or paused node had not exported, and how many there were.
+    case auditLoss
+    case auditLostRecords
+    /// Longest time from the writing of an audit record to its export, at nodes that no fault is about.
+    case auditLag
+    /// Medians of the write gap in pauses, of the RTO that drills report, and of the write gap in killed drills.
+    case pausedRTO
+    case drillRTO
+    case killedDrillRTO
+    /// The lesser of the RTOs of pauses and of drills against the greater, for the kind of drill that differs most.
+    case drillAgreement
     /// Pieces of material or answers that were given out where they must not be.
     case leaks
     /// Acknowledged writes that are gone.
@@ -90,6 +101,9 @@ package enum Measure: String, Sendable, CaseIterable, Codable {
             .count
         case .secondsWithWrites, .secondsWithCrypto, .goodput, .ordinaryShare: .share
         case .termsPerMinute: .perMinute
+        case .auditLoss, .auditLag, .pausedRTO, .drillRTO, .killedDrillRTO: .seconds
+        case .auditLostRecords: .count
+        case .drillAgreement: .share
         }
     }
 

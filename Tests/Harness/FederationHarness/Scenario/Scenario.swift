@@ -23,11 +23,14 @@ package struct Scenario: Sendable, Equatable {
     package var expectations: [Expectation]
     /// Whose programs the federation begins with, if the schedule installs any.
     package var release: Release
+    /// The placements whose audit log is exported while the load goes on.
+    package var exports: [String]
 
     package init(
         name: String, title: String, promises: [String] = [], isShort: Bool = false, subject: Subject = .claviger,
         topology: String, distances: Distances = Distances(), loads: [Load], length: Duration,
-        schedule: [ScheduledFault] = [], expectations: [Expectation] = [], release: Release = .latest
+        schedule: [ScheduledFault] = [], expectations: [Expectation] = [], release: Release = .latest,
+        exports: [String] = []
     ) {
         self.name = name
         self.title = title
@@ -41,6 +44,7 @@ package struct Scenario: Sendable, Equatable {
         self.schedule = schedule
         self.expectations = expectations
         self.release = release
+        self.exports = exports
     }
 
     /// Whether nodes are sealed by HSMs instead of passphrases.

@@ -74,6 +74,8 @@ package enum Fault: Sendable, Equatable {
     case pull(placement: String, from: Target)
     /// `claviger doctor` must exit with 1 and report a failure of each of these checks. Nothing waits for it.
     case doctor(failing: [String])
+    /// A hard drill makes the target's region silent. Its command may be killed halfway.
+    case drill(Target, hold: Duration, killsCommand: Bool)
     /// An operator changes the federation, when the changes before are complete.
     case change(FederationChange)
 }

@@ -25,6 +25,8 @@ struct RunFigures {
         addStarts()
         addFaults()
         addOverload()
+        addAuditExport()
+        addDrills()
     }
 
     /// Measures writes of the loads `writes`, `lifecycle` and `registers`, by placement. Refusals for the key's state

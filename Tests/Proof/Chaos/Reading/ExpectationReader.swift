@@ -8,6 +8,7 @@ struct ExpectationReader {
     let subject: Scenario.Subject
     let loads: [Load]
     let schedule: [ScheduleItem]
+    let exports: [String]
 
     func expectations(_ value: YAMLValue) throws(DocumentError) -> [Expectation] {
         // Files cannot relax what must always hold.
@@ -56,6 +57,10 @@ struct ExpectationReader {
         case .refusalAfterFull: withoutLoad([.writes, .lifecycle]) ?? withoutFault([.fillDisk])
         case .stormTime, .stormLongestCall, .stormErrors: withoutFault([.storm])
         case .turnovers: withoutLoad([.turnover, .destruction])
+        case .auditLag: withoutExport
+        case .auditLoss, .auditLostRecords: withoutExport ?? withoutFault([.lose, .pause])
+        case .pausedRTO, .drillRTO, .killedDrillRTO, .drillAgreement:
+            withoutLoad([.writes, .lifecycle]) ?? withoutFault([.drill]) ?? withoutFault([.pause])
         case .goodput: withoutFault([.overload])
         case .ordinaryShare: withoutLoad([.crypto]) ?? withoutFault([.overload])
         case .writers, .termsPerMinute, .nodeReady, .nodesEnded, .leaks, .lostWrites, .violations, .unknownHistories,
@@ -71,6 +76,8 @@ struct ExpectationReader {
     private func withoutFault(_ verbs: [FaultVerb]) -> String? {
         schedule.contains { verbs.contains($0.verb) } ? nil : "needs one of \(FaultVerb.words(verbs)) in the schedule"
     }
+
+    private var withoutExport: String? { exports.isEmpty ? "needs a placement in 'export'" : nil }
 
     private var withoutStart: String? {
         let starts = schedule.contains { item in

@@ -4,7 +4,7 @@ enum FaultVerb: String, CaseIterable, Sendable {
     case cut, cutOneWay, split, flap, link, mend
     case slowDisk, failSync, fillDisk, freeDisk
     case stepClock, runClock, slowProcessor, killModules, loseHSM, loseKeyService
-    case wipe, rejoin, handOver, disableKey, storm, overload, pull, doctor
+    case wipe, rejoin, handOver, disableKey, storm, overload, pull, doctor, drill
     case resize, move, replace, readdress, install, complete, rollOver, backUp, restore, recover, revive
 
     /// How a verb may be used.
@@ -54,6 +54,7 @@ enum FaultVerb: String, CaseIterable, Sendable {
         case .replace: Rule(keys: ["with"], isAboutNodes: false)
         case .readdress: Rule(keys: ["new"], isAboutNodes: false)
         case .install, .rollOver, .backUp: Rule(isAboutNodes: false)
+        case .drill: Rule(keys: ["hold", "command"])
         case .doctor: Rule(keys: ["with"], isAboutNodes: false)
         case .restore: Rule(keys: ["operators"], after: [.wipe], isAboutNodes: false)
         case .recover: Rule(after: [.kill, .end, .lose, .losePower], isAboutNodes: false)

@@ -27,7 +27,7 @@ extension Scenario {
         let root = try YAMLValue(parsing: text, source: source)
         let fields = try root.fields(
             "title", "promises", "short", "subject", "topology", "distances", "load", "length", "schedule", "expect",
-            "release")
+            "release", "export")
         let subject = try fields.optional("subject")?.word(Subject.self) ?? .claviger
         let (path, topology) = try topology(fields.required("topology"), from: source)
         let distances = try fields.optional("distances").map(distances) ?? Distances()
@@ -40,14 +40,15 @@ extension Scenario {
             throw try fields.required("load").error("a load of 'proxy' excludes changes to the federation")
         }
         try reader.checkChanges(in: schedule)
-        let expectations = ExpectationReader(subject: subject, loads: loads, schedule: schedule)
+        let exports = try fields.optional("export")?.items().map(reader.placement) ?? []
+        let expectations = ExpectationReader(subject: subject, loads: loads, schedule: schedule, exports: exports)
         return Scenario(
             name: name, title: try title(fields.required("title")),
             promises: try fields.optional("promises").map(promises) ?? [],
             isShort: try fields.optional("short")?.isYes() ?? false, subject: subject, topology: path,
             distances: distances, loads: loads, length: length, schedule: schedule.map(\.step),
             expectations: try fields.optional("expect").map(expectations.expectations) ?? [],
-            release: try fields.optional("release").map(release) ?? Release.latest)
+            release: try fields.optional("release").map(release) ?? Release.latest, exports: exports)
     }
 
     private static func name(of source: String) throws(DocumentError) -> String {
@@ -81,7 +82,7 @@ extension Scenario {
     }
 
     private static func promises(_ value: YAMLValue) throws(DocumentError) -> [String] {
-        let known = (1...24).map { "R\($0)" }
+        let known = (1...25).map { "R\($0)" }
         for item in try value.items() where !known.contains(try item.text()) {
             throw item.error("'\(try item.text())' is no promise; known are R1 to R\(known.count)")
         }

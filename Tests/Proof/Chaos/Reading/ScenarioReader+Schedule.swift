@@ -13,6 +13,7 @@ struct ScheduleItem {
 /// Reads schedules. Each item has a time, a verb with its object, and maybe a length.
 extension ScenarioReader {
     private enum Times: String, CaseIterable { case once, always }
+    private enum DrillCommand: String, CaseIterable { case finishes, killed }
 
     /// Sorted by time, then by the order of the file.
     func schedule(_ value: YAMLValue) throws(DocumentError) -> [ScheduleItem] {
@@ -84,6 +85,10 @@ extension ScenarioReader {
         case .overload:
             .overload(placement: try placement(object), callers: try fields.required("callers").integer(in: 1...1000))
         case .pull: .pull(placement: try placement(object), from: try outsider(fields.required("from"), object))
+        case .drill:
+            .drill(
+                try lost(object), hold: try fields.required("hold").time(),
+                killsCommand: try fields.optional("command")?.word(DrillCommand.self) == .killed)
         case .doctor: .doctor(failing: try failingChecks(object, fields))
         case .resize, .move, .replace, .readdress, .install, .complete, .rollOver, .backUp, .restore, .recover, .revive:
             .change(try change(verb, object, fields))

@@ -92,6 +92,7 @@ extension Fault {
         case .cut(let one, let other, _), .flap(let one, let other, _), .link(let one, let other, _, _): one + other
         case .split(let groups): groups.flatMap(\.self)
         case .loseRegion(let target), .rejoin(let target), .transfer(_, let target), .pull(_, let target): [target]
+        case .drill(let target, _, _): [target]
         case .mend, .disableKey, .storm, .overload, .doctor, .change: []
         }
     }

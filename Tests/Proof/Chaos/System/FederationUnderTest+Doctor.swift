@@ -14,7 +14,11 @@ extension FederationUnderTest {
         let findings: [Finding]
     }
 
-    package var operations: RunRecord.Operations { state.withLock { $0.operations } }
+    package var operations: RunRecord.Operations {
+        var operations = state.withLock { $0.operations }
+        operations.exported = exporters.rows
+        return operations
+    }
 
     package func consultDoctor(expecting checks: [String], since: Int64) async throws {
         // If no node runs, the doctor tries for its whole timeout, and the default one outlasts such faults.

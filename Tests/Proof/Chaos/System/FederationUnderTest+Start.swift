@@ -40,6 +40,8 @@ extension FederationUnderTest {
         }
         for placement in topology.placements.map(\.name) { try await settle(placement) }
         for load in scenario.loads where load.kind == .proxy { try await startProxy(for: load) }
+        for placement in scenario.exports { try await startExporter(of: placement) }
+        if scenario.hasDrills { try await allowDrills() }
         let version = await statusClient.status(of: nodes.first ?? "", timeout: .seconds(2))?.version ?? ""
         if !version.isEmpty { state.withLock { $0.version = "clavigerd \(version)" } }
     }
@@ -123,6 +125,7 @@ extension FederationUnderTest {
         network.mendAll()
         for name in nodes { pages[name]?.reset() }
         await proxies.stop()
+        await exporters.stop()
         let plugins = plugins
         try? await blocking { plugins.stop() }
         await processes.close()

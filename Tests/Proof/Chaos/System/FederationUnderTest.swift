@@ -59,6 +59,7 @@ package final class FederationUnderTest: FederationSystem {
     let plugins: RegionPlugins
     let proxies = RunningProxies()
     let keyServers = KeyServers()
+    let exporters = RunningExporters()
     let clock = RunClock()
     let processes: NodeProcesses
     /// By node; empty without the library that is loaded into nodes.
@@ -132,6 +133,7 @@ package final class FederationUnderTest: FederationSystem {
 
     package func beginClock() {
         clock.begin()
+        exporters.begin()
         proxies.beginLoads(for: scenario.length, in: self)
     }
 

@@ -8,7 +8,7 @@ struct ScenarioMistakeTests {
     static let inWhole: KeyValuePairs<String, String> = [
         "short: yes => shrt: yes": "shrt: unknown field; did you mean 'short'? \(keys)",
         "short: yes => short: true": "short: 'true' is neither 'yes' nor 'no'",
-        "[R1, R16] => [R1, R25]": "promises[1]: 'R25' is no promise; known are R1 to R24",
+        "[R1, R16] => [R1, R26]": "promises[1]: 'R26' is no promise; known are R1 to R25",
         "short: yes => subject: consul": "subject: 'consul' is not a known value; expected one of: claviger, etcd",
         "short: yes => release: 0.0": "release: '0.0' is no release; known are 0.1, 0.2",
         "local.yaml => lokal.yaml": "topology: ../topology/lokal.yaml: cannot be opened: No such file or directory",
@@ -50,6 +50,7 @@ struct ScenarioMistakeTests {
 
     static let keys =
         "expected one of: title, promises, short, subject, topology, distances, load, length, schedule, expect, release"
+        + ", export"
     static let regions = "expected one of: eu-west, eu-central, eu-north, us-east, us-central, us-west"
     static let noLoad =
         "there is no such load of claviger; expected one of: writes, lifecycle, crypto, kubernetes, probe, pinned, "
@@ -59,7 +60,8 @@ struct ScenarioMistakeTests {
         "schedule[1]: nothing happens; one of 'kill', 'end', 'start', 'pause', 'resume', 'roll', 'lose', 'losePower', "
         + "'cut', 'cutOneWay', 'split', 'flap', 'link', 'mend', 'slowDisk', 'failSync', 'fillDisk', 'freeDisk', "
         + "'stepClock', 'runClock', 'slowProcessor', 'killModules', 'loseHSM', 'wipe', 'rejoin', 'handOver', "
-        + "'disableKey', 'storm', 'overload', 'pull', 'doctor', 'resize', 'move', 'replace', 'readdress', 'install', "
+        + "'disableKey', 'storm', 'overload', 'pull', 'doctor', 'drill', 'resize', 'move', 'replace', 'readdress', "
+        + "'install', "
         + "'complete', 'rollOver', 'backUp', 'restore', 'recover', 'revive' is needed"
     static let share = "'0.95' is not a share; write it as 95%, at most 100%"
     static let fixed = Set(Measure.always.map(\.measure))

@@ -81,6 +81,8 @@ struct ScenarioReadingTests {
         "disableKey: eu, for: 3s": .disableKey(placement: "eu"),
         "storm: eu, clusters: 50, seeds: 1000": .storm(placement: "eu", clusters: 50, seeds: 1000),
         "overload: eu, callers: 60, for: 4s": .overload(placement: "eu", callers: 60),
+        "drill: region eu-west, hold: 2s, command: killed":
+            .drill(.region("eu-west"), hold: .seconds(2), killsCommand: true),
         "pull: eu, from: us-east": .pull(placement: "eu", from: .node("us-east")),
     ]
 
