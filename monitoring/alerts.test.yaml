@@ -103,6 +103,15 @@ tests:
         exp_samples: [{labels: '{}', value: 1}]
   - interval: 1m
     input_series:
+      - {series: 'claviger_audit_unexported_seconds{job="claviger",exporter="following"}', values: 0.4x59 60+60x90}
+      - {series: 'claviger_audit_unexported_seconds{job="claviger",exporter="periodic"}', values: 300x150}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerAuditRPOExceeded"}', eval_time: 59m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerAuditRPOExceeded",alertstate="firing"})
+        eval_time: 2h
+        exp_samples: [{labels: '{}', value: 1}]
+  - interval: 1m
+    input_series:
       - {series: 'claviger_audit_free_bytes{job="claviger"}', values: 9000000000x59 9000000000-30000000x90}
     promql_expr_test:
       - {expr: 'ALERTS{alertname="ClavigerAuditDiskFilling"}', eval_time: 59m, exp_samples: []}

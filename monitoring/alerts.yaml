@@ -155,6 +155,15 @@ groups:
           reason: Until then a change of them is not found. A placement has no quorum, or the log was set back.
           action: Read the node's log, and run claviger audit verify.
 
+      - alert: ClavigerAuditRPOExceeded
+        expr: claviger_audit_unexported_seconds{exporter="following"} > 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Audit records of {{ $labels.placement }} on {{ $labels.instance }} are exported late"
+          reason: A loss of this node would take more than a second of records along. Five minutes outlast a restart.
+          action: Read the log of claviger audit export, and check its destination.
+
       - alert: ClavigerStoreDiskLow
         expr: claviger_storage_free_bytes < 2 * 2^30
         for: 10m

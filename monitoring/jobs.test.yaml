@@ -2,6 +2,15 @@
 rule_files: [jobs.yaml]
 evaluation_interval: 5m
 tests:
+  - interval: 1m
+    input_series:
+      - {series: 'claviger_drill_success{drill="region-loss-hard",region="eu-west"}', values: 1x9 0x9}
+      - {series: 'claviger_drill_success{drill="restore",placement="eu"}', values: 0x19}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ClavigerLossDrillFailed"}', eval_time: 9m, exp_samples: []}
+      - expr: count(ALERTS{alertname="ClavigerLossDrillFailed",alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{}', value: 1}]
   - name: A backup that fails once and is retried alerts nobody
     interval: 5m
     input_series:
@@ -66,7 +75,10 @@ tests:
     input_series:
       - {series: 'claviger_drill_success{drill="region-loss"}', values: 0x48}
     promql_expr_test:
-      - {expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 4h, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 4h
+        exp_samples:
+          - {labels: '{alertname="ClavigerLossDrillFailed"}', value: 1}
   - name: A timer is stopped
     interval: 5m
     input_series:

@@ -26,6 +26,14 @@ groups:
           reason: A drill also fails between a turnover and the next backup. Raise this for backups rarer than hourly.
           action: "Read journalctl -u claviger-drill@{{ $labels.placement }} on {{ $labels.instance }}."
 
+      - alert: ClavigerLossDrillFailed
+        expr: claviger_drill_success{drill!="restore"} == 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The last drill of the loss of {{ $labels.region }} has failed"
+          reason: It missed an objective, or a node did not leave or return. Only a drill that passes ends this alert.
+          action: Read the drill's report, remove the cause, and run the drill again.
+
       - alert: ClavigerJobOverdue
         expr: >-
           max by (instance, task, placement) (

@@ -261,6 +261,17 @@ class Jobs(unittest.TestCase):
         job = JOB | {"sharesCredentials": "shares", "drill": ON | {"args": ["--shares=/s"]}}
         self.assertIn("CLAVIGER_SHARES_CREDENTIALS", json.dumps(render("CronJob", {"jobs": [job]})))
 
+    def test_an_export_that_follows_is_a_deployment(self) -> None:
+        export = ON | {"follow": True, "args": ["--jurisdiction=EU", "--https=https://siem.example"]}
+        values = {"jobs": [JOB | {"auditExport": export}]}
+        deployment = render("Deployment", values)["claviger-audit-export-eu"]
+        self.assertEqual(render("CronJob", values), {})
+        self.assertIn("--follow", pod(deployment)["containers"][0]["args"])
+        self.assertEqual(pod(deployment)["restartPolicy"], "Always")
+        spec = deployment["spec"]
+        self.assertEqual(spec["selector"]["matchLabels"], spec["template"]["metadata"]["labels"])
+        self.assertIn("only auditExport", helm({"jobs": [JOB | {"prune": ON | {"follow": True}}]}).stderr)
+
     def test_tasks_that_cannot_work_are_refused(self) -> None:
         cases: list[tuple[list[dict[str, Any]], str]] = [
             ([JOB | {"backup": ON | {"every": "45m"}}], "divides neither"),

@@ -68,6 +68,7 @@ seals:
 #     backup: {enabled: true, every: 1h}
 #     prune: {enabled: true}
 #     drill: {enabled: true}
+#     auditExport: {enabled: true, follow: true, args: [--jurisdiction=EU, --https=https://siem.example/claviger]}
 jobs: []
 # A PrometheusRule of the Prometheus Operator with the alerts for these CronJobs. It needs kube-state-metrics.
 jobAlerts:

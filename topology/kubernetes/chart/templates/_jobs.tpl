@@ -38,7 +38,8 @@ renew: {name: renew, every: 1h, minute: 40, hour: 0, retries: 2, locations: []}
   "wipe" (list "custodian" "wipe" $placement $shares)
   "audit-export" (list "audit" "export" $placement "--cursor=/var/lib/claviger/cursor")
   "renew" (list "ca" "renew" (printf "--signer=%s" .signer) "--if-due") }}
-{{- concat (get $all .task.name) (.task.args | default list) | toJson }}
+{{- $follow := ternary (list) (list "--follow") (empty .task.follow) }}
+{{- concat (get $all .task.name) $follow (.task.args | default list) | toJson }}
 {{- end }}
 
 {{/* Fails for a task that could never succeed, or whose success would mean nothing. */}}
@@ -59,6 +60,9 @@ renew: {name: renew, every: 1h, minute: 40, hour: 0, retries: 2, locations: []}
 {{- if not (regexMatch "(^| )--jurisdiction[ =]" $arguments) }}
 {{- fail (printf "%s: args needs the destination's --jurisdiction" $place) }}
 {{- end }}
+{{- end }}
+{{- if and .task.follow (ne .task.name "audit-export") }}
+{{- fail (printf "%s: only auditExport can `follow`" $place) }}
 {{- end }}
 {{- if regexMatch "(^| )--(follow|every)($|[ =])" $arguments }}
 {{- fail (printf "%s: take --follow and --every out of args; `every` repeats the task" $place) }}

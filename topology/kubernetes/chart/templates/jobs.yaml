@@ -32,7 +32,10 @@
 {{- $_ := set $credentials "shares" $job.sharesCredentials }}
 {{- end }}
 {{- $labels := dict "app.kubernetes.io/name" "claviger-job" "app.kubernetes.io/instance" $.Release.Name
-  "claviger/task" $task.name "claviger/placement" $job.placement | toJson }}
+  "claviger/task" $task.name "claviger/placement" $job.placement }}
+{{- /* Two exporters of one placement must not select each other's pods. */}}
+{{- if $task.follow }}{{ $_ := set $labels "claviger/job" $name }}{{ end }}
+{{- $labels = toJson $labels }}
 {{- if eq $key "auditExport" }}
 ---
 apiVersion: v1
@@ -51,6 +54,20 @@ spec:
     requests: {storage: 1Gi}
 {{- end }}
 ---
+{{- if $task.follow }}
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ $name }}
+  labels: {{ $labels }}
+{{- /* The fields are indented as far as those of a Job, so that both kinds share the template of the pod. */}}
+spec:
+      replicas: 1
+      # Only one exporter can hold the cursor.
+      strategy: {type: Recreate}
+      selector:
+        matchLabels: {{ $labels }}
+{{- else }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -69,11 +86,12 @@ spec:
       activeDeadlineSeconds: 14400
       # A pod that is being evicted still runs, so its successor waits for its end.
       podReplacementPolicy: Failed
+{{- end }}
       template:
         metadata:
           labels: {{ $labels }}
         spec:
-          restartPolicy: Never
+          restartPolicy: {{ if $task.follow }}Always{{ else }}Never{{ end }}
           # `backup destination` binds a directory to the host's name, so all runs need the same one.
           hostname: {{ $prefix }}-jobs
           automountServiceAccountToken: false
