@@ -508,7 +508,7 @@ let package = Package(
                 "Cluster", "KeyReplication", "KeyOperations", "TestSupport", "Identity", "Compliance", "SQLite",
                 "Backup", "AccessOperations", "AuditOperations", "ComplianceOperations", "EpochOperations",
                 "FederationOperations", "LoginOperations", "RecoveryOperations", "ServiceCore", "InMemoryTables",
-                logging,
+                "DrillOperations", logging,
             ]),
         .testTarget(
             name: "NodeEndpointsTests",

@@ -34,4 +34,24 @@ import Testing
         for now: UInt64 in 1...20 { progress.note(query(after: 0), by: "job-\(now)", hasRecords: true, now: now) }
         #expect(progress.readers(of: "eu").map(\.lastReadAt).sorted() == Array(5...20))
     }
+
+    @Test("Records count as delivered up to the first one that an exporter is still given") func delivery() {
+        let progress = ExportProgress()
+        func delivered(hasRecords: Bool, waited: UInt64 = 0, hasMore: Bool = false, now: UInt64) -> UInt64? {
+            progress.note(
+                query(after: 7), by: "job", hasRecords: hasRecords, waited: waited, hasMore: hasMore, now: now)
+            return progress.readers(of: "eu").first?.deliveredUntil
+        }
+        #expect(delivered(hasRecords: true, waited: 30, now: 100) == 70)
+        #expect(delivered(hasRecords: false, hasMore: true, now: 110) == 70)
+        #expect(delivered(hasRecords: false, now: 120) == 120)
+    }
+
+    @Test("An export every few minutes does not follow the log") func following() {
+        for (pause, follows): (UInt64, Bool) in [(200_000_000, true), (300_000_000_000, false)] {
+            let progress = ExportProgress()
+            for run: UInt64 in 1...9 { progress.note(query(after: 7), by: "job", hasRecords: false, now: run * pause) }
+            #expect(progress.readers(of: "eu").first?.isFollowing == follows)
+        }
+    }
 }

@@ -86,4 +86,11 @@ struct DrillOutcomeTests {
         #expect(lines.filter { $0.hasPrefix("# HELP ") }.count == families)
         #expect(text.hasSuffix("\n"))
     }
+
+    @Test func `the RPO is the age of the oldest write that the remaining nodes lack`() {
+        let writes: [RecoveryPoint.Write] = [(5, 1), (6, 2), (7, 3)]
+        let points = [8, 7, 5, 0].map { RecoveryPoint(of: writes, found: $0, at: 3.5) }
+        #expect(points.map(\.missing) == [0, 0, 2, 3])
+        #expect(points.map(\.age) == [0, 0, 1.5, 2.5])
+    }
 }

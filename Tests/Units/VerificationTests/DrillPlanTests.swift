@@ -47,4 +47,15 @@ struct DrillPlanTests {
         #expect(throws: LocatedError.self) { try Self.plan("mars") }
         #expect(throws: LocatedError.self) { try Self.plan("eu-west", holders: ["b", "c"]) }
     }
+
+    @Test func `a cloud takes all its regions, and the directory needs a majority too`() throws {
+        let nodes = [("a", "aws"), ("b", "aws"), ("c", "gcp"), ("d", "azure")].map {
+            DrillPlan.Node(name: $0.0, region: "region-\($0.0)", cloud: $0.1)
+        }
+        let plan = try DrillPlan(
+            .cloud("aws"), nodes: nodes, placements: [.init(name: "eu", holders: ["a", "c", "d"])],
+            directoryVoters: ["a", "b", "c"])
+        #expect(plan.leaving == ["a", "b"] && plan.lostRegions == ["region-a", "region-b"])
+        #expect(plan.objections == ["the directory: 1 of 3 voters would remain, which is not a majority"])
+    }
 }

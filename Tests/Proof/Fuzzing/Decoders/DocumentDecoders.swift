@@ -19,13 +19,32 @@ import YAMLGuard
 
 /// What people write, and what names them.
 enum DocumentDecoders {
-    static let all = [policy, compliancePolicy, holderKeys, topology, plugin, seals, keyName, spiffeID]
+    static let all = [policy, compliancePolicy, holderKeys, drill, topology, plugin, seals, keyName, spiffeID]
 
     private static let compliancePolicy = FuzzedDecoder(
         "compliance-policy", from: "an operator", shape: .text,
         seeds: { [Array("{algorithms: [aes-256], minStrength: 128, maxAge: 90d, maxAgeOf: {x25519: none}}".utf8)] },
         examine: { input in
             text(input).flatMap { try? CompliancePolicy(parsing: $0, source: "policy") } == nil ? .refused : .accepted
+        })
+
+    private static let drill = FuzzedDecoder(
+        "drill-record", from: "an operator", shape: .text,
+        seeds: {
+            var record = DrillRecord()
+            record.probes = [DrillRecord.Probe()]
+            record.probes[0].gaps = [.init(from: 1000, until: 2500)]
+            record.placements = [DrillRecord.Placement()]
+            record.unexported = [DrillRecord.Unexported()]
+            record.events = [.init("probes run", at: 0)]
+            let encoder = JSONEncoder()
+            encoder.outputFormatting = .sortedKeys
+            return [Array(try encoder.encode(record))]
+        },
+        examine: { input in
+            guard let record = try? JSONDecoder().decode(DrillRecord.self, from: Data(input)) else { return .refused }
+            for format in ReportFormat.allCases { _ = try record.report(.init()).document(as: format) }
+            return .accepted
         })
 
     private static let holderKeys = FuzzedDecoder(
