@@ -9,7 +9,7 @@ import Storage
 
 extension PeerService {
     /// Asks a node for which of some groups it can stand in during a drill.
-    package static let standIn = PeerService(rawValue: 30)
+    package static let standIn = PeerService(rawValue: 31)
 }
 
 /// Checks that a silence leaves every group of this node a majority.
