@@ -125,9 +125,9 @@ def test_a_page_of_large_objects_is_asked_for_in_parts(site, start_etcd):
     for start in range(0, 600, 100):
         write(etcd, secrets(range(start, start + 100), version=1))
     for number in range(36):
-        write(etcd, secrets([f"large-{number}"], version=2, size=1 << 20))
+        etcd.control("put", f"/registry/secrets/a/large-{number}", stdin=PLAINTEXT + bytes(1 << 20))
 
-    assert versions(site, "--etcd", etcd.url) == {1: 600, 2: 36}
+    assert versions(site, "--etcd", etcd.url) == {1: 600, None: 36}
 
 
 def test_the_counts_are_those_of_one_revision_even_if_etcd_compacts_it(site, start_etcd):
@@ -183,4 +183,5 @@ def test_mutual_tls_works_as_kubeadm_sets_it_up(site, start_etcd):
     assert "not issued by a trusted authority" in connect(authority="stranger").stderr
     assert "it refuses the certificate" in connect(certificate="stranger", key="stranger").stderr
     assert "does not belong to the certificate" in connect(key="stranger").stderr
-    assert "does not name this host" in connect(url=etcd.tls_url.replace(HOST, "localhost")).stderr
+    certify("server", *issued, "-addext", "subjectAltName=DNS:other.test")
+    assert "does not name this host" in connect(url=start_etcd("other", tls=tls).tls_url).stderr
