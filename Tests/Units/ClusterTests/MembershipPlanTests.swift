@@ -48,8 +48,8 @@ struct MembershipPlanTests {
     @Test("When all voters are replaced, they stay spread while the leader hands over")
     func replacesAllWithinSpread() {
         let first = next(learners: [4, 5, 6], to: [4, 5, 6], domains: Self.domains)
-        #expect(first == swap(in: [5, 6], out: [2, 3]))
-        #expect(next(from: [1, 5, 6], learners: [4], to: [4, 5, 6], domains: Self.domains) == .handOver(ids([5, 6])))
+        #expect(first == swap(in: [4, 5, 6], out: [2]))
+        #expect(next(from: [1, 3, 4, 5, 6], to: [4, 5, 6], domains: Self.domains) == .handOver(ids([4, 5, 6])))
     }
 
     @Test("A group that is not spread, as after a recovery, takes every voter that it can get")

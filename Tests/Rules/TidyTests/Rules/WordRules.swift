@@ -8,7 +8,7 @@ enum WordRules {
             if line.has("detached"), line.contains(/\bTask\s*\.\s*detached\b/) {
                 return "a detached task escapes the shutdown"
             }
-            if file.path.hasPrefix("Sources/"), line.has("survive"), line.contains(/\bsurvive [!=]= \./) {
+            if file.path.hasPrefix("Sources/"), line.has("survive"), line.contains(/survive [!=]= \./) {
                 return "ask what the goal covers, because equality misses the larger goals"
             }
             return nil
