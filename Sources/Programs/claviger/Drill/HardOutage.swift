@@ -61,7 +61,7 @@ final class HardOutage: Outage {
     }
 
     func begin() async {
-        log.announce("\(nodes.joined(separator: ", ")) fall silent")
+        log.announce("nodes fall silent: \(nodes.joined(separator: ", "))")
         state.withLock { $0.silentSince = .now }
         let failures = await each(nodes) { node throws(ClientError) in
             try await self.control.beginSilence(of: node, drill: self.id)
@@ -85,7 +85,7 @@ final class HardOutage: Outage {
     }
 
     func end() async {
-        log.announce("\(nodes.joined(separator: ", ")) come back")
+        log.announce("nodes come back: \(nodes.joined(separator: ", "))")
         let since = ContinuousClock.now
         await release()
         let returning = state.withLock { $0.silenced.subtracting($0.engaged) }

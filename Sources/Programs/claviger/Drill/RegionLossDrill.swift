@@ -178,7 +178,9 @@ struct DrillRefusal: Error, CustomStringConvertible {
 
 extension DrillRecord.Span {
     fileprivate init(_ seconds: Range<Double>) {
-        self.init(from: seconds.lowerBound.milliseconds, until: seconds.upperBound.milliseconds)
+        // The length is rounded as that of a gap is, so that the chart and the tables show the same figure.
+        let from = seconds.lowerBound.milliseconds
+        self.init(from: from, until: from + (seconds.upperBound - seconds.lowerBound).milliseconds)
     }
 }
 
