@@ -119,7 +119,9 @@ extension Diagnosis {
                 .note, .backup, name, "no holder can report the placement's backups and shares now",
                 advice: "run 'claviger backup status \(name)'", placement: name)
         }
-        for finding in confirmed.findings where [.backup, .shares].contains(finding.check) { add(finding) }
+        for finding in confirmed.findings where [.backup, .shares, .destruction].contains(finding.check) {
+            add(finding)
+        }
     }
 
     private mutating func examineService(of group: GroupHealth, by reports: [Report]) {
