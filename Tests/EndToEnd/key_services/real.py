@@ -105,7 +105,9 @@ class Transit(KeyService):
         public = signer.public_key().public_bytes(
             serialization.Encoding.PEM, serialization.PublicFormat.SubjectPublicKeyInfo
         )
-        self.platform_token = jwt.encode({"sub": "node", "aud": "bao", "exp": time.time() + 3600}, signer, "ES256")
+        now = int(time.time())
+        claims = {"sub": "node", "aud": "bao", "nbf": now, "exp": now + 3600}
+        self.platform_token = jwt.encode(claims, signer, "ES256")
         self.token_file.write_text(self.platform_token + "\n")
         role = {"role_type": "jwt", "user_claim": "sub", "bound_audiences": ["bao"], "token_policies": [self.name]}
         self.call(f"sys/auth/jwt-{self.name}", type="jwt")
