@@ -1,4 +1,5 @@
 import CFaultPage
+import CoreFoundation
 package import FederationHarness
 import Files
 import Glibc
