@@ -207,7 +207,7 @@ def test_a_soft_drill_of_a_cloud_keeps_its_summary_and_can_be_signed(site: Feder
 
 def test_the_audit_rpo_is_that_of_the_exporter(site: Federation) -> None:
     export = ["audit", "export", "eu", "--jurisdiction", "EU", "--follow", "--cursor", "cursor", "--file", "eu.jsonl"]
-    series = 'claviger_audit_unexported_seconds{placement="eu",exporter="following"}'
+    series = 'claviger_audit_unexported_seconds{exporter="following",placement="eu"}'
     assert gauge(site, NORTH, series) is None
     with running(site, *export):
         wait_for("the node sees the exporter follow", lambda: gauge(site, NORTH, series) is not None)
