@@ -531,7 +531,7 @@ def test_release_0_2_refuses_the_keyring_until_the_seal_is_removed(node: Node, s
     before = node.keyrings()
     with pytest.raises(RunError, match="exited with 1"):
         node.start(programs=released)
-    assert "written by a newer release" in node.log()
+    assert "or of a newer program" in node.log()
     assert node.keyrings() == before
     node.start()
     node.seal("remove", "kms")
