@@ -16,3 +16,5 @@ schedule:
 expect:
   auditLoss: 1s
   auditLag: 1s
+  # Without calls there would be no records to lose.
+  secondsWithCrypto: 90%
