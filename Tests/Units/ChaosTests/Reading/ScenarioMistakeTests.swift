@@ -59,7 +59,8 @@ struct ScenarioMistakeTests {
     static let nothing =
         "schedule[1]: nothing happens; one of 'kill', 'end', 'start', 'pause', 'resume', 'roll', 'lose', 'losePower', "
         + "'cut', 'cutOneWay', 'split', 'flap', 'link', 'mend', 'slowDisk', 'failSync', 'fillDisk', 'freeDisk', "
-        + "'stepClock', 'runClock', 'slowProcessor', 'killModules', 'loseHSM', 'wipe', 'rejoin', 'handOver', "
+        + "'stepClock', 'runClock', 'slowProcessor', 'killModules', 'loseHSM', "
+        + "'loseKeyService', 'wipe', 'rejoin', 'handOver', "
         + "'disableKey', 'storm', 'overload', 'pull', 'doctor', 'drill', 'resize', 'move', 'replace', 'readdress', "
         + "'install', "
         + "'complete', 'rollOver', 'backUp', 'restore', 'recover', 'revive' is needed"
