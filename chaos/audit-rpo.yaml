@@ -2,7 +2,6 @@
 # later another falls silent. Neither may take along more than a second, or delay the records of the other regions.
 title: Regions are lost while the audit log is exported
 promises: [R25]
-short: yes
 topology: ../topology/three.yaml
 distances: {within: 500us, between: 20ms}
 export: [eu]

@@ -2,7 +2,6 @@
 # elect a leader, and no call fails. Epoch keys turn over meanwhile, each with a holder in both remaining clouds.
 title: The cloud that leads is lost during writes
 promises: [R3]
-short: yes
 topology: topologies/clouds.yaml
 distances: {within: 500us, between: 20ms}
 load:

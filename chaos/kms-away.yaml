@@ -2,7 +2,6 @@
 # that has neither waits until one is back, while the other holders serve.
 title: The key services are silent, and nodes restart meanwhile
 promises: [R17]
-short: yes
 topology: ../topology/three.yaml
 distances: {within: 250us, between: 500us}
 load:

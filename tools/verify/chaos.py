@@ -1,5 +1,7 @@
 """Plays a set of chaos scenarios one by one, so that an interrupted set goes on where it was."""
 
+from collections.abc import Sequence
+
 from test_runner.processes import duration
 from verify.state import FOLDER, Record
 from verify.step import BUILD, Context, StepFailed
@@ -12,6 +14,10 @@ def play(context: Context, set_name: str) -> str:
     names = [line.split()[0] for line in listing.text.splitlines() if line.strip()]
     if not names:
         raise StepFailed(f"`{listing.command}` named no scenario")
+    return play_named(context, names)
+
+
+def play_named(context: Context, names: Sequence[str]) -> str:
     troubles: dict[str, list[str]] = {}
     for number, name in enumerate(names, start=1):
         record = context.state.find(context.step.parts + name, context.fingerprint)

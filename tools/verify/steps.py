@@ -14,6 +14,8 @@ PAGES_TOO = Scope.EVERYTHING
 _CLIENTS = ("deps-interop",)
 _RELEASES = ("deps-interop", "released")
 _CHAOS = ("deps-chaos", "released")
+# The short set has no time left for these.
+_CLOUD_SCENARIOS = partial(chaos.play_named, names=("cloud-loss", "kms-away", "audit-rpo", "drill-hard"))
 
 BUILD_STEP = Step("build", checks.build, CODE, limit_minutes=240)
 
@@ -33,6 +35,7 @@ STEPS: tuple[Step, ...] = (
     Step("kubernetes", partial(checks.tests, stage="kubernetes"), PAGES_TOO, needs=("deps-kubernetes",)),
     Step("seeds", partial(checks.new_seeds, count=500), CODE),
     Step("chaos-short", partial(chaos.play, set_name="short"), CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
+    Step("chaos-clouds", _CLOUD_SCENARIOS, CODE, limit_minutes=20, needs=_CHAOS, parts="chaos "),
     Step("packages", packages, PAGES_TOO),
 )
 
