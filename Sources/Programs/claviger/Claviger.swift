@@ -1,3 +1,4 @@
+import Administration
 import ArgumentParser
 import ProgramSupport
 
@@ -15,7 +16,7 @@ struct Claviger: AsyncParsableCommand {
         version: ProgramVersion.line(of: "claviger"),
         subcommands: [
             AuthorityCommand.self, LocalCommand.self, TopologyCommand.self, FederationCommand.self,
-            PlacementCommand.self, KeyCommand.self, AliasCommand.self, SecretsCommand.self,
+            ConsoleCommand.self, PlacementCommand.self, KeyCommand.self, AliasCommand.self, SecretsCommand.self,
         ] + CryptoCommands.all + [PolicyCommand.self] + AccessCommands.all + [
             CredentialCommand.self, LoginCommand.self, ProxyCommand.self, MigrateCommand.self, KubernetesCommand.self,
             NodeCommand.self, SealCommand.self, LeadershipCommand.self, DoctorCommand.self, DrillCommand.self,
@@ -40,10 +41,4 @@ struct GlobalOptions: ParsableArguments {
 
     @Option(help: "The output format: table or json.")
     var output: OutputFormat = .table
-}
-
-/// A refusal or failure that a command explains in one sentence; the program ends with exit code 1.
-struct CommandFailure: Error, CustomStringConvertible {
-    let description: String
-    init(_ description: String) { self.description = description }
 }

@@ -54,7 +54,7 @@ package struct FederationHealth: Sendable {
 
     /// The directory or a placement, as the directory has it.
     package struct Group: Sendable {
-        let id: UInt64
+        package let id: UInt64
         /// Empty for the directory.
         let placement: String
         /// They count as its voters where no replica names those.
@@ -83,13 +83,13 @@ package struct FederationHealth: Sendable {
 }
 
 /// One group, from the answers of all nodes.
-struct GroupHealth {
+package struct GroupHealth {
     typealias View = (node: String, replica: NodeFacts.Replica)
 
     let group: FederationHealth.Group
     /// The replicas that run, on nodes that take part.
     let running: [View]
-    let voters: [String]
+    package let voters: [String]
     /// Nodes that take part, and have something of the group that a recovery can continue.
     let survivors: [String]
     /// Fenced nodes that have such a replica.
@@ -97,7 +97,7 @@ struct GroupHealth {
     /// A node that is turned away although it has counted more restores than those that turn it away.
     let displaced: (restored: String, former: [String])?
 
-    init(_ group: FederationHealth.Group, among nodes: [FederationHealth.Node]) {
+    package init(_ group: FederationHealth.Group, among nodes: [FederationHealth.Node]) {
         func views(at nodes: [FederationHealth.Node]) -> [View] {
             nodes.compactMap { node in node.facts.replicas.first { $0.group == group.id }.map { (node.name, $0) } }
         }
@@ -127,14 +127,14 @@ struct GroupHealth {
     var name: String { isDirectory ? "directory" : group.placement }
 
     /// The voters whose replica does not run, knows no leader, or was confirmed too long ago.
-    var absent: [String] {
+    package var absent: [String] {
         voters.filter { voter in
             !running.contains { $0.node == voter && !$0.replica.leader.isEmpty && !$0.replica.isStale }
         }
     }
 
     /// How many more voters may fail; negative without a majority.
-    func margin(without lost: [String]) -> Int { voters.count { !lost.contains($0) } - (voters.count / 2 + 1) }
+    package func margin(without lost: [String]) -> Int { voters.count { !lost.contains($0) } - (voters.count / 2 + 1) }
 
     var hasMajority: Bool { margin(without: absent) >= 0 }
 

@@ -1,3 +1,4 @@
+import Administration
 import AuditFormats
 import Bytes
 import ClientAPI

@@ -1,3 +1,4 @@
+import Administration
 import Files
 import Glibc
 import ProgramSupport

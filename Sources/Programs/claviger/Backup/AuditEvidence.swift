@@ -1,3 +1,4 @@
+import Administration
 import AuditFormats
 import ClientAPI
 import KeyModel

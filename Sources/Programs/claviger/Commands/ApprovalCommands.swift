@@ -1,3 +1,4 @@
+import Administration
 import ArgumentParser
 import Bytes
 import ClientAPI
@@ -36,8 +37,8 @@ struct ApprovalCommand: ParsableCommand {
         @OptionGroup var request: RequestArguments
 
         func run() async throws {
-            let (row, text) = try await request.fetch()
-            try request.federation.output.item(row, text: "\(text)\n\(row.status)")
+            let found = try await request.fetch()
+            try request.federation.output.item(found.row, text: "\(found.text)\n\(found.row.status)")
         }
     }
 
@@ -174,13 +175,8 @@ struct RequestArguments: ParsableArguments {
         guard digest.count == 32 else { throw ValidationError("the ID of a request must have 64 hexadecimal digits") }
     }
 
-    /// The request, with a text that is checked against the id: a node cannot show one thing and get another signed.
-    fileprivate func fetch() async throws -> (row: ApprovalRow, text: String) {
-        let name = placement.name.text
-        let answer = try await federation.use { try await $0.listApprovals(placement: name, id: digest) }
-        guard let row = answer.rows.first, let text = row.text, ApproverKey.isRequest(text, id: digest, placement: name)
-        else { throw CommandFailure("the node returned a text that is not request \(id) of placement \(name)") }
-        return (row, text)
+    fileprivate func fetch() async throws -> CheckedRequest {
+        try await federation.use { try await CheckedRequest(id: digest, in: placement.name.text, by: $0) }
     }
 }
 
@@ -196,61 +192,17 @@ struct VoteArguments: ParsableArguments {
 
     func cast(approving: Bool) async throws {
         let key = try ApproverKey(path: key)
-        let text = try await request.fetch().text
-        Console.complain(text)
+        let found = try await request.fetch()
+        Console.complain(found.text)
         if !yes {
             try Consent.ask("\(approving ? "Approve" : "Reject") this request?", otherwise: "nothing was signed")
         }
-        let signature = try key.sign(text, approving: approving)
-        let row = try await request.federation.use {
-            try await $0.vote(
-                placement: request.placement.name.text, id: request.digest, approves: approving,
-                publicKey: key.publicKey, signature: signature)
-        }.rows.first
+        let row = try await request.federation.use { try await found.vote(approving: approving, with: key, by: $0) }
         try request.federation.output.item(row, text: row?.status ?? "signed; the request is no longer open")
     }
 }
 
-/// A request as commands show it.
-private struct ApprovalRow: Encodable {
-    let id: String
-    let state: String
-    let required: UInt32
-    let approvedBy: [String]
-    let rejectedBy: [String]
-    let requester: String
-    let change: String
-    @Nullable var expires: String?
-    @Nullable var text: String?
-
-    static let columns: [Column<ApprovalRow>] = [
-        Column("id") { $0.id }, Column("state") { $0.state },
-        Column("approvals") { "\($0.approvedBy.count)/\($0.required)" }, Column("expires") { $0.expires ?? "-" },
-        Column("requester") { $0.requester }, Column("change") { $0.change },
-    ]
-
-    var status: String {
-        let next = state == "approved" ? "; \(requester) can now retry the call" : ""
-        let votes = approvedBy.map { "\n  approved by \($0)" } + rejectedBy.map { "\n  rejected by \($0)" }
-        return "\(state): \(approvedBy.count) of \(required.counted("approval"))\(next)\(votes.joined())"
-    }
-}
-
 extension Claviger_V1_ApprovalsResponse {
-    fileprivate var rows: [ApprovalRow] {
-        // Control characters in a field beside the text could redraw it on a terminal.
-        func plain(_ text: String) -> String {
-            String(decoding: text.utf8.filter { $0 >= 0x20 && $0 < 0x7f }, as: UTF8.self)
-        }
-        return requests.map {
-            ApprovalRow(
-                id: Hexadecimal.encode($0.id), state: plain($0.state), required: threshold,
-                approvedBy: $0.approvedBy.map(plain), rejectedBy: $0.rejectedBy.map(plain),
-                requester: plain($0.requester), change: plain($0.summary), expires: Timestamp.text($0.expires),
-                text: $0.text.unlessEmpty)
-        }
-    }
-
     /// Says so if a part of the topology is not in force.
     func warn(about placement: String) {
         guard ruleHeldBack else { return }

@@ -1,3 +1,4 @@
+import Administration
 import ArgumentParser
 import ClientAPI
 import Compliance
@@ -28,10 +29,6 @@ struct DrillCommand: ParsableCommand {
                 leave service or return to it.
                 """)
 
-        private static let defaultHold = Duration.seconds(30)
-        /// The longest silence that any node accepts.
-        private static let longestSilence = Duration.seconds(3600)
-
         @OptionGroup var federation: FederationOptions
 
         @Option(help: ArgumentHelp("The region to take out of service.", valueName: "name"))
@@ -52,17 +49,17 @@ struct DrillCommand: ParsableCommand {
 
         @Option(
             help: "How long probes run before and after the outage. (default: 5s)", transform: DurationArgument.parse)
-        var around = DurationArgument(.seconds(5))
+        var around = DurationArgument(DrillOrder.defaultAround)
 
         @Option(
             help: "The RTO: the longest allowed time without an acknowledged write. (default: 10s)",
             transform: DurationArgument.parse)
-        var writesBack = DurationArgument(.seconds(10))
+        var writesBack = DurationArgument(DrillOrder.defaultWritesBack)
 
         @Option(
             help: "The longest allowed time without an answered crypto call, from any region. (default: 5s)",
             transform: DurationArgument.parse)
-        var cryptoGap = DurationArgument(.seconds(5))
+        var cryptoGap = DurationArgument(DrillOrder.defaultCryptoGap)
 
         @Option(
             help: ArgumentHelp(
@@ -124,74 +121,17 @@ struct DrillCommand: ParsableCommand {
         }
 
         private func drill(_ client: FailoverClient) async throws -> RegionLossDrill {
-            let survey = try await FederationSurvey.take(client)
-            let plan = try plan(survey)
-            guard force || plan.objections.isEmpty else {
-                let objections = plan.objections.joined(separator: "; ")
-                let advice = hard ? "see 'claviger doctor'" : "use --force to run it anyway"
-                throw CommandFailure("the drill is refused: \(objections); \(advice)")
-            }
-            for objection in plan.objections { Console.complain("claviger: \(objection)") }
-            let limit = hard ? try silenceLimit(of: plan, in: survey) : Self.longestSilence
-            let length = hold?.duration ?? min(Self.defaultHold, limit)
-            let others = survey.federation.nodes.map(\.name).filter { !plan.leaving.contains($0) }
-                .compactMap { survey.answer(of: $0)?.status }
-            let settings = RegionLossDrill.Settings(
-                isHard: hard, hold: length, around: around.duration, objectives: objectives)
-            return try await RegionLossDrill(plan, settings, control: client) { log in
-                guard hard else { return SoftOutage(of: plan.leaving, for: length, control: client, log: log) }
-                return HardOutage(
-                    of: plan.leaving, for: length, limit: limit, watching: others, control: client, log: log)
-            } connect: {
+            var order = DrillOrder(region: region, cloud: cloud, isHard: hard)
+            order.hold = hold?.duration
+            order.around = around.duration
+            order.writesBack = writesBack.duration
+            order.cryptoGap = cryptoGap.duration
+            order.failedCalls = failedCalls
+            order.auditRPO = auditRPO?.duration
+            order.isForced = force
+            return try await order.prepare(by: client, announce: hard ? Console.complain : Console.progress) {
                 try await federation.client(preferredRegions: $0)
             }
-        }
-
-        private var objectives: DrillRecord.Objectives {
-            let milliseconds = { (time: Duration) in (time / .seconds(1)).milliseconds }
-            var objectives = DrillRecord.Objectives()
-            objectives.recoveryTime = milliseconds(writesBack.duration)
-            objectives.cryptoGap = milliseconds(cryptoGap.duration)
-            objectives.failedCalls = failedCalls ?? (hard ? 0 : nil)
-            objectives.auditRecoveryPoint = hard ? milliseconds(auditRPO?.duration ?? .seconds(1)) : nil
-            objectives.requiresExporter = auditRPO != nil
-            return objectives
-        }
-
-        private func plan(_ survey: FederationSurvey) throws -> DrillPlan {
-            let known = survey.federation
-            let clouds = Dictionary(known.regions.map { ($0.name, $0.cloud) }) { first, _ in first }
-            let nodes = FederationStatus(survey).nodes.map { node in
-                // A degraded node can be told to leave; where it stays, nothing may depend on it.
-                let leaves = node.region == region || cloud != nil && clouds[node.region] == cloud
-                let isFit = node.health == .good || node.health == .degraded && leaves
-                let level = survey.answer(of: node.node)?.status.highestFeatureLevel ?? 0
-                let isOld = level < FeatureLevel.guardedEvidence
-                let age = hard && isOld ? "runs a version before 0.3, which has no hard drills" : nil
-                return DrillPlan.Node(
-                    name: node.node, region: node.region, cloud: clouds[node.region] ?? "",
-                    problem: isFit ? age : "is \(node.health.rawValue)")
-            }
-            // A caller who may not see the groups leaves the directory to the nodes' own check.
-            let directory = known.groups.first { $0.id == FederationSurvey.directoryGroup }
-            return try DrillPlan(
-                cloud.map(DrillPlan.Target.cloud) ?? .region(region ?? ""), nodes: nodes,
-                placements: known.placements.map { .init(name: $0.name, holders: $0.holders) },
-                directoryVoters: hard ? directory?.replicas.filter(\.isVoter).map(\.node) : nil)
-        }
-
-        /// The least `maxStaleness` of the placements that lose a holder. Throws if --hold exceeds it.
-        private func silenceLimit(of plan: DrillPlan, in survey: FederationSurvey) throws -> Duration {
-            let placements = plan.placements.compactMap { survey.placement(named: $0.name) }
-            let strictest = placements.min { $0.maximumStalenessMilliseconds < $1.maximumStalenessMilliseconds }
-            guard let strictest else { return Self.longestSilence }
-            let limit = min(Self.longestSilence, .milliseconds(strictest.maximumStalenessMilliseconds))
-            if let hold, hold.duration > limit {
-                throw CommandFailure(
-                    "the drill is refused: --hold \(hold) exceeds \(DurationArgument(limit)), the maxStaleness of "
-                        + "placement \(strictest.name); choose a shorter --hold")
-            }
-            return limit
         }
     }
 

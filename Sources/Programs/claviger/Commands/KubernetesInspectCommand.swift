@@ -1,4 +1,5 @@
 import Addressing
+import Administration
 import ArgumentParser
 import CPlatform
 import KubernetesStorage

@@ -1,4 +1,5 @@
 import Addressing
+import Administration
 import ArgumentParser
 import Authority
 import ClientAPI

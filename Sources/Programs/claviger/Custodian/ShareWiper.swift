@@ -1,3 +1,4 @@
+import Administration
 import Backup
 import Bytes
 import ClientAPI

@@ -1,8 +1,8 @@
+import Administration
 import ArgumentParser
 import ClientAPI
 import Compliance
 import Files
-import FoundationEssentials
 import Glibc
 import ProgramSupport
 
@@ -44,13 +44,11 @@ struct DrillReportOptions: ParsableArguments {
     /// Prints the result and writes the files. A soft drill prints its summary, unless a report is asked for.
     func publish(_ result: DrillResult, to output: Output, signedBy client: FailoverClient) async throws {
         let printed = (out.isEmpty ? format : nil) ?? (result.record.isHard ? Self.format(of: output) : nil)
-        let measurements = Array(try JSONEncoder().encode(result.record))
         var documents: [ReportFormat: [UInt8]] = [:]
         var failure: (any Error)?
-        do throws(ClientError) {
+        do {
             for format in Set(out.compactMap(format(of:)) + [printed].compactMap(\.self)) {
-                documents[format] = try await client.signedDrillReport(
-                    measurements, format: format.rawValue, signedIn: result.record.placements.first?.name ?? "")
+                documents[format] = try await result.signedReport(as: format, by: client)
             }
         } catch {
             failure = CommandFailure("the report could not be signed: \(error)")

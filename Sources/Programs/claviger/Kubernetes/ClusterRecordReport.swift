@@ -1,3 +1,4 @@
+import Administration
 import ProgramSupport
 
 /// What has come of recording an inspection.

@@ -1,3 +1,4 @@
+import Administration
 import Bytes
 import ClientAPI
 import FoundationEssentials

@@ -1,3 +1,4 @@
+import Administration
 import KubernetesSetup
 import Topology
 

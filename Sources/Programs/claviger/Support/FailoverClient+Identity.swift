@@ -1,4 +1,5 @@
 import Addressing
+import Administration
 import ArgumentParser
 import ClientAPI
 import Identity
@@ -10,7 +11,8 @@ extension FailoverClient {
     /// A client that shows an identity, and accepts nodes of the same trust domain.
     static func connect(
         to endpoints: [ClientEndpoint], as identity: IdentityDirectory, preferredRegions: [String] = [],
-        timeout: TimeAmount = .seconds(10), attemptTimeout: TimeAmount? = nil, asksOthers: Bool = true
+        timeout: TimeAmount = .seconds(10), attemptTimeout: TimeAmount? = nil, asksOthers: Bool = true,
+        jurisdictions: [String] = []
     ) async throws -> FailoverClient {
         guard identity.isComplete else {
             throw CommandFailure(
@@ -25,6 +27,7 @@ extension FailoverClient {
             configuration.trustDomain = own.trustDomain
             if let attemptTimeout { configuration.attemptTimeout = attemptTimeout }
             configuration.asksOthers = asksOthers
+            configuration.jurisdictions = jurisdictions
             return try await FailoverClient(configuration, defaultTimeout: timeout)
         } catch let error as TransportError {
             throw CommandFailure(error.message)

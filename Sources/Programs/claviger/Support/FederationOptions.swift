@@ -1,3 +1,4 @@
+import Administration
 import ArgumentParser
 import ClientAPI
 import Files
@@ -70,7 +71,9 @@ struct FederationOptions: ParsableArguments {
     }
 
     /// A client that asks the regions given first. The caller closes it.
-    func client(preferredRegions: [String] = [], attemptTimeout: TimeAmount? = nil) async throws -> FailoverClient {
+    func client(preferredRegions: [String] = [], attemptTimeout: TimeAmount? = nil, jurisdictions: [String] = [])
+        async throws -> FailoverClient
+    {
         let (endpoints, identity) = try given()
         let layout = try LocalLayout(named: directory)
         guard !only || endpoints.count == 1 else { throw ValidationError("--only requires exactly one --endpoint") }
@@ -84,12 +87,21 @@ struct FederationOptions: ParsableArguments {
                 ? try layout.endpoints(of: FederationTopology.load(from: layout.topologyPath(remedy: remedy)))
                 : endpoints,
             as: identity ?? layout.identity(named: "admin"), preferredRegions: preferredRegions,
-            timeout: .seconds(Int64(timeout)), attemptTimeout: attemptTimeout, asksOthers: !only)
+            timeout: .seconds(Int64(timeout)), attemptTimeout: attemptTimeout, asksOthers: !only,
+            jurisdictions: jurisdictions)
     }
 
     /// The identity that calls are made with.
     func identity() throws -> IdentityDirectory {
         try given().identity ?? LocalLayout(named: directory).identity(named: "admin")
+    }
+
+    /// The options that lead another command to the same federation and identity, whatever its environment.
+    func connectionArguments() throws -> [String] {
+        let (endpoints, identity) = try given()
+        let folder = directory ?? EnvironmentVariable.directory.value
+        return endpoints.flatMap { ["--endpoint", "\($0)"] } + (identity.map { ["--identity", $0.path] } ?? [])
+            + (folder.map { ["--dir", $0] } ?? [])
     }
 
     /// What the command line names, then the environment. `--dir` names a whole federation, so that no variable changes

@@ -1,4 +1,5 @@
 import Addressing
+import Administration
 import ClientAPI
 import Files
 import HTTPClient

@@ -1,3 +1,4 @@
+import Administration
 import ClientAPI
 
 /// One hand-over of a group's leadership. The leader answers when it has begun, so the end is watched for.

@@ -1,11 +1,11 @@
-import ArgumentParser
-import AuditFormats
-import ClientAPI
+package import ArgumentParser
+package import AuditFormats
+package import ClientAPI
 import KeyModel
 import ProgramSupport
 
 /// Which records are wanted. A record must meet every kind of condition, and one of several of the same kind.
-struct AuditConditions: ParsableArguments {
+package struct AuditConditions: ParsableArguments {
     /// How far the clock of a node may be ahead of this one without surprising anybody.
     private static let clockTolerance = 5 * Milliseconds.minute
 
@@ -13,18 +13,20 @@ struct AuditConditions: ParsableArguments {
         help: ArgumentHelp(
             "Selects records from this time on: a date, an RFC 3339 time, or an age such as 2h.", valueName: "time"),
         transform: MomentArgument.parse)
-    var since: [MomentArgument] = []
+    package var since: [MomentArgument] = []
     @Option(help: ArgumentHelp("Selects records before this time.", valueName: "time"), transform: MomentArgument.parse)
-    var until: [MomentArgument] = []
+    package var until: [MomentArgument] = []
     @Option(help: "The action, such as decrypt or putPolicy. Repeat any condition to match one of several values.")
-    var action: [String] = []
-    @Option(help: ArgumentHelp("The caller's identity.", valueName: "spiffe-id")) var principal: [String] = []
-    @Option(help: "The tenant's name.") var tenant: [String] = []
-    @Option(help: "The key's name within its tenant.") var key: [String] = []
+    package var action: [String] = []
+    @Option(help: ArgumentHelp("The caller's identity.", valueName: "spiffe-id")) package var principal: [String] = []
+    @Option(help: "The tenant's name.") package var tenant: [String] = []
+    @Option(help: "The key's name within its tenant.") package var key: [String] = []
     @Option(help: ArgumentHelp("The secret's path within its tenant, with its mount.", valueName: "path"))
-    var secret: [String] = []
-    @Option(help: "The outcome: ok, or the name of an error.") var outcome: [String] = []
-    @Option(help: "The request ID that the caller sent.") var requestId: [String] = []
+    package var secret: [String] = []
+    @Option(help: "The outcome: ok, or the name of an error.") package var outcome: [String] = []
+    @Option(help: "The request ID that the caller sent.") package var requestId: [String] = []
+
+    package init() {}
 
     private var start: Int64? { since.map(\.sinceEpoch).min() }
     private var end: Int64? { until.map(\.sinceEpoch).max() }
@@ -42,14 +44,14 @@ struct AuditConditions: ParsableArguments {
     }
 
     /// Whether a node of 0.2 answers with more records than are wanted.
-    var hasAlternatives: Bool { filter.anyOf.values.contains { $0.count > 1 } }
+    package var hasAlternatives: Bool { filter.anyOf.values.contains { $0.count > 1 } }
 
     /// Whether a record has a line in the view of events. Details are part of an event, and shown only on request.
-    func isEvent(_ entry: ExportedRecord) -> Bool {
+    package func isEvent(_ entry: ExportedRecord) -> Bool {
         entry.record.action != AuditVocabulary.detailAction || actions.contains(AuditVocabulary.detailAction)
     }
 
-    var request: AuditSource.Request {
+    package var request: AuditSource.Request {
         let values = filter.anyOf
         // Every release knows the fields for one value.
         let single = { (field: AuditFilter.Field) in values[field].flatMap { $0.count == 1 ? $0.first : nil } ?? "" }
@@ -78,7 +80,7 @@ struct AuditConditions: ParsableArguments {
     // MARK: - Conditions that match nothing
 
     /// Refuses conditions that no record can meet, because an empty result would pass for a clean log.
-    func check(in placement: String?) throws {
+    package func check(in placement: String?) throws {
         for name in key { try Self.checkPart(name, isKey: true, in: placement) }
         if let path = secret.first(where: { !$0.contains("/") || (try? PathPattern(parsing: $0)) == nil }) {
             throw ValidationError("--secret: '\(path)' is not a path with its mount, such as secret/shop/db")
@@ -96,15 +98,15 @@ struct AuditConditions: ParsableArguments {
     }
 
     /// Says why nothing was found, where the conditions are the likely cause. Throws where they are the certain one.
-    func explainEmptyResult(in placement: String?) throws {
+    package func explainEmptyResult(in placement: String?) throws {
         let outside = AuditVocabulary.nodeActions + AuditVocabulary.federationActions
         let advice = "belong to no placement; specify --node instead of a placement"
         if placement != nil, let first = actions.first, actions.allSatisfy(outside.contains) {
             throw ValidationError("--action: records of \(first) \(advice)")
         } else if placement != nil, actions == [Action.manageNodes.rawValue] {
-            Console.complain("claviger: most records of manageNodes \(advice)")
+            Invocation.notify("most records of manageNodes \(advice)")
         } else if let start, start > MomentArgument.now + Self.clockTolerance {
-            Console.complain("claviger: --since \(Self.text(start)) is in the future")
+            Invocation.notify("--since \(Self.text(start)) is in the future")
         } else {
             Console.progress("no record matches the conditions")
         }
@@ -151,7 +153,7 @@ struct AuditConditions: ParsableArguments {
 
 extension AuditFilter {
     /// The conditions with several values alone. A node of 0.2 ignores those, so its answers are filtered here.
-    init(listsOf conditions: Claviger_V1_AuditConditions) {
+    package init(listsOf conditions: Claviger_V1_AuditConditions) {
         self.init()
         anyOf = [
             .action: conditions.actions, .principal: conditions.principals, .tenant: conditions.tenants,

@@ -1,39 +1,36 @@
 import ArgumentParser
-import AuditFormats
-import ClientAPI
+package import AuditFormats
+package import ClientAPI
 import FoundationEssentials
 import ProgramSupport
 import YAMLGuard
 
-/// Whose records a command is about.
-struct AuditScope: ParsableArguments {
-    @OptionGroup var federation: FederationOptions
+/// The records of one placement, or of none, in the log of one node.
+package struct AuditSource: Hashable, Sendable, CustomStringConvertible {
+    package typealias Request = Claviger_V1_ReadAuditRequest
+    package typealias Page = Claviger_V1_ReadAuditResponse
 
-    @Argument(help: "The placement. Without it, the command reads all records that --node may release.")
-    var placement: String?
+    package let node: String
+    package let placement: String
 
-    @Option(
-        name: .customLong("node"), help: "A node to ask. Can be repeated. The default is all holders of the placement.")
-    var nodes: [String] = []
-
-    /// The node, if exactly one is named.
-    var node: String? { Set(nodes).count == 1 ? nodes.first : nil }
-
-    func require() throws {
-        guard placement?.unlessEmpty != nil || placement == nil && !nodes.isEmpty else {
-            throw ValidationError("a placement or --node is required")
-        }
+    package init(node: String, placement: String) {
+        self.node = node
+        self.placement = placement
     }
 
+    package var description: String { placement.isEmpty ? "node \(node)" : "node \(node), placement \(placement)" }
+
     /// The logs to ask. Those of a node alone begin with its records of no placement.
-    func sources(by client: FailoverClient) async throws -> [AuditSource] {
+    package static func all(of placement: String?, at nodes: [String] = [], by client: FailoverClient) async throws
+        -> [AuditSource]
+    {
         let known = try await client.describeFederation()
-        let asked = nodes.isEmpty && federation.only ? [known.answeredBy] : Set(nodes).sorted()
+        let asked = nodes.isEmpty && !client.asksOthers ? [known.answeredBy] : Set(nodes).sorted()
         let names = known.nodes.map(\.name)
         if let unknown = asked.first(where: { !names.contains($0) }) {
             throw Self.unknown("node", unknown, among: names)
         }
-        if federation.only, asked != [known.answeredBy] {
+        if !client.asksOthers, asked != [known.answeredBy] {
             throw CommandFailure("the node at --endpoint is \(PrintableText.escaped(known.answeredBy))")
         }
         guard let placement else {
@@ -52,20 +49,11 @@ struct AuditScope: ParsableArguments {
         CommandFailure(
             "there is no \(kind) \(PrintableText.escaped(name)); \(KnownWords.help(for: name, among: known))")
     }
-}
-
-/// The records of one placement, or of none, in the log of one node.
-struct AuditSource: Hashable, Sendable, CustomStringConvertible {
-    typealias Request = Claviger_V1_ReadAuditRequest
-    typealias Page = Claviger_V1_ReadAuditResponse
-
-    let node: String
-    let placement: String
-
-    var description: String { placement.isEmpty ? "node \(node)" : "node \(node), placement \(placement)" }
 
     /// One page, and its records.
-    func page(_ request: Request, by client: FailoverClient) async throws -> (page: Page, records: [ExportedRecord]) {
+    package func page(_ request: Request, by client: FailoverClient) async throws -> (
+        page: Page, records: [ExportedRecord]
+    ) {
         var request = request
         request.placement = placement
         let page = try await client.readAudit(request, node: node)
@@ -89,7 +77,7 @@ struct AuditSource: Hashable, Sendable, CustomStringConvertible {
 
     /// Page after page, up to where the log ended at the first, for as long as the body returns true. Returns that end.
     @discardableResult
-    func read(
+    package func read(
         _ request: Request, by client: FailoverClient, _ body: ([ExportedRecord]) async throws -> Bool
     ) async throws -> AuditCursor.Place {
         var request = request
@@ -110,28 +98,33 @@ struct AuditSource: Hashable, Sendable, CustomStringConvertible {
 }
 
 /// Lets a command go on when a node fails, and fail at its end: what the others have is worth having.
-struct SourceFailures {
+package struct SourceFailures {
     private var count = 0
 
-    mutating func attempt(_ source: AuditSource, _ body: () async throws -> Void) async throws {
+    package init() {}
+
+    /// Runs the body, and notes a failure of the node instead of throwing it.
+    package mutating func attempt(_ source: AuditSource, _ body: () async throws -> Void) async throws {
         do {
             try await body()
         } catch let error as ClientError where error.code != .cancelled {
-            Console.complain("claviger: \(source): \(error)")
+            Invocation.notify("\(source): \(error)")
             count += 1
         }
     }
 
-    func finish() throws {
+    /// Throws if any node has failed.
+    package func finish() throws {
         if count > 0 { throw CommandFailure("the result is incomplete") }
     }
 }
 
 /// How records are written, one a line.
-enum AuditFormat: String, CaseIterable, ExpressibleByArgument {
+package enum AuditFormat: String, CaseIterable, ExpressibleByArgument {
     case text, json, syslog, ocsf
 
-    func line(_ entry: ExportedRecord) -> String {
+    /// One record, without a line feed.
+    package func line(_ entry: ExportedRecord) -> String {
         switch self {
         case .json: return entry.json
         case .syslog: return entry.syslog
@@ -141,7 +134,7 @@ enum AuditFormat: String, CaseIterable, ExpressibleByArgument {
     }
 
     /// A record for people, with the places in logs where it stands.
-    static func text(of entry: ExportedRecord, at places: [ExportedRecord]) -> String {
+    package static func text(of entry: ExportedRecord, at places: [ExportedRecord]) -> String {
         let record = entry.record
         let fields = [
             entry.time, places.map { "\($0.log):\($0.sequence)" }.joined(separator: ","), record.action,
@@ -151,5 +144,6 @@ enum AuditFormat: String, CaseIterable, ExpressibleByArgument {
         return PrintableText.escaped(words.joined(separator: "  "))
     }
 
-    func lines(_ records: [ExportedRecord]) -> [UInt8] { Array(records.map { line($0) + "\n" }.joined().utf8) }
+    /// The records in UTF-8, each with its line feed.
+    package func lines(_ records: [ExportedRecord]) -> [UInt8] { Array(records.map { line($0) + "\n" }.joined().utf8) }
 }

@@ -1,17 +1,15 @@
 import Compliance
 import FoundationEssentials
-import ProgramSupport
 import Synchronization
 
 /// The clock of a drill, what happens in it, and what goes wrong.
 final class DrillLog: Sendable {
     let began = ContinuousClock.now
     let started = Date()
-    /// Whether events go to standard error even if that is no terminal.
-    private let isAlwaysShown: Bool
+    private let listener: @Sendable (String) -> Void
     private let entries = Mutex<(events: [DrillRecord.Event], problems: [String])>(([], []))
 
-    init(isAlwaysShown: Bool) { self.isAlwaysShown = isAlwaysShown }
+    init(listener: @escaping @Sendable (String) -> Void) { self.listener = listener }
 
     /// Seconds since the beginning.
     var now: Double { (ContinuousClock.now - began) / .seconds(1) }
@@ -21,7 +19,7 @@ final class DrillLog: Sendable {
     /// Tells the operator what happens now, and adds it to the time line.
     func announce(_ text: String) {
         note(text, at: now)
-        if isAlwaysShown { Console.complain(text) } else { Console.progress(text) }
+        listener(text)
     }
 
     /// Adds a line to the time line.

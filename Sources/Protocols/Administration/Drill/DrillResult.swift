@@ -1,10 +1,12 @@
-import Compliance
-import Verification
+package import ClientAPI
+package import Compliance
+import FoundationEssentials
+package import Verification
 
 /// What a drill has measured: as the record for its report, and as the summary that a soft drill prints.
-struct DrillResult: Sendable {
-    let record: DrillRecord
-    let outcome: DrillOutcome
+package struct DrillResult: Sendable {
+    package let record: DrillRecord
+    package let outcome: DrillOutcome
 
     /// - Parameter started: in seconds since 1970.
     init(_ record: DrillRecord, started: Double, rows: [DrillOutcome.Row], written: [DrillOutcome.Written]) {
@@ -20,8 +22,15 @@ struct DrillResult: Sendable {
         self.record = record
     }
 
+    /// The report on the drill, which a holder of its first placement writes and signs.
+    package func signedReport(as format: ReportFormat, by client: FailoverClient) async throws -> [UInt8] {
+        try await client.signedDrillReport(
+            Array(try JSONEncoder().encode(record)), format: format.rawValue,
+            signedIn: record.placements.first?.name ?? "")
+    }
+
     /// Prometheus text.
-    var metrics: String {
+    package var metrics: String {
         let points = record.placements.compactMap { placement in
             placement.recoveryPoint.map { (placement: placement.name, seconds: Double($0.age) / 1000) }
         }
@@ -34,7 +43,7 @@ struct DrillResult: Sendable {
     }
 
     /// For a person: a line for each probe, what was written and read back, and the verdict.
-    var summary: String {
+    package var summary: String {
         let table = Output.table(Self.columns, of: outcome.rows)
         let writes = outcome.written.map { written in
             let found = written.isVerified ? "\(written.lost) lost" : "which could not be verified"

@@ -4,7 +4,7 @@ import FoundationEssentials
 import Verification
 
 /// Takes the nodes of a region or a cloud away for a limited time, while probes measure what callers see.
-final class RegionLossDrill: Sendable {
+package final class RegionLossDrill: Sendable {
     struct Settings: Sendable {
         let isHard: Bool
         /// How long the nodes are away.
@@ -12,6 +12,8 @@ final class RegionLossDrill: Sendable {
         /// How long probes run before that, and after.
         let around: Duration
         let objectives: DrillRecord.Objectives
+        /// Receives each step as it begins.
+        let announce: @Sendable (String) -> Void
     }
 
     /// In seconds since the beginning.
@@ -30,6 +32,9 @@ final class RegionLossDrill: Sendable {
     private let probes: [DrillProbe]
     private let clients: [FailoverClient]
 
+    /// About how long `run` takes.
+    package var length: Duration { settings.hold + settings.around * 2 }
+
     /// Makes the drill's keys and a client for each region. `connect` makes a client that prefers the regions given.
     init(
         _ plan: DrillPlan, _ settings: Settings, control: FailoverClient, outage: (DrillLog) -> any Outage,
@@ -45,7 +50,7 @@ final class RegionLossDrill: Sendable {
             for client in clients.values { await client.close() }
             throw error
         }
-        let log = DrillLog(isAlwaysShown: settings.isHard)
+        let log = DrillLog(listener: settings.announce)
         var probes: [DrillProbe] = []
         for placement in plan.placements {
             let regions = plan.regions(of: placement)
@@ -67,10 +72,10 @@ final class RegionLossDrill: Sendable {
 
     /// Runs the drill. Whatever ends it, nodes are back in service, or will be when their time is over. Throws when it
     /// was interrupted or refused.
-    func run() async throws -> DrillResult {
+    package func run(until isStopped: @escaping @Sendable () -> Bool = { false }) async throws -> DrillResult {
         let result: Result<DrillResult, CommandFailure>
         do {
-            let (moments, leaders) = try await Interruption.guarding { try await self.measure() }
+            let (moments, leaders) = try await Interruption.guarding(or: isStopped) { try await self.measure() }
             await outage.endAtLast()
             result = .success(await self.result(moments, leaders: leaders))
         } catch {

@@ -1,31 +1,32 @@
 import Bytes
-import ClientAPI
+package import ClientAPI
 import KeyModel
 
 /// The record of one cluster on one key, as commands show it.
-struct ClusterRecordRow: Encodable {
-    struct CountRow: Encodable {
+package struct ClusterRecordRow: Encodable {
+    /// The objects of one resource under one version.
+    package struct CountRow: Encodable {
         /// Nil for the resources that the record does not name.
-        @Nullable var resource: String?
-        let version: UInt32
-        let objects: UInt64
+        @Nullable package var resource: String?
+        package let version: UInt32
+        package let objects: UInt64
     }
 
-    let cluster: String
-    let key: String
-    let keyID: String
+    package let cluster: String
+    package let key: String
+    package let keyID: String
     /// `live` or `snapshot`.
-    let source: String
-    @Nullable var inspected: String?
-    let ageSeconds: Int64
-    let foundVersions: [UInt32]
-    @Nullable var neededFrom: UInt32?
-    let counts: [CountRow]
+    package let source: String
+    @Nullable package var inspected: String?
+    package let ageSeconds: Int64
+    package let foundVersions: [UInt32]
+    @Nullable package var neededFrom: UInt32?
+    package let counts: [CountRow]
     /// The versions whose scheduled destruction waits for this record.
-    let heldVersions: [UInt32]
-    let warnings: [String]
+    package let heldVersions: [UInt32]
+    package let warnings: [String]
 
-    init(_ record: Claviger_V1_ClusterRecord) {
+    package init(_ record: Claviger_V1_ClusterRecord) {
         cluster = record.cluster
         key = record.key
         keyID = Hexadecimal.encode(Array(record.keyID))
@@ -42,7 +43,7 @@ struct ClusterRecordRow: Encodable {
     }
 
     /// As `1, 3 and later`.
-    var needs: String {
+    package var needs: String {
         let older = foundVersions.filter { $0 < neededFrom ?? .max }.map { "\($0)" }
         return (older + (neededFrom.map { ["\($0) and later"] } ?? [])).joined(separator: ", ")
     }
@@ -55,14 +56,14 @@ struct ClusterRecordRow: Encodable {
 
     private var objects: UInt64 { counts.reduce(0) { $0 + min($1.objects, ~$0) } }
 
-    static let columns: [Column<ClusterRecordRow>] = [
+    package static let columns: [Column<ClusterRecordRow>] = [
         Column("cluster") { $0.cluster }, Column("key") { $0.key }, Column("source") { $0.source },
         Column("needs versions") { $0.needs }, Column("objects") { "\($0.objects)" },
         Column("inspected") { $0.inspected ?? "-" }, Column("age") { $0.age },
     ]
 
     /// The records of one key, and their warnings. Empty without records.
-    static func sections(_ rows: [ClusterRecordRow], withCounts: Bool = false) -> [String] {
+    package static func sections(_ rows: [ClusterRecordRow], withCounts: Bool = false) -> [String] {
         guard !rows.isEmpty else { return [] }
         var sections = [Output.table(columns.filter { $0.title != "key" }, of: rows)]
         let counts = rows.flatMap { row in

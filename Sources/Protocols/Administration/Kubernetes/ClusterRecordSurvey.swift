@@ -1,15 +1,15 @@
-import ClientAPI
+package import ClientAPI
 
 /// The records of clusters in the placements of a federation, as far as the caller may see them. The requests name no
 /// cluster and no key, so they tell a placement nothing about another one.
-struct ClusterRecordSurvey {
-    typealias Answer = Result<Claviger_V1_ListClusterRecordsResponse, ClientError>
+package struct ClusterRecordSurvey {
+    package typealias Answer = Result<Claviger_V1_ListClusterRecordsResponse, ClientError>
 
     /// By placement.
-    private(set) var answers: [String: Answer] = [:]
+    package private(set) var answers: [String: Answer] = [:]
 
     /// Asks all placements, or only one. Throws if none answers.
-    init(by client: FailoverClient, only: String? = nil) async throws {
+    package init(by client: FailoverClient, only: String? = nil) async throws {
         var placements = only.map { [$0] } ?? []
         if only == nil { placements = try await client.describeFederation().placements.map(\.name) }
         await withTaskGroup(of: (String, Answer).self) { group in
@@ -27,13 +27,13 @@ struct ClusterRecordSurvey {
     }
 
     /// By cluster and key.
-    func records(of cluster: String?) -> [Claviger_V1_ClusterRecord] {
+    package func records(of cluster: String?) -> [Claviger_V1_ClusterRecord] {
         let all = answers.values.flatMap { (try? $0.get().records) ?? [] }
         return all.filter { $0.cluster == cluster ?? $0.cluster }.sorted { ($0.cluster, $0.key) < ($1.cluster, $1.key) }
     }
 
     /// A sentence for each placement that may have records for this caller, and has not shown them.
-    var gaps: [String] {
+    package var gaps: [String] {
         failures.filter { $0.error.code != .permissionDenied }.map {
             "placement \($0.placement) has not shown its records (\($0.error))"
         }
@@ -54,13 +54,6 @@ struct ClusterRecordSurvey {
     }
 }
 
-extension FederationOptions {
-    /// As `use`, for calls about the records of clusters.
-    func useForClusterRecords<Value>(_ work: (FailoverClient) async throws -> Value) async throws -> Value {
-        try await use(needing: "records of Kubernetes clusters", work)
-    }
-}
-
 extension Claviger_V1_ClusterRecord {
-    var placement: String { String(key.prefix { $0 != "/" }) }
+    package var placement: String { String(key.prefix { $0 != "/" }) }
 }

@@ -2,14 +2,15 @@ import Glibc
 import Synchronization
 
 /// Ends work in order when a signal asks the program to end.
-enum Interruption {
+package enum Interruption {
     /// A signal handler may touch no more than one atomic word.
     private static let isRequested = Atomic<Bool>(false)
 
     /// Runs the body. A signal cancels it, and is thrown when the body has ended: the caller can then undo what must
-    /// not outlive the program.
-    static func guarding<Result: Sendable>(
-        against signals: [Int32] = [SIGINT, SIGTERM, SIGHUP], _ body: @escaping @Sendable () async throws -> Result
+    /// not outlive the program. `isStopped` has the effect of a signal when it returns true.
+    package static func guarding<Result: Sendable>(
+        against signals: [Int32] = [SIGINT, SIGTERM, SIGHUP], or isStopped: @escaping @Sendable () -> Bool = { false },
+        _ body: @escaping @Sendable () async throws -> Result
     ) async throws -> Result {
         for number in signals {
             signal(number) { _ in Interruption.isRequested.store(true, ordering: .relaxed) }
@@ -18,7 +19,9 @@ enum Interruption {
             defer { group.cancelAll() }
             group.addTask { try await body() }
             group.addTask {
-                while !isRequested.load(ordering: .relaxed) { try await Task.sleep(for: .milliseconds(100)) }
+                while !isRequested.load(ordering: .relaxed), !isStopped() {
+                    try await Task.sleep(for: .milliseconds(100))
+                }
                 throw CommandFailure("interrupted")
             }
             guard let result = try await group.next() else { throw CommandFailure("interrupted") }

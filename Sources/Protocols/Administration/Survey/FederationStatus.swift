@@ -1,52 +1,55 @@
-import ClientAPI
-import Verification
+package import ClientAPI
+package import Verification
 
 /// What `federation status` shows.
-struct FederationStatus: Encodable {
-    struct NodeRow: Encodable {
-        let node: String
-        let number: UInt32
-        let region: String
-        @Nullable var cloud: String?
-        let jurisdictions: [String]
-        let health: NodeHealth
-        @Nullable var version: String?
-        @Nullable var started: String?
+package struct FederationStatus: Encodable {
+    /// A node of the directory, and how it is.
+    package struct NodeRow: Encodable, Sendable {
+        package let node: String
+        package let number: UInt32
+        package let region: String
+        @Nullable package var cloud: String?
+        package let jurisdictions: [String]
+        package let health: NodeHealth
+        @Nullable package var version: String?
+        @Nullable package var started: String?
         /// Why the node has not answered, or is degraded.
-        let problem: String?
+        package let problem: String?
     }
 
-    struct ReplicaRow: Encodable {
-        let node: String
-        let isVoter: Bool
+    /// One replica of a group.
+    package struct ReplicaRow: Encodable, Sendable {
+        package let node: String
+        package let isVoter: Bool
         /// Nil if the node has not answered.
-        let applied: UInt64?
+        package let applied: UInt64?
         /// Why the replica takes no part any more; nil if it does.
-        let stopped: String?
+        package let stopped: String?
     }
 
-    struct GroupRow: Encodable {
-        let group: UInt64
-        let name: String
-        @Nullable var leader: String?
-        let term: UInt64
-        let commit: UInt64
+    /// The directory or a placement, from the answers of its replicas.
+    package struct GroupRow: Encodable, Sendable {
+        package let group: UInt64
+        package let name: String
+        @Nullable package var leader: String?
+        package let term: UInt64
+        package let commit: UInt64
         /// The least of the replicas that answered.
-        let applied: UInt64
+        package let applied: UInt64
         /// Entries that the slowest replica that answered has still to apply.
-        let lag: UInt64
+        package let lag: UInt64
         /// Of the stalest replica that answered; nil if no quorum ever confirmed its state, or if it stopped.
-        @Nullable var freshnessMilliseconds: UInt64?
-        let replicas: [ReplicaRow]
+        @Nullable package var freshnessMilliseconds: UInt64?
+        package let replicas: [ReplicaRow]
     }
 
-    let answeredBy: String
-    let nodes: [NodeRow]
-    let groups: [GroupRow]
+    package let answeredBy: String
+    package let nodes: [NodeRow]
+    package let groups: [GroupRow]
     /// The warnings and failures of `claviger doctor`, without those about clocks and the caller's own identity.
-    let findings: [Diagnosis.Finding]
+    package let findings: [Diagnosis.Finding]
 
-    init(_ survey: FederationSurvey) {
+    package init(_ survey: FederationSurvey) {
         answeredBy = survey.federation.answeredBy
         let health = survey.health
         let now = Diagnosis.now
@@ -130,21 +133,21 @@ struct FederationStatus: Encodable {
 }
 
 extension FederationStatus {
-    static let nodeColumns: [Column<NodeRow>] = [
+    package static let nodeColumns: [Column<NodeRow>] = [
         Column("node") { $0.node }, Column("region") { $0.region }, Column("cloud") { $0.cloud ?? "" },
         Column("jurisdictions") { $0.jurisdictions.joined(separator: ",") }, Column("health") { $0.health.rawValue },
         Column("version") { $0.version ?? "-" }, Column("started") { $0.started ?? "-" },
         Column("problem") { $0.problem ?? "" },
     ]
 
-    static let groupColumns: [Column<GroupRow>] = [
+    package static let groupColumns: [Column<GroupRow>] = [
         Column("group") { "\($0.group) \($0.name)" }, Column("leader") { $0.leader ?? "-" },
         Column("term") { "\($0.term)" }, Column("commit") { "\($0.commit)" }, Column("applied") { "\($0.applied)" },
         Column("lag") { "\($0.lag)" }, Column("freshness") { $0.freshnessMilliseconds.map { "\($0) ms" } ?? "-" },
         Column("replicas") { $0.replicas.map(text).joined(separator: ", ") },
     ]
 
-    static let findingColumns: [Column<Diagnosis.Finding>] = [
+    package static let findingColumns: [Column<Diagnosis.Finding>] = [
         Column("result") { $0.severity.rawValue }, Column("check") { $0.check.rawValue }, Column("of") { $0.subject },
         Column("finding") { $0.text },
     ]
@@ -157,7 +160,7 @@ extension FederationStatus {
 }
 
 /// The health of a node according to its own answer.
-enum NodeHealth: String, Encodable {
+package enum NodeHealth: String, Encodable, Sendable {
     case good, sealed, draining, isolated
     /// The federation has gone on without its disk, and it refuses all calls.
     case fenced
@@ -168,7 +171,7 @@ enum NodeHealth: String, Encodable {
     case unknown
 
     /// `status`: nil for a node that has not answered.
-    init(_ status: Claviger_V1_NodeStatusResponse?, wasAsked: Bool, complaints: [String]) {
+    package init(_ status: Claviger_V1_NodeStatusResponse?, wasAsked: Bool, complaints: [String]) {
         self =
             switch status {
             case nil: wasAsked ? .unreachable : .unknown
@@ -181,7 +184,7 @@ enum NodeHealth: String, Encodable {
     }
 
     /// What is wrong with a node, a phrase for each. Backups, exports and a host's reserves say nothing of its service.
-    static func complaints(among findings: [Diagnosis.Finding]) -> [String] {
+    package static func complaints(among findings: [Diagnosis.Finding]) -> [String] {
         let isAboutService = { (finding: Diagnosis.Finding) in
             switch finding.check {
             case .node, .membership, .seal, .audit, .serving: finding.severity >= .warning

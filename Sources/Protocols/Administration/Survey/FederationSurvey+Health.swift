@@ -1,12 +1,12 @@
-import ClientAPI
+package import ClientAPI
 import Files
 import FoundationEssentials
 import Sovereignty
-import Verification
+package import Verification
 
 /// The answers of a survey as the facts that `doctor` and `federation status` judge.
 extension FederationSurvey {
-    var health: FederationHealth {
+    package var health: FederationHealth {
         // A node that holds nothing knows no voters, so the answering node's list comes first.
         let described = federation.groups.first { $0.id == Self.directoryGroup }?.replicas.filter(\.isVoter).map(\.node)
         let directory = FederationHealth.Group(
@@ -20,7 +20,7 @@ extension FederationSurvey {
     }
 
     /// Whether what the node says of its groups counts. A fenced node's view is of a history that was given up.
-    func takesPart(_ node: Claviger_V1_Node) -> Bool {
+    package func takesPart(_ node: Claviger_V1_Node) -> Bool {
         guard let status = answer(of: node.name)?.status else { return false }
         switch Self.standing(of: node, by: status) {
         case .fenced, .turnedAway: return false
@@ -137,5 +137,5 @@ extension HostState {
 
 extension Diagnosis {
     /// This machine's clock, in milliseconds since 1970.
-    static var now: Int64 { Int64(Date().timeIntervalSince1970 * 1000) }
+    package static var now: Int64 { Int64(Date().timeIntervalSince1970 * 1000) }
 }

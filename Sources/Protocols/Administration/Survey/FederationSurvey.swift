@@ -1,24 +1,37 @@
-import ClientAPI
-import NIOCore
+package import ClientAPI
+package import NIOCore
 import Topology
-import Verification
+package import Verification
 
 /// The federation as one node describes it, and what every node says of itself when asked directly.
-struct FederationSurvey: Sendable {
-    struct Answer: Sendable {
-        let status: Claviger_V1_NodeStatusResponse
-        let inventory: Claviger_V1_InventoryResponse
+package struct FederationSurvey: Sendable {
+    /// What one node says of itself.
+    package struct Answer: Sendable {
+        package let status: Claviger_V1_NodeStatusResponse
+        package let inventory: Claviger_V1_InventoryResponse
+
+        package init(status: Claviger_V1_NodeStatusResponse, inventory: Claviger_V1_InventoryResponse) {
+            self.status = status
+            self.inventory = inventory
+        }
     }
 
     /// The directory is the first group of every federation.
-    static let directoryGroup: UInt64 = 1
+    package static let directoryGroup: UInt64 = 1
 
-    let federation: Claviger_V1_DescribeFederationResponse
+    package let federation: Claviger_V1_DescribeFederationResponse
     /// By node name, without those that `--only` excludes. Each call went to that node, whose certificate was checked.
-    let answers: [String: Result<Answer, ClientError>]
+    package let answers: [String: Result<Answer, ClientError>]
+
+    package init(federation: Claviger_V1_DescribeFederationResponse, answers: [String: Result<Answer, ClientError>]) {
+        self.federation = federation
+        self.answers = answers
+    }
 
     /// Asks all nodes at the same time, so that silent ones cost no more than one `patience`.
-    static func take(_ client: FailoverClient, patience: TimeAmount = .seconds(3)) async throws -> FederationSurvey {
+    package static func take(_ client: FailoverClient, patience: TimeAmount = .seconds(3)) async throws
+        -> FederationSurvey
+    {
         let federation = try await client.describeFederation()
         let answers = await withTaskGroup(of: (String, Result<Answer, ClientError>).self) { group in
             for node in federation.nodes where client.asksOthers || node.name == federation.answeredBy {
@@ -47,10 +60,10 @@ struct FederationSurvey: Sendable {
     }
 
     /// What a node answered; nil if it did not.
-    func answer(of node: String) -> Answer? { try? answers[node]?.get() }
+    package func answer(of node: String) -> Answer? { try? answers[node]?.get() }
 
     /// Why a node has not answered; nil if it did.
-    func silence(of node: String) -> String? {
+    package func silence(of node: String) -> String? {
         switch answers[node] {
         case .success: nil
         case .failure(let error): error.description
@@ -59,7 +72,7 @@ struct FederationSurvey: Sendable {
     }
 
     /// The highest feature level that the directory has at any node. An older program does not see it rise.
-    var featureLevel: UInt32 {
+    package var featureLevel: UInt32 {
         let groups = federation.groups + federation.nodes.flatMap { answer(of: $0.name)?.status.groups ?? [] }
         let levels = groups.filter { $0.id == Self.directoryGroup }.map(\.featureLevel)
         // Nodes of 0.1 report no level.
@@ -67,7 +80,7 @@ struct FederationSurvey: Sendable {
     }
 
     /// The leader of a group according to its replicas; the newest term counts. Empty for none.
-    func leader(ofGroup group: UInt64) -> String {
+    package func leader(ofGroup group: UInt64) -> String {
         let views = federation.nodes.filter(takesPart).flatMap { node in
             let groups = answer(of: node.name)?.status.groups ?? []
             return groups.filter { $0.id == group && !$0.leader.isEmpty && $0.stopped.isEmpty }
@@ -76,13 +89,13 @@ struct FederationSurvey: Sendable {
     }
 
     /// The leader of a placement according to its holders, or else to the node that described it. Empty for none.
-    func leader(of placement: Claviger_V1_Placement) -> String {
+    package func leader(of placement: Claviger_V1_Placement) -> String {
         let leader = leader(ofGroup: placement.group)
         return leader.isEmpty ? placement.leader : leader
     }
 
     /// The placements that cannot serve keys yet at every holder that answers, each with the reason.
-    func unready(_ names: [String]) -> [String] {
+    package func unready(_ names: [String]) -> [String] {
         names.compactMap { name in
             guard let placement = placement(named: name), !leader(of: placement).isEmpty else {
                 return "\(name) (no leader)"
@@ -94,14 +107,18 @@ struct FederationSurvey: Sendable {
         }
     }
 
-    func placement(named name: String) -> Claviger_V1_Placement? { federation.placements.first { $0.name == name } }
+    /// Nil if the directory has no such placement.
+    package func placement(named name: String) -> Claviger_V1_Placement? {
+        federation.placements.first { $0.name == name }
+    }
 
-    func region(named name: String) -> Claviger_V1_Region? { federation.regions.first { $0.name == name } }
+    /// Nil if the directory has no such region.
+    package func region(named name: String) -> Claviger_V1_Region? { federation.regions.first { $0.name == name } }
 }
 
 extension FederationSurvey {
     /// The answers as evidence of where key material is.
-    var evidence: PlacementEvidence {
+    package var evidence: PlacementEvidence {
         PlacementEvidence(
             regions: federation.regions.map {
                 FederationTopology.Region(name: $0.name, cloud: $0.cloud, jurisdictions: $0.jurisdictions)

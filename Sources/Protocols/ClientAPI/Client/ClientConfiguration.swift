@@ -8,6 +8,9 @@ package struct ClientConfiguration: Sendable {
     package var endpoints: [ClientEndpoint]
     /// Whether nodes are asked that `endpoints` does not name.
     package var asksOthers = true
+    /// The jurisdictions that this machine is under. If there are any, calls about a placement are refused unless the
+    /// placement allows all of them.
+    package var jurisdictions: [String] = []
     package var credentials: TLSCredentials
     /// Nearest first. Regions that are not named come last.
     package var preferredRegions: [String]

@@ -69,6 +69,10 @@ final class ClientCore {
     }
 
     private func found(_ route: CallRoute) -> Result<[NodeLink], ClientError> {
+        if let objection = map.objection(to: route, from: configuration.jurisdictions) {
+            refreshSoon()
+            return .failure(objection)
+        }
         let candidates =
             configuration.asksOthers
             ? map.candidates(for: route, preferring: configuration.preferredRegions) : configuration.endpoints

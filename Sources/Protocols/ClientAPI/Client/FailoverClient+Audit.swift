@@ -16,7 +16,7 @@ extension FailoverClient {
     package func readAudit(
         _ request: Claviger_V1_ReadAuditRequest, node: String
     ) async throws(ClientError) -> Claviger_V1_ReadAuditResponse {
-        try await ask(node, .read, request)
+        try await ask(node, .read, request, about: request.placement)
     }
 
     /// The heads in the log of a placement, as one holder knows them.
@@ -27,7 +27,7 @@ extension FailoverClient {
             $0.placement = placement
             $0.fresh = fresh
         }
-        let reply: Claviger_V1_AuditHeadsResponse = try await ask(node, .heads, request)
+        let reply: Claviger_V1_AuditHeadsResponse = try await ask(node, .heads, request, about: placement)
         return reply.heads
     }
 
@@ -43,10 +43,12 @@ extension FailoverClient {
     }
 
     private func ask<Response: Message>(
-        _ node: String, _ method: AuditMethod, _ request: some Message, timeout: TimeAmount? = nil
+        _ node: String, _ method: AuditMethod, _ request: some Message, about placement: String = "",
+        timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Response {
         try await send(
-            method.path, request, route: .node(node), mayHedge: false, timeout: timeout, asksOnce: true,
+            method.path, request, route: .node(node, placement: placement), mayHedge: false, timeout: timeout,
+            asksOnce: true,
             extraTime: timeout ?? .hours(1))
     }
 }

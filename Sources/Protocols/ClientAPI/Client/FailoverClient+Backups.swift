@@ -64,7 +64,8 @@ extension FailoverClient {
         mayHedge: Bool = false, timeout: TimeAmount
     ) async throws(ClientError) -> Response {
         try await send(
-            method.path, request, route: node.map { .node($0) } ?? .holders(placement: placement, isWrite: true),
+            method.path, request,
+            route: node.map { .node($0, placement: placement) } ?? .holders(placement: placement, isWrite: true),
             mayHedge: mayHedge, timeout: timeout, extraTime: .nanoseconds(timeout.nanoseconds / 2))
     }
 }

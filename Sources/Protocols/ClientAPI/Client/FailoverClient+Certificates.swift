@@ -38,7 +38,7 @@ extension FailoverClient {
     ) async throws(ClientError) -> Claviger_V1_ListRevocationsResponse {
         try await send(
             CertificateMethod.listRevocations.path, Claviger_V1_ListRevocationsRequest(),
-            route: node.map(CallRoute.node) ?? .anywhere, mayHedge: true, timeout: timeout)
+            route: node.map { .node($0) } ?? .anywhere, mayHedge: true, timeout: timeout)
     }
 
     /// What a node shows and trusts.

@@ -24,7 +24,8 @@ extension FailoverClient {
         request.key = key
         request.plaintext = Data(plaintext)
         return try await send(
-            KeyMethod.encrypt, request, route: .node(node), mayHedge: false, timeout: timeout, asksOnce: true)
+            KeyMethod.encrypt, request, route: .node(node, placement: CiphertextRoute.placement(ofKey: key) ?? ""),
+            mayHedge: false, timeout: timeout, asksOnce: true)
     }
 
     /// Decrypts at a holder of the placement that the ciphertext names.

@@ -67,6 +67,15 @@ extension FailoverClient {
             timeout: timeout)
     }
 
+    /// As `nodeStatus` with a single attempt, so that a refused connection shows at once.
+    package func probeStatus(node: String, timeout: TimeAmount) async throws(ClientError)
+        -> Claviger_V1_NodeStatusResponse
+    {
+        try await send(
+            FederationMethod.nodeStatus, Claviger_V1_NodeStatusRequest(), route: .node(node), mayHedge: false,
+            timeout: timeout, asksOnce: true, extraTime: timeout)
+    }
+
     /// Asks `leader`, which leads `group`, to hand over to `targetNode`; empty: to whom it chooses.
     package func transferLeadership(
         group: UInt64, from leader: String, to targetNode: String, timeout: TimeAmount? = nil

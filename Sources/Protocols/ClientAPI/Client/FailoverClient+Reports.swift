@@ -26,7 +26,8 @@ extension FailoverClient {
         var bytes: [UInt8] = []
         while true {
             next.offset = UInt64(bytes.count)
-            let page: Claviger_V1_ReadReportResponse = try await ask(.readReport, next, .node(made.node))
+            let page: Claviger_V1_ReadReportResponse = try await ask(
+                .readReport, next, .node(made.node, placement: request.placement))
             bytes += page.data
             guard page.size <= limit, bytes.count <= page.size else {
                 throw ClientError(.internalError, "node \(made.node) sent more data than a report may contain")
@@ -40,7 +41,8 @@ extension FailoverClient {
         of placement: String, at node: String? = nil
     ) async throws(ClientError) -> Claviger_V1_ListReportKeysResponse {
         let request = Claviger_V1_ListReportKeysRequest.with { $0.placement = placement }
-        let route = node.map(CallRoute.node) ?? .holders(placement: placement, isWrite: false)
+        let route =
+            node.map { CallRoute.node($0, placement: placement) } ?? .holders(placement: placement, isWrite: false)
         return try await ask(.listReportKeys, request, route)
     }
 

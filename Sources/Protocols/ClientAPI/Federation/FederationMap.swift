@@ -1,3 +1,4 @@
+import Sovereignty
 import UnaryGRPC
 
 /// What a client knows of the federation: which nodes may serve a placement. Made anew from each answer to Describe.
@@ -6,6 +7,7 @@ struct FederationMap: Sendable {
         var endpoints: [ClientEndpoint]
         /// The node that leads, as last known.
         var leader: String
+        var jurisdictions: [String]
     }
 
     private(set) var nodes: [ClientEndpoint]
@@ -42,7 +44,8 @@ struct FederationMap: Sendable {
         }
         for placement in answer.placements {
             placements[placement.name] = Holders(
-                endpoints: placement.holders.compactMap { byName[$0] }, leader: placement.leader)
+                endpoints: placement.holders.compactMap { byName[$0] }, leader: placement.leader,
+                jurisdictions: placement.jurisdictions)
         }
     }
 
@@ -56,7 +59,7 @@ struct FederationMap: Sendable {
         switch route {
         case .anywhere:
             return order(nodes, regions)
-        case .node(let name):
+        case .node(let name, _):
             return nodes.filter { $0.node == name }
         case .holders(let placement, let isWrite):
             guard let holders = placements[placement] else { return nil }
@@ -74,17 +77,27 @@ struct FederationMap: Sendable {
 
     /// A sentence that names the route's unknown placement and the known ones. Nil if all of its placements are known.
     func unknownPlacement(in route: CallRoute) -> String? {
-        let names: [String] =
-            switch route {
-            case .anywhere, .node: []
-            case .holders(let placement, _): [placement]
-            case .commonHolders(let first, let second): [first, second]
-            }
-        guard let name = names.first(where: { placements[$0] == nil }) else { return nil }
+        guard let name = route.placements.first(where: { placements[$0] == nil }) else { return nil }
         // The name is the caller's input, and the sentence may reach a log.
         let shown = name.unicodeScalars.prefix(64).map { (" "..."~").contains($0) ? String($0) : "?" }.joined()
         let known = placements.keys.sorted().joined(separator: ", ")
         return "no such placement '\(shown)'; " + (known.isEmpty ? "there are none yet" : "the placements are \(known)")
+    }
+
+    /// Why a machine under these jurisdictions must not make the call; nil if it may. A doubt is a refusal.
+    func objection(to route: CallRoute, from jurisdictions: [String]) -> ClientError? {
+        guard !jurisdictions.isEmpty else { return nil }
+        for name in route.placements {
+            guard let allowed = placements[name]?.jurisdictions else {
+                return ClientError(.invalidRequest, unknownPlacement(in: route) ?? "no such placement")
+            }
+            guard !Jurisdictions.all(jurisdictions, in: allowed) else { continue }
+            return ClientError(
+                .sovereigntyViolation,
+                "placement \(name) allows only \(allowed.joined(separator: ", ")), and this machine is under "
+                    + "\(jurisdictions.joined(separator: ", ")): open it from a machine in an allowed jurisdiction")
+        }
+        return nil
     }
 
     private func order(_ endpoints: [ClientEndpoint], _ regions: [String]) -> [ClientEndpoint] {
@@ -98,8 +111,19 @@ struct FederationMap: Sendable {
 /// Who may be asked.
 enum CallRoute: Sendable, Hashable {
     case anywhere
-    case node(String)
+    /// `placement` is empty unless the call is about one.
+    case node(String, placement: String = "")
     case holders(placement: String, isWrite: Bool)
     /// The nodes that hold both placements.
     case commonHolders(String, String)
+
+    /// The placements that the call is about.
+    var placements: [String] {
+        switch self {
+        case .anywhere: []
+        case .node(_, let placement): placement.isEmpty ? [] : [placement]
+        case .holders(let placement, _): [placement]
+        case .commonHolders(let first, let second): [first, second]
+        }
+    }
 }

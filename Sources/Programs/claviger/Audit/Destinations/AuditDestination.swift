@@ -1,3 +1,4 @@
+import Administration
 import AuditFormats
 
 /// Where records go. They count as delivered once `confirm` has returned after their `deliver`.

@@ -1,4 +1,5 @@
 import Addressing
+import Administration
 import Glibc
 import NIOCore
 import NIOPosix

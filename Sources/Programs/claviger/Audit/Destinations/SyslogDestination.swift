@@ -1,4 +1,5 @@
 import Addressing
+import Administration
 import AuditFormats
 import NIOCore
 import ProgramSupport
