@@ -40,7 +40,7 @@ export INSTALL ?= yes
 export DEBUG_INFO ?= no
 
 .PHONY: help deps deps-test deps-python deps-protos deps-lint deps-interop deps-aws deps-vault deps-chaos deps-bench
-.PHONY: deps-moto deps-kubernetes released
+.PHONY: screenshot deps-moto deps-kubernetes released
 .PHONY: build build-tests programs quick-programs quick-tests test demo demo-kubernetes up down status
 .PHONY: verify verify-all conformance sim mutants fuzz bench chaos compare-calls check fmt lint protos tidy clean
 .PHONY: package test-package test-kubernetes test-monitoring
@@ -65,6 +65,7 @@ deps-protos:
 
 deps-lint: deps-python
 	@tools/install-packages shellcheck
+	@tools/install-web-linters
 
 deps-moto: deps-test
 	@tools/install-python .build/moto 'moto[s3]==5.2.*' 'flask==3.*' 'flask-cors==6.*'
@@ -72,7 +73,7 @@ deps-moto: deps-test
 deps-interop: deps-python deps-moto ## install the foreign clients and servers without which some tests are skipped
 	@tools/install-packages golang-go golang-google-grpc-dev softhsm2 opensc
 	@tools/install-packages jq openssh-client putty-tools
-	@tools/install-packages chromium fonts-dejavu-core
+	@tools/install-packages chromium chromium-driver fonts-dejavu-core
 	@tools/install-packages swtpm tpm2-tools libtpm2-pkcs11-1 libtpm2-pkcs11-tools libtss2-tcti-swtpm0
 	@tools/install-python $(PYTHON) --requirement tools/requirements-interop.txt
 	@tools/install-grpcurl
@@ -175,6 +176,11 @@ test-monitoring: $(PROMTOOL) ## check and test the alert rules, and parse the da
 
 up: quick-programs ## start the local federation
 	$(QUICK)/claviger local up --topology $(TOPOLOGY)
+	@echo "To see the federation in a browser, run '$(QUICK)/claviger console' and open the link that it prints."
+
+screenshot: deps-python quick-programs ## take the README's picture of the console's map during a failover
+	@tools/install-packages chromium chromium-driver fonts-inter
+	CLAVIGER_BIN=$(QUICK) PYTHONPATH=tools $(PYTHON)/bin/python -m local_console.screenshot docs/images/console-map.png
 
 # Either build controls a federation that the other one started.
 CLAVIGER = $(or $(firstword $(wildcard $(QUICK)/claviger $(BIN)/claviger)),$(error nothing is built yet; run 'make up'))
@@ -250,10 +256,11 @@ check: lint tidy ## formatting, linters, generated code and the rules of the tre
 # Every Swift file that people wrote.
 WRITTEN = find Sources Tests -name '*.swift' -not -name '*.pb.swift' -not -path '*/Generated/*' -print0
 
-fmt: deps-python ## format all Swift and Python files
+fmt: deps-lint ## format all Swift, Python and web files
 	$(WRITTEN) | xargs -0 swift format format --parallel --in-place
 	swift format format --in-place Package.swift
 	$(PYTHON)/bin/ruff format
+	.build/web-lint/bin/biome check --write --linter-enabled=false Sources/Protocols/CConsoleFiles/Web
 
 lint: deps-lint ## run the linters and type checkers of every language
 	$(WRITTEN) | xargs -0 swift format lint --strict --parallel

@@ -327,6 +327,19 @@ let package = Package(
                 "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "Telemetry", "Topology", "Identity",
                 "Authority", "Enrollment", nio, nioPosix, protobuf, x509, asn1, logging,
             ]),
+        .target(
+            name: "Administration",
+            dependencies: [
+                "AuditFormats", "Bytes", "ClientAPI", "Compliance", "Files", "Identity", "KeyModel", "ProgramSupport",
+                "Sovereignty", "TimeFormats", "Topology", "Verification", "YAMLGuard", arguments, nio,
+            ]),
+        .target(name: "CConsoleFiles", exclude: ["Web"]),
+        .target(
+            name: "ConsoleServer",
+            dependencies: [
+                "Addressing", "Administration", "Bytes", "CConsoleFiles", "ClientAPI", "Compliance", "HTTPServer",
+                "Identity", "Sovereignty", "StrictJSON", "Verification", crypto, nio, nioHTTP1, nioPosix,
+            ]),
         .target(name: "SealControl", dependencies: ["UnaryGRPC", nio, nioPosix, protobuf], exclude: ["Protos"]),
         .target(name: "ClientSigning", dependencies: ["ClientAPI", nio, crypto, asn1]),
         // Other packages depend on it, so neither it nor what it stands on may have unsafe flags.
@@ -389,6 +402,7 @@ let package = Package(
         .executableTarget(
             name: "claviger",
             dependencies: [
+                "Administration", "ConsoleServer",
                 "KubernetesSetup", "KubernetesKMS", "KubernetesRewrite", "KubernetesStorage",
                 "Bytes", "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "ProgramSupport", "Topology",
                 "Identity", "Authority", "LocalDeployment", "Verification", "Sovereignty", "Telemetry", "Enrollment",
@@ -555,6 +569,7 @@ let package = Package(
                 nioHTTP1,
             ]),
         .testTarget(name: "VaultAPITests", dependencies: ["HTTPFormats", "KeyModel", "VaultAPI", nioHTTP1]),
+        .testTarget(name: "ConsoleServerTests", dependencies: ["ClientAPI", "ConsoleServer", protobuf]),
         .testTarget(name: "YAMLGuardTests", dependencies: ["YAMLGuard"]),
         // Whether the reference pages of the documentation are true.
         .testTarget(
@@ -591,6 +606,7 @@ let rooms: KeyValuePairs = [
         "TransitOperations",
     ],
     "Sources/Protocols": [
+        "Administration", "CConsoleFiles", "ConsoleServer",
         "EtcdAPI", "KubernetesRewrite", "KubernetesSetup", "KubernetesStorage",
         "ClavigerClient", "ClientAPI", "Enrollment", "KubernetesKMS", "NodeEndpoints", "SealControl", "Signer",
         "ClientSigning", "Serving", "AWSKMS", "FailoverProxy", "HTTPEndpoints", "HTTPFormats", "VaultAPI",
@@ -633,7 +649,7 @@ let waiting = [
     "AdversaryTests", "FederationHarnessTests", "IntegrationTests", "KeyOperationsTests", "KubernetesKMSTests",
     "LocalDeploymentTests", "NodeEndpointsTests", "ObjectStorageTests", "AuditTests", "BackupTests", "ComplianceTests",
     "ChaosTests", "ReferenceTests", "PeeringTests", "SealingTests", "UnaryGRPCTests", "TransportTests",
-    "HTTPServerTests", "AWSKMSTests", "VaultAPITests",
+    "HTTPServerTests", "AWSKMSTests", "VaultAPITests", "ConsoleServerTests",
 ]
 for target in package.targets where waiting.contains(target.name) {
     target.swiftSettings?.append(.unsafeFlags(["-Onone"]))

@@ -1,7 +1,7 @@
 """Fixtures that run real federations. CLAVIGER_BIN names the folder with the programs (default: .build/debug)."""
 
 import secrets
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from pathlib import Path
 
@@ -9,6 +9,7 @@ import pytest
 from aws_site import three_nodes
 from vault_site import Caller, VaultSite
 
+from local_console import Browser, Console
 from local_federation import ROOT, Federation, Programs, RunError
 from local_federation.signals import interrupt_on_signals
 
@@ -89,3 +90,36 @@ def vault(vault_site) -> Caller:
 def own_vault_site(start_federation, tmp_path) -> VaultSite:
     """Three nodes with HTTP ports, for this test alone."""
     return VaultSite(start_federation(three_nodes(tmp_path)))
+
+
+@pytest.fixture(scope="session")
+def shared_browser() -> Iterator[Browser]:
+    try:
+        browser = Browser()
+    except RunError as error:
+        pytest.skip(f"SKIPPED: {error}")
+    with browser:
+        yield browser
+
+
+@pytest.fixture(scope="session")
+def console(shared_federation) -> Iterator[Console]:
+    """The operator's console of the shared federation."""
+    with Console(shared_federation) as running:
+        yield running
+
+
+@pytest.fixture
+def start_console() -> Iterator[Callable[..., Console]]:
+    """Starts a console of a federation with further arguments, for this test alone."""
+    with ExitStack() as cleanup:
+        yield lambda federation, *arguments: cleanup.enter_context(Console(federation, *arguments))
+
+
+@pytest.fixture
+def browser(shared_browser, start_console) -> Iterator[Browser]:
+    """Any message in its log fails the test. It leaves its page before the test's consoles stop."""
+    yield shared_browser
+    shared_browser.leave()
+    shared_browser.set_window()
+    assert shared_browser.take_log() == []

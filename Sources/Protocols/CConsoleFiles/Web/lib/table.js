@@ -1,0 +1,71 @@
+import { h } from "./dom.js";
+import { count } from "./format.js";
+import { button, load } from "./ui.js";
+
+/** @typedef {import("./dom.js").Content} Content */
+/**
+ * @template Row
+ * @typedef {{title: string, cell: (row: Row) => Content, kind?: "number" | "name" | "nowrap"}} Column
+ */
+
+/**
+ * @template Row
+ * @param {string} label names the table for a screen reader
+ * @param {Column<Row>[]} columns
+ * @param {Row[]} rows
+ */
+export function table(label, columns, rows) {
+  const head = columns.map(({ title, kind }) => h("th", { scope: "col", class: kind }, title));
+  /** @param {Row} row */
+  const cells = (row) => columns.map(({ cell, kind }) => h("td", { class: kind }, cell(row)));
+  const body = rows.map((row) => h("tr", {}, cells(row)));
+  return h(
+    "div",
+    { class: "scroll", role: "region", "aria-label": label, tabindex: 0 },
+    h("table", { class: "list" }, h("thead", {}, h("tr", {}, head)), h("tbody", {}, body)),
+  );
+}
+
+/**
+ * A table that fetches one page at a time. Only the cursors of earlier pages are kept, not their rows.
+ * @template Row, Cursor
+ * @param {object} options
+ * @param {string} options.label
+ * @param {Column<Row>[]} options.columns
+ * @param {(cursor: Cursor | undefined) => Promise<{rows: Row[], next?: Cursor}>} options.fetchPage
+ * @param {Content} options.empty stands in place of a page without rows
+ */
+export function pagedTable({ label, columns, fetchPage, empty }) {
+  const element = h("div", { class: "paged" });
+  /**
+   * @param {(Cursor | undefined)[]} cursors those of all pages up to this one
+   * @param {string} [pressed] the button that gets the focus back
+   */
+  const show = (cursors, pressed) =>
+    load(element, async () => {
+      const { rows, next } = await fetchPage(cursors.at(-1));
+      const back = button("Previous", () => show(cursors.slice(0, -1), "back"));
+      const forward = button("Next", () => show([...cursors, next], "forward"));
+      back.disabled = cursors.length === 1;
+      forward.disabled = next === undefined;
+      const focused = (pressed === "back" ? [back, forward] : [forward, back]).find(({ disabled }) => !disabled);
+      if (pressed) setTimeout(() => focused?.focus());
+      const place = h("span", { class: "muted" }, `Page ${count(cursors.length)} · ${count(rows.length, "row")}`);
+      return [rows.length > 0 ? table(label, columns, rows) : empty, focused && h("footer", {}, place, back, forward)];
+    });
+  return show([undefined]);
+}
+
+/**
+ * A `fetchPage` for rows that are all there already.
+ * @template Row
+ * @param {Row[]} rows
+ * @param {number} [size]
+ * @returns {(start: number | undefined) => Promise<{rows: Row[], next?: number}>}
+ */
+export function pagesOf(rows, size = 50) {
+  return async (start = 0) => ({
+    rows: rows.slice(start, start + size),
+    next: start + size < rows.length ? start + size : undefined,
+  });
+}

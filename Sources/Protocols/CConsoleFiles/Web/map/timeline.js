@@ -1,0 +1,82 @@
+/** The changes that the console has seen: the last minute as bars, and all of them as a list. */
+
+import { fill, h, refill } from "../lib/dom.js";
+import { card, emptyState, icon, mark } from "../lib/ui.js";
+
+/** @import { Condition, MapEvent } from "./types.js" */
+
+const WINDOW = 60_000;
+const MOST_LANES = 6;
+
+/**
+ * The subjects that changed within the window or are not well, nodes first.
+ * @param {MapEvent[]} events
+ * @param {number} now
+ */
+function lanes(events, now) {
+  const start = now - WINDOW;
+  /** @type {Map<string, MapEvent[]>} */
+  const bySubject = new Map();
+  for (const event of events) {
+    const key = `${event.kind} ${event.subject}`;
+    bySubject.set(key, [...(bySubject.get(key) ?? []), event]);
+  }
+  return [...bySubject.values()]
+    .filter((own) => own[own.length - 1].time > start || own[own.length - 1].after.tone !== "good")
+    .sort(([a], [b]) => b.kind.localeCompare(a.kind) || a.number - b.number)
+    .map((own) => {
+      const [{ subject, before, time }] = own;
+      const spans = own.map((event, index) => ({ ...event.after, from: event.time, to: own[index + 1]?.time ?? now }));
+      if (before) spans.unshift({ ...before, from: start, to: time });
+      return { subject, spans: spans.filter(({ to }) => to > start) };
+    });
+}
+
+/**
+ * @param {Condition & {from: number, to: number}} span
+ * @param {number} now
+ */
+function bar({ tone, label, from, to }, now) {
+  const left = Math.max(0, 1 - (now - from) / WINDOW);
+  const element = h("div", { class: `bar ${tone}`, title: label }, icon(tone), h("span", {}, label));
+  element.style.left = `${left * 100}%`;
+  element.style.right = `${((now - to) / WINDOW) * 100}%`;
+  return element;
+}
+
+/** @param {MapEvent} event */
+function line({ time, kind, subject, after }) {
+  const clock = h("time", {}, new Date(time).toISOString().slice(11, 21));
+  const noun = kind === "node" ? "Node " : subject === "directory" ? "The " : "Placement ";
+  return h("li", {}, clock, mark(after.tone, [noun, h("strong", {}, subject), ` ${after.text}`]));
+}
+
+export class Timeline {
+  // The list says the same in words.
+  #chart = h("div", { class: "chart", "aria-hidden": "true" });
+  #list = h("div", { class: "events scroll", role: "region", "aria-label": "Changes, newest first", tabindex: 0 });
+  element = card(
+    { title: "Time line", actions: h("small", {}, "Times in UTC, as this machine saw them") },
+    h("div", { class: "timeline" }, this.#chart, this.#list),
+  );
+
+  /**
+   * @param {MapEvent[]} events
+   * @param {number} now
+   */
+  update(events, now) {
+    const all = lanes(events, now);
+    const rows = all.slice(0, MOST_LANES).map(({ subject, spans }) => {
+      const bars = spans.map((span) => bar(span, now));
+      return [h("span", { class: "lane-name" }, subject), h("div", { class: "lane" }, bars)];
+    });
+    const more = all.length > MOST_LANES ? `+ ${all.length - MOST_LANES} more` : "";
+    const ticks = ["60 s ago", "45", "30", "15", "now"].map((text) => h("small", {}, text));
+    fill(this.#chart, rows, rows.length > 0 && [h("small", {}, more), h("div", { class: "axis" }, ticks)]);
+    refill(this.#list, [events.at(-1)?.number, events.at(-1)?.time], () =>
+      events.length > 0
+        ? h("ol", {}, events.map(line).reverse())
+        : emptyState("Nothing has changed", "A lost node, an election and a new leader appear here as they happen."),
+    );
+  }
+}
