@@ -209,6 +209,37 @@ def test_a_killed_run_continues_at_its_last_page(site, cluster, tmp_path):
     assert "is not overwritten" in site.rewrite("--state", str(site.kubeconfig)).stderr
 
 
+def test_progress_that_a_restore_of_etcd_has_undone_is_not_trusted(site, cluster, tmp_path):
+    state = tmp_path / "state.json"
+    snapshot = dict(cluster.secrets)
+    once(cluster, "PATCH", "secret-7", lambda: refusal(400, "denied"))
+    assert site.rewrite("--state", str(state)).code == 1
+    cluster.secrets = snapshot
+
+    result = site.rewrite("--state", str(state))
+
+    assert result.code == 0 and site.is_current(cluster)
+    assert "secrets: beginning again" in result.stderr
+
+
+def test_a_custom_resource_that_serves_no_version_is_no_success(site, cluster):
+    resources = [{"resource": "customresourcedefinitions", "verbs": ["list", "patch"]}]
+    group = {"metadata": {"name": "apiextensions.k8s.io"}, "versions": [{"version": "v1", "resources": resources}]}
+    answers = {
+        "apis": Answer(200, {"items": [group]}),
+        "customresourcedefinitions": Answer(
+            200, {"metadata": {}, "items": [{"metadata": {"name": "old.example.com"}}]}
+        ),
+    }
+    cluster.intercept = lambda _, target: answers.get(target.partition("?")[0].rpartition("/")[2])
+
+    result = site.rewrite()
+
+    assert result.code == 1 and "Failed: old.example.com: it serves no version" in result.text
+    assert site.is_current(cluster)
+    assert site.rewrite("--resource", "secrets").code == 0
+
+
 def test_a_rotation_in_the_middle_starts_another_pass(site, cluster):
     def rotate():
         site.rotate()

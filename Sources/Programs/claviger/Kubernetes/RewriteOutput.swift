@@ -10,7 +10,7 @@ struct RewriteProgress {
     mutating func show(_ event: RewriteEvent) {
         switch event {
         case .notice(let text):
-            Console.complain(text)
+            Console.complain(TerminalText.line(text))
         case .waiting(let obstacles):
             for obstacle in obstacles { Console.complain("waiting: \(TerminalText.line(obstacle))") }
         case .progress(let resource, let done, let total):

@@ -75,7 +75,8 @@ struct APIResource: Hashable {
         guard matches.count == 1 else {
             let advice =
                 matches.isEmpty
-                ? "write it in the plural, as in secrets or widgets.example.com"
+                ? "write it in the plural, as in secrets or widgets.example.com. A custom resource must be "
+                    + "installed, and must serve a version"
                 : "write one of \(Excerpt.of(matches.map(\.name).joined(separator: ", "), atMost: 400))"
             throw RewriteFailure("the cluster has no resource '\(Excerpt.of(name))' that can be rewritten; \(advice)")
         }
@@ -84,7 +85,7 @@ struct APIResource: Hashable {
 }
 
 /// The part of an object that a rewrite reads.
-struct ObjectMetadata: Decodable {
+struct ObjectMetadata: Codable {
     let name: String
     let namespace: String?
     let resourceVersion: String?

@@ -9,6 +9,8 @@ struct Checkpoint {
         /// The API server's token for the next page. Nil before the first page and after the last.
         var next: String?
         var isFinished = false
+        /// The object that was written last. A restore of etcd that undoes any of the progress also changes this one.
+        var lastWritten: ObjectMetadata?
     }
 
     private struct Content: Codable {
@@ -19,7 +21,7 @@ struct Checkpoint {
         var positions: [String: Position] = [:]
     }
 
-    /// The older a checkpoint is, the more likely it is that etcd was restored since.
+    /// The older a checkpoint is, the more likely it is that the API servers had other providers since.
     private static let lifetime = 24 * 3600
 
     private let path: String?

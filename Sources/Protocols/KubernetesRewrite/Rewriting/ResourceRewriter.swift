@@ -22,6 +22,7 @@ struct ResourceRewriter {
     let resource: APIResource
     private let client: APIClient
     private var pageSize = 500
+    private var lastWritten: ObjectMetadata?
     private(set) var counts: RewriteReport.Counts
     private(set) var problems: [RewriteReport.Finding] = []
     /// The object whose patch shows the resource's provider.
@@ -55,7 +56,15 @@ struct ResourceRewriter {
 
     /// Objects that are created meanwhile have the new version, so the pages need not be of one revision.
     mutating func rewriteAll(checkpoint: inout Checkpoint, tell: (RewriteEvent) -> Void) async throws {
-        var position = checkpoint.position(in: resource) ?? Checkpoint.Position(counts: counts)
+        var position = Checkpoint.Position(counts: counts)
+        if let saved = checkpoint.position(in: resource), let written = saved.lastWritten {
+            if try await isUnchanged(written) {
+                position = saved
+                note(written)
+            } else {
+                tell(.notice("\(resource.name): beginning again, because etcd may have been restored since"))
+            }
+        }
         counts = position.counts
         var restarts = 0
         while !position.isFinished {
@@ -77,10 +86,35 @@ struct ResourceRewriter {
                 count(outcome, of: object)
                 tell(.progress(resource: resource.name, done: counts.total, total: total))
             }
-            position = Checkpoint.Position(counts: counts, next: page.next, isFinished: page.next == nil)
+            position = Checkpoint.Position(
+                counts: counts, next: page.next, isFinished: page.next == nil, lastWritten: lastWritten)
             // A later run must come to the failed objects again.
             if counts.failed == 0 { try checkpoint.advance(to: position) }
         }
+    }
+
+    /// The names of all objects.
+    mutating func names() async throws -> [String] {
+        var names: [String] = []
+        var token: String?
+        repeat {
+            guard let page = try await page(after: &token) else { throw Refusal(message: "its list has expired") }
+            names += page.objects.map(\.name)
+            token = page.next
+        } while token != nil
+        return names
+    }
+
+    private func isUnchanged(_ object: ObjectMetadata) async throws -> Bool {
+        let answer = try await client.send(.metadata(of: resource.path(of: object)))
+        let present: APIObject? = try? answer.decoded(as: "the object")
+        return present.map { $0.metadata.resourceVersion == object.resourceVersion } ?? false
+    }
+
+    /// Keeps the object with the latest revision of etcd, which is what a `resourceVersion` is.
+    private mutating func note(_ object: ObjectMetadata) {
+        let revisions = [lastWritten, object].map { $0?.resourceVersion.flatMap { UInt64($0) } ?? 0 }
+        if revisions[0] <= revisions[1] { lastWritten = object }
     }
 
     private func first() async throws -> ObjectMetadata? {
@@ -123,6 +157,7 @@ struct ResourceRewriter {
         let answer = try await client.send(.metadata(of: path, isPatch: true))
         if let patched: APIObject = try? answer.decoded(as: "the object") {
             hasPatched = true
+            note(patched.metadata)
             return patched.metadata.resourceVersion == object.resourceVersion ? .alreadyCurrent : .rewritten
         }
         if answer.code == 403, answer.status?.message?.contains("cannot patch resource") == true {

@@ -58,10 +58,11 @@ package final class Rewrite {
             let resource = try APIResource.named(name, among: all)
             if !named.contains(resource) { named.append(resource) }
         }
+        let unserved = named.isEmpty ? try await unservedResources(beside: all) : []
         var start = try await agreement(orElse: "nothing was rewritten")
         for _ in 0..<Self.maximumPasses {
             do {
-                report = RewriteReport()
+                report = RewriteReport(problems: unserved)
                 try await pass(over: named.isEmpty ? encrypted(among: all, since: start) : named, since: start)
                 return report
             } catch let rotation as Rotation {
@@ -70,6 +71,23 @@ package final class Rewrite {
             }
         }
         throw RewriteFailure("a key was rotated during each of \(Self.maximumPasses) passes; run the command again")
+    }
+
+    /// Custom resources that serve no version are not discovered, but their objects stay in etcd.
+    private func unservedResources(beside all: [APIResource]) async throws -> [RewriteReport.Finding] {
+        guard let definitions = all.first(where: { $0.name == "customresourcedefinitions.apiextensions.k8s.io" }) else {
+            return []
+        }
+        var lister = ResourceRewriter(definitions, client: client)
+        let message =
+            "it serves no version, so its objects cannot be read. Serve one, or name the encrypted resources with "
+            + "--resource"
+        do {
+            let names = Set(try await lister.names()).subtracting(all.map(\.name))
+            return names.sorted().map { RewriteReport.Finding(resource: $0, message: message) }
+        } catch let refusal as ResourceRewriter.Refusal {
+            return [RewriteReport.Finding(resource: definitions.name, message: refusal.message)]
+        }
     }
 
     // MARK: - One pass
