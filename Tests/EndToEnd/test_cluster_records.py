@@ -175,6 +175,7 @@ def test_bad_records_are_refused_and_long_ones_keep_every_version(admin, scope, 
     key = admin.key(f"{scope}/etcd")
     flaws = [{"began": 0}, {"key_id": b"short"}, {"counts": [{"version": 1}]}, {"live": False, "counts": []}]
     assert {admin.record(key, cluster, [1], **flaw).outcome for flaw in flaws} == {"invalidRequest"}
+    assert admin.record(key, cluster, [1], origin=bytes(33)).outcome == "invalidRequest"
     assert {admin.record(key, name, [1]).outcome for name in ("", "Prod", "a b", "x" * 64)} == {"invalidRequest"}
     assert admin.record(key, cluster, [1], key_id=bytes(16)).outcome == "keyNotFound"
     assert admin.record(key, cluster, [1], placement="bank").outcome in ("permissionDenied", "keyNotFound")

@@ -67,6 +67,19 @@ def test_objects_are_counted_by_resource_provider_and_version_without_a_federati
     assert "nodes in plaintext:\n  worker\n" in inspect(nowhere, content, "--resource", "nodes").text
 
 
+def test_resources_are_found_by_the_names_of_an_encryption_configuration(nowhere):
+    keys = ["deployments/a/web", "ingress/a/front", "example.com/widgets/a/one", "jobs/a/built-in"]
+    content = snapshot([*CLUSTER, *((f"/registry/{key}", PLAINTEXT) for key in keys)])
+    names = ["deployments.apps", "ingresses.networking.k8s.io", "widgets", "jobs.example.com"]
+
+    text = inspect(nowhere, content, *(f"--resource={name}" for name in names)).text
+
+    assert all(f"in plaintext:\n  a/{name}\n" in text for name in ("web", "front", "one"))
+    assert "built-in" not in text and text.count("were found") == 1 and "No jobs.example.com were found" in text
+    for name in ("*.apps", "ConfigMap", "secrets,configmaps"):
+        assert "is not one resource" in inspect(nowhere, content, "--resource", name).stderr
+
+
 def test_only_the_latest_revision_of_a_key_counts(nowhere):
     replaced, deleted, revived = (f"/registry/secrets/a/{name}" for name in ("replaced", "deleted", "revived"))
     first = kms_v2(wrapped_seed(1))
@@ -156,5 +169,10 @@ def test_only_a_complete_inspection_is_recorded(shared_federation, tenant):
         assert result.code == 1 and "nothing was recorded" in result.stderr
     assert not may_destroy_first()
 
+    # Another snapshot takes the name only if the operator gives the first one up.
+    other = inspect(shared_federation, snapshot([NAMESPACE, second]), "--record", name)
+    assert other.code == 1 and "was recorded from another snapshot" in other.stderr
+    assert not may_destroy_first()
+    assert inspect(shared_federation, snapshot([NAMESPACE, second]), "--record", name, "--replace-record").code == 0
     assert inspect(shared_federation, snapshot([NAMESPACE, second]), "--record", name).code == 0
     assert may_destroy_first()

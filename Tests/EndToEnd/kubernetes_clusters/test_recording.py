@@ -1,6 +1,7 @@
 """`claviger kubernetes inspect --record` with a real etcd, and with keys in two placements."""
 
 import secrets
+import uuid
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
@@ -92,6 +93,35 @@ def test_a_named_key_without_objects_stays_and_no_snapshot_takes_its_name(cluste
     assert refused.code == 1 and "is recorded as a live cluster" in refused.stderr
     cluster.site.claviger(f"kubernetes forget {cluster.name} --key {named}")
     assert set(cluster.needs()) == {used}
+
+
+def test_another_cluster_does_not_replace_a_record(cluster, request):
+    def name_cluster(etcd: Etcd, value: bytes) -> None:
+        write(etcd, [("/registry/namespaces/kube-system", value)])
+
+    key, other_key = cluster.key("eu"), cluster.key("bank")
+    own, foreign = (b"k8s\0\n\x0bkube-system*$" + str(uuid.uuid4()).encode() for _ in range(2))
+    name_cluster(cluster.etcd, own)
+    cluster.store("first-secret", key)
+    assert cluster.record().code == 0
+
+    # A copy of the cluster has its UID, and a cluster with the same addresses has the ID of its etcd.
+    copy = Cluster(cluster.site, Etcd(cluster.site.federation, name=f"{cluster.name}-copy"), cluster.name)
+    request.addfinalizer(copy.etcd.kill)
+    copy.etcd.start()
+    name_cluster(copy.etcd, own)
+    copy.store("first-secret", other_key)
+    name_cluster(cluster.etcd, foreign)
+    for refused in (copy.record(), cluster.record()):
+        assert refused.code == 1 and "was recorded from another cluster" in refused.stderr
+    assert cluster.needs() == {key: ([1], 1)}
+
+    # Once namespaces are encrypted, the ID of etcd decides alone.
+    name_cluster(cluster.etcd, b"k8s:enc:aescbc:v1:one:hidden")
+    assert cluster.record().code == 0
+    assert copy.record().code == 1
+    assert copy.record("--replace-record").code == 0
+    assert cluster.needs() == {other_key: ([1], 1)}
 
 
 def test_a_rotation_during_the_inspection_keeps_the_earlier_primary_and_a_slow_inspection_loses(cluster):

@@ -4,6 +4,8 @@ import Sovereignty
 package struct KubernetesRecord: Hashable, Sendable {
     /// The longest name of a cluster, in bytes.
     package static let longestName = 63
+    /// The most bytes of `origin`.
+    package static let longestOrigin = 32
 
     /// How many objects of one resource are encrypted under one version.
     package struct Count: Hashable, Sendable {
@@ -27,6 +29,8 @@ package struct KubernetesRecord: Hashable, Sendable {
     /// A live cluster may write with this version and all later ones. Nil for a snapshot.
     package var neededFrom: KeyVersionNumber?
     package var counts: [Count]
+    /// Tells the inspected cluster or snapshot from others, in a form that the client chooses. Empty if it is unknown.
+    package var origin: [UInt8] = []
 
     package init(cluster: String, revision: UInt64, inspectedAt: Int64, neededFrom: KeyVersionNumber?, counts: [Count])
     {

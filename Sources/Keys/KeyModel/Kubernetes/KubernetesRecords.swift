@@ -70,6 +70,8 @@ extension KubernetesRecords {
             bytes.append(bigEndian: record.revision)
             bytes.append(bigEndian: record.inspectedAt)
             bytes.append(bigEndian: record.neededFrom?.rawValue ?? 0)
+            bytes.append(bigEndian: UInt16(clamping: record.origin.count))
+            bytes += record.origin
             bytes.append(bigEndian: UInt16(clamping: record.counts.count))
             for count in record.counts {
                 Self.append(count.resource, to: &bytes)
@@ -84,7 +86,9 @@ extension KubernetesRecords {
         guard let cluster = text(from: &reader), (try? KubernetesRecord.validate(name: cluster)) != nil,
             let revision = reader.integer(UInt64.self), revision != 0,
             let inspectedAt = reader.integer(Int64.self), (0...Milliseconds.latest).contains(inspectedAt),
-            let neededFrom = reader.integer(UInt32.self), let rows = reader.integer(UInt16.self)
+            let neededFrom = reader.integer(UInt32.self),
+            let origin = reader.field(), origin.count <= KubernetesRecord.longestOrigin,
+            let rows = reader.integer(UInt16.self)
         else { return nil }
         var counts: [KubernetesRecord.Count] = []
         for _ in 0..<rows {
@@ -94,9 +98,11 @@ extension KubernetesRecords {
             counts.append(
                 KubernetesRecord.Count(resource: resource, version: KeyVersionNumber(version), objects: objects))
         }
-        return KubernetesRecord(
+        var record = KubernetesRecord(
             cluster: cluster, revision: revision, inspectedAt: inspectedAt,
             neededFrom: neededFrom == 0 ? nil : KeyVersionNumber(neededFrom), counts: counts)
+        record.origin = origin
+        return record
     }
 
     private static func text(from reader: inout ByteReader<[UInt8]>) -> String? {

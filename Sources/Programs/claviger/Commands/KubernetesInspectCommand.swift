@@ -73,6 +73,11 @@ extension KubernetesCommand {
                 throw ValidationError("--etcd-ca and --etcd-cert require an --etcd that begins with https://")
             }
             guard Set(snapshot).count == snapshot.count else { throw ValidationError("--snapshot names a file twice") }
+            if let odd = resource.first(where: { $0.contains { $0.isUppercase || "*,/ ".contains($0) } }) {
+                throw ValidationError(
+                    "--resource: '\(TerminalText.line(odd))' is not one resource; write it in the plural and in lower "
+                        + "case, as in configmaps or widgets.example.com, and repeat the option for each")
+            }
             guard (0...100_000).contains(names) else {
                 throw ValidationError("--names: \(names) is not in the range 0 to 100000")
             }
@@ -89,7 +94,9 @@ extension KubernetesCommand {
             }
             var report = InspectionReport(of: inventory, from: sources, expecting: resource)
             await report.nameKeys(in: federation)
-            if report.complete { report.record = try await recorder?.finish(report.recordedCounts) }
+            if report.complete {
+                report.record = try await recorder?.finish(report.recordedCounts, of: inventory.origin)
+            }
             try federation.output.item(report, text: report.text(showingAll: all))
             try report.record?.conclude()
             guard let gap = report.gap else { return }

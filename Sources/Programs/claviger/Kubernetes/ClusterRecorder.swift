@@ -4,6 +4,7 @@ import Bytes
 import ClientAPI
 import FoundationEssentials
 import KeyModel
+import KubernetesStorage
 
 /// The options of a command that can record what it has inspected.
 struct RecordOptions: ParsableArguments {
@@ -21,7 +22,11 @@ struct RecordOptions: ParsableArguments {
             valueName: "key"))
     var keys: [String] = []
 
+    @Flag(help: "With --record: replaces a record that was made of another cluster or snapshot, and gives that one up.")
+    var replaceRecord = false
+
     func validate() throws {
+        guard cluster != nil || !replaceRecord else { throw ValidationError("--replace-record requires --record") }
         guard cluster != nil || keys.isEmpty else { throw ValidationError("--record-key requires --record") }
     }
 
@@ -31,7 +36,7 @@ struct RecordOptions: ParsableArguments {
         guard source == .live || keys.isEmpty else {
             throw ValidationError("--record-key is for a live cluster, because nothing writes to a snapshot")
         }
-        return try await ClusterRecorder(cluster, source: source, keys: keys, in: federation)
+        return try await ClusterRecorder(cluster, source: source, options: self, in: federation)
     }
 }
 
@@ -70,6 +75,7 @@ struct ClusterRecorder {
 
     private let cluster: String
     private let source: Source
+    private let replacesOthers: Bool
     private let federation: FederationOptions
     private let survey: ClusterRecordSurvey
     /// The records of this cluster before the inspection.
@@ -77,9 +83,12 @@ struct ClusterRecorder {
     /// The keys that the operator has named, with their primary versions before the inspection.
     private var named: [Target: UInt32] = [:]
 
-    fileprivate init(_ cluster: String, source: Source, keys: [String], in federation: FederationOptions) async throws {
+    fileprivate init(_ cluster: String, source: Source, options: RecordOptions, in federation: FederationOptions)
+        async throws
+    {
         self.cluster = cluster
         self.source = source
+        replacesOthers = options.replaceRecord
         self.federation = federation
         survey = try await federation.useForClusterRecords { try await ClusterRecordSurvey(by: $0) }
         let records = survey.records(of: cluster)
@@ -90,14 +99,17 @@ struct ClusterRecorder {
                 "\(cluster) is recorded as \(other.live ? "a live cluster" : "a snapshot"), whose versions this record "
                     + "would release: choose another name, or run `claviger kubernetes forget \(cluster)` first")
         }
-        for name in keys {
+        for name in options.keys {
             let key = try await federation.use { try await $0.keyDetails(name, confirmed: true).key }
             named[Target(placement: String(key.name.prefix { $0 != "/" }), keyID: key.id)] = key.primaryVersion
         }
     }
 
     /// Stores the counts of a complete inspection.
-    func finish(_ counts: [Count]) async throws -> ClusterRecordReport {
+    func finish(_ counts: [Count], of origin: InventoryOrigin) async throws -> ClusterRecordReport {
+        if !replacesOthers, earlier.values.contains(where: { origin.differs(from: $0.origin) }) {
+            return ClusterRecordReport(cluster: cluster, failures: [refusalOfOtherOrigin])
+        }
         var found = Dictionary(grouping: counts.filter { $0.objects > 0 }) {
             Target(placement: $0.placement, keyID: Data($0.keyID))
         }
@@ -113,7 +125,7 @@ struct ClusterRecorder {
         }
         try await federation.use { client in
             for (target, counts) in found.sorted(by: { $0.key.text < $1.key.text }) {
-                await store(counts, for: target, by: client, in: &report)
+                await store(counts, of: origin, for: target, by: client, in: &report)
             }
             let mayRelease = hasEvidence && report.failures.isEmpty
             for record in earlier.filter({ found[$0.key] == nil }).values.sorted(by: { $0.key < $1.key }) {
@@ -129,15 +141,27 @@ struct ClusterRecorder {
         return report
     }
 
+    private var refusalOfOtherOrigin: String {
+        let (kind, check, occasion) =
+            source == .live
+            ? ("cluster", "--etcd", "If the cluster was restored or rebuilt")
+            : ("snapshot", "--snapshot", "If the earlier snapshot is gone")
+        return "\(cluster) was recorded from another \(kind), whose versions this record would release: check "
+            + "\(check), or choose another name. \(occasion), add --replace-record"
+    }
+
     private func store(
-        _ counts: [Count], for target: Target, by client: FailoverClient, in report: inout ClusterRecordReport
+        _ counts: [Count], of origin: InventoryOrigin, for target: Target, by client: FailoverClient,
+        in report: inout ClusterRecordReport
     ) async {
         let subject = earlier[target]?.key ?? target.text
         guard let answer = survey.answers[target.placement] else {
             return report.failures.append("\(subject): this federation has no such placement. \(Self.foreignAdvice)")
         }
         do throws(ClientError) {
-            let record = try await client.recordCluster(request(counts, for: target, began: answer.get().readAt))
+            var request = request(counts, for: target, began: try answer.get().readAt)
+            request.origin = origin.encoded
+            let record = try await client.recordCluster(request)
             let row = ClusterRecordRow(record)
             report.records.append(row)
             report.warnings += row.warnings + Self.warningsAboutSwitch(of: record)

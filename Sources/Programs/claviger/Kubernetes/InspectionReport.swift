@@ -35,8 +35,9 @@ struct InspectionReport: Encodable {
 
     init(of inventory: Inventory, from sources: [InspectedSource], expecting expected: [String]) {
         let groups = inventory.groups
-        let relevant = Set(
-            groups.filter { $0.protection.provider != .identity }.map(\.resource) + expected + ["secrets"])
+        let found = Set(groups.map(\.resource))
+        let named = found.filter { resource in expected.contains { StoragePrefix.name($0, means: resource) } }
+        let relevant = named.union(groups.filter { $0.protection.provider != .identity }.map(\.resource) + ["secrets"])
         self.sources = sources
         prefix = inventory.prefix.description
         objects = inventory.objectCount
@@ -50,8 +51,14 @@ struct InspectionReport: Encodable {
                 "\(unparsable.counted("value")) cannot be parsed, and may need any version; restore or delete the "
                 + "keys in etcd"
         }
-        for resource in Set(expected + ["secrets"]).subtracting(groups.map(\.resource)).sorted() {
-            notes.append("No \(resource) were found. If another etcd cluster stores them, add it.")
+        if !found.contains("secrets") {
+            notes.append("No secrets were found. If another etcd cluster stores them, add it.")
+        }
+        for name in Set(expected).subtracting(["secrets"]).sorted()
+        where !found.contains(where: { StoragePrefix.name(name, means: $0) }) {
+            notes.append(
+                "No \(name) were found. Compare the name with those of --all. If another etcd cluster stores them, "
+                    + "add it.")
         }
         for (resource, count) in inventory.earlierPlaintexts.sorted(by: { $0.key < $1.key })
         where relevant.contains(resource) {

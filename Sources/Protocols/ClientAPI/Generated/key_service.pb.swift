@@ -651,6 +651,9 @@ package nonisolated struct Claviger_V1_ClusterRecord: Sendable {
   /// At most 16, those that hold a destruction first.
   package var risks: [Claviger_V1_ClusterRecord.Risk] = []
 
+  /// As RecordCluster has stored it.
+  package var origin: Data = Data()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct Count: Sendable {
@@ -2054,7 +2057,7 @@ nonisolated extension Claviger_V1_KeyResponse: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Claviger_V1_ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ClusterRecord"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}key\0\u{3}key_id\0\u{1}live\0\u{1}revision\0\u{1}inspected\0\u{3}needed_from\0\u{3}needed_from_activated\0\u{1}counts\0\u{3}primary_version\0\u{1}risks\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cluster\0\u{1}key\0\u{3}key_id\0\u{1}live\0\u{1}revision\0\u{1}inspected\0\u{3}needed_from\0\u{3}needed_from_activated\0\u{1}counts\0\u{3}primary_version\0\u{1}risks\0\u{1}origin\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2073,6 +2076,7 @@ nonisolated extension Claviger_V1_ClusterRecord: SwiftProtobuf.Message, SwiftPro
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.counts) }()
       case 10: try { try decoder.decodeSingularUInt32Field(value: &self.primaryVersion) }()
       case 11: try { try decoder.decodeRepeatedMessageField(value: &self.risks) }()
+      case 12: try { try decoder.decodeSingularBytesField(value: &self.origin) }()
       default: break
       }
     }
@@ -2112,6 +2116,9 @@ nonisolated extension Claviger_V1_ClusterRecord: SwiftProtobuf.Message, SwiftPro
     if !self.risks.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.risks, fieldNumber: 11)
     }
+    if !self.origin.isEmpty {
+      try visitor.visitSingularBytesField(value: self.origin, fieldNumber: 12)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2127,6 +2134,7 @@ nonisolated extension Claviger_V1_ClusterRecord: SwiftProtobuf.Message, SwiftPro
     if lhs.counts != rhs.counts {return false}
     if lhs.primaryVersion != rhs.primaryVersion {return false}
     if lhs.risks != rhs.risks {return false}
+    if lhs.origin != rhs.origin {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -55,6 +55,10 @@ package nonisolated struct Claviger_V1_RecordClusterRequest: Sendable {
 
   package var idempotencyKey: Data = Data()
 
+  /// At most 32 bytes that tell this cluster or snapshot from others. The node only stores them. A caller compares them
+  /// with those of the earlier record, so that it does not replace the record of another cluster.
+  package var origin: Data = Data()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -155,7 +159,7 @@ fileprivate nonisolated let _protobuf_package = "claviger.v1"
 
 nonisolated extension Claviger_V1_RecordClusterRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RecordClusterRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{3}key_id\0\u{1}cluster\0\u{1}live\0\u{1}began\0\u{3}primary_version\0\u{3}expected_revision\0\u{1}counts\0\u{3}idempotency_key\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}placement\0\u{3}key_id\0\u{1}cluster\0\u{1}live\0\u{1}began\0\u{3}primary_version\0\u{3}expected_revision\0\u{1}counts\0\u{3}idempotency_key\0\u{1}origin\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -172,6 +176,7 @@ nonisolated extension Claviger_V1_RecordClusterRequest: SwiftProtobuf.Message, S
       case 7: try { try decoder.decodeSingularFixed64Field(value: &self.expectedRevision) }()
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.counts) }()
       case 9: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
+      case 10: try { try decoder.decodeSingularBytesField(value: &self.origin) }()
       default: break
       }
     }
@@ -205,6 +210,9 @@ nonisolated extension Claviger_V1_RecordClusterRequest: SwiftProtobuf.Message, S
     if !self.idempotencyKey.isEmpty {
       try visitor.visitSingularBytesField(value: self.idempotencyKey, fieldNumber: 9)
     }
+    if !self.origin.isEmpty {
+      try visitor.visitSingularBytesField(value: self.origin, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -218,6 +226,7 @@ nonisolated extension Claviger_V1_RecordClusterRequest: SwiftProtobuf.Message, S
     if lhs.expectedRevision != rhs.expectedRevision {return false}
     if lhs.counts != rhs.counts {return false}
     if lhs.idempotencyKey != rhs.idempotencyKey {return false}
+    if lhs.origin != rhs.origin {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

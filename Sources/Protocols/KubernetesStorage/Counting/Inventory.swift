@@ -22,6 +22,9 @@ package struct Inventory: Sendable {
     package private(set) var objectCount = 0
     /// How many replaced or deleted values in plaintext a snapshot still contains, by resource.
     package private(set) var earlierPlaintexts: [String: Int] = [:]
+    /// The ID of the live etcd cluster that has the namespaces. Nil for snapshots.
+    var mainEtcdID: UInt64?
+    private var clusterUID: String?
     private let nameLimit: Int
     private var counted: [GroupID: Group] = [:]
 
@@ -43,9 +46,20 @@ package struct Inventory: Sendable {
     /// Every cluster has namespaces. Without them, the prefix is wrong or the main etcd cluster was not read.
     package var hasNamespaces: Bool { counted.keys.contains { $0.resource == "namespaces" } }
 
+    /// Which cluster or snapshot was counted. Snapshots with equal counts need the same versions, so they are alike.
+    package var origin: InventoryOrigin {
+        if let mainEtcdID { return InventoryOrigin(storage: "etcd \(mainEtcdID)", clusterUID: clusterUID) }
+        let counts = groups.map { group in
+            let key = group.protection.key.map { "\($0.placement) \($0.keyID) \($0.version)" }
+            return "\(group.resource) \(group.count) \(key ?? "")"
+        }
+        return InventoryOrigin(storage: counts.joined(separator: "\n"), clusterUID: clusterUID)
+    }
+
     /// Counts the present value of a key below the prefix.
     package mutating func add(key: Data, value: Data) throws(InspectionFailure) {
         let object = prefix.object(at: key)
+        if object == ("namespaces", "kube-system") { clusterUID = InventoryOrigin.uid(ofNamespace: value) }
         let id = GroupID(resource: object.resource, protection: Protection(of: value))
         var group = counted.removeValue(forKey: id) ?? Group(resource: id.resource, protection: id.protection)
         group.count += 1

@@ -26,6 +26,16 @@ package struct StoragePrefix: Sendable, CustomStringConvertible {
 
     func contains(_ key: Data) -> Bool { key.starts(with: start) }
 
+    /// Whether a name of an EncryptionConfiguration or of `kubectl` can mean a resource that `object(at:)` has named.
+    /// The keys of most built-in resources lack the group, and people leave out that of a custom resource.
+    package static func name(_ name: String, means resource: String) -> Bool {
+        let plural = name.prefix { $0 != "." }
+        let group = name.dropFirst(plural.count + 1)
+        if group.isEmpty { return resource.prefix { $0 != "." } == plural }
+        let isBuiltIn = !group.contains(".") || group.hasSuffix(".k8s.io")
+        return resource == name || isBuiltIn && resource == plural
+    }
+
     /// Splits a key below the prefix. A custom resource is named `resource.group`, as `kubectl` names it.
     func object(at key: Data) -> (resource: String, name: String) {
         let path = String(decoding: key.dropFirst(start.count).prefix(Self.longestKey), as: UTF8.self)

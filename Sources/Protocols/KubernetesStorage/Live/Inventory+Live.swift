@@ -25,6 +25,7 @@ extension Inventory {
                             + "separate the members of one etcd cluster with commas")
                 }
                 sources.append(try await add(cluster: connection))
+                if mainEtcdID == nil, hasNamespaces { mainEtcdID = id }
                 await connection.close()
             } catch {
                 await connection.close()

@@ -29,6 +29,7 @@ package struct KubernetesHandler: NativeHandler {
         var inspection = ClusterInspection()
         inspection.isLive = request.live
         inspection.beganAt = request.began
+        inspection.origin = Array(request.origin)
         inspection.primaryAtBegin = request.primaryVersion == 0 ? nil : KeyVersionNumber(request.primaryVersion)
         inspection.counts = request.counts.map {
             KubernetesRecord.Count(resource: $0.resource, version: KeyVersionNumber($0.version), objects: $0.objects)
@@ -83,6 +84,7 @@ extension RecordedCluster {
         message.live = record.isLive
         message.revision = record.revision
         message.inspected = record.inspectedAt
+        message.origin = Data(record.origin)
         message.neededFrom = record.neededFrom?.rawValue ?? 0
         message.neededFromActivated = record.neededFrom.flatMap(key.version)?.activatedAt ?? 0
         message.primaryVersion = key.primary.rawValue

@@ -16,6 +16,7 @@ package struct ClusterInspection: Hashable, Sendable {
     /// The key's primary version at that time, if the caller knew the key then.
     package var primaryAtBegin: KeyVersionNumber?
     package var counts: [KubernetesRecord.Count] = []
+    package var origin: [UInt8] = []
 
     package init() {}
 
@@ -29,6 +30,9 @@ package struct ClusterInspection: Hashable, Sendable {
         guard counts.allSatisfy({ $0.objects > 0 && $0.version >= .first }) else {
             throw KMSError(.invalidRequest, "each count requires a version, and at least one object")
         }
+        guard origin.count <= KubernetesRecord.longestOrigin else {
+            throw KMSError(.invalidRequest, "a record's origin has at most \(KubernetesRecord.longestOrigin) bytes")
+        }
         guard isLive || !counts.isEmpty else {
             throw KMSError(.invalidRequest, "a snapshot without objects under the key needs no record")
         }
@@ -37,9 +41,11 @@ package struct ClusterInspection: Hashable, Sendable {
     /// `now` is in milliseconds since 1970.
     func record(of cluster: String, for key: Key, revision: UInt64, now: Int64) -> KubernetesRecord {
         let neededFrom = min(primaryAtBegin ?? key.primary, key.primary(at: beganAt))
-        return KubernetesRecord(
+        var record = KubernetesRecord(
             cluster: cluster, revision: revision, inspectedAt: min(beganAt, now), neededFrom: isLive ? neededFrom : nil,
             counts: Self.summed(counts, naming: Self.namedCounts))
+        record.origin = origin
+        return record
     }
 
     /// Adds up equal rows. Only the `limit` largest keep their resource's name, and every version stays.

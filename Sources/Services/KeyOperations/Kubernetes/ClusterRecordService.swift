@@ -30,7 +30,8 @@ package struct ClusterRecordService: Sendable {
             let revision = max(1, try core.randomBytes(8).bigEndian(at: 0))
             let record = inspection.record(of: cluster, for: key, revision: revision, now: core.wallClock())
             let counts = inspection.counts.map { "\($0.resource)\0\($0.version)\0\($0.objects)" }
-            let request = ["record", cluster, "\(id) \(expected) \(inspection.isLive) \(inspection.beganAt)"] + counts
+            let source = "\(inspection.isLive) \(inspection.beganAt) \(inspection.origin)"
+            let request = ["record", cluster, "\(id) \(expected) \(source)"] + counts
             let token = try await change(key, request, idempotencyKey: idempotencyKey, at: runtime, call: &call) {
                 try Self.check(expected, of: cluster, among: $0)
                 try Self.store(record, among: &$0)

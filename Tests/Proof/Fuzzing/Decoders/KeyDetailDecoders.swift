@@ -17,8 +17,10 @@ enum KeyDetailDecoders {
         seeds: {
             var records = KubernetesRecords()
             let counts = [KubernetesRecord.Count(resource: "secrets", version: .first, objects: 3)]
-            records.put(
-                KubernetesRecord(cluster: "prod", revision: 7, inspectedAt: 9, neededFrom: .first, counts: counts))
+            var live = KubernetesRecord(
+                cluster: "prod", revision: 7, inspectedAt: 9, neededFrom: .first, counts: counts)
+            live.origin = [1, 2, 3]
+            records.put(live)
             records.put(
                 KubernetesRecord(cluster: "prod-may", revision: 8, inspectedAt: 9, neededFrom: nil, counts: counts))
             return [records.body]
