@@ -122,6 +122,20 @@ struct MapModelTests {
         #expect(site.row.cells.map(\.loss) == [.nothing, .noQuorum, .noQuorum, .nothing])
     }
 
+    @Test("a full time line drops its oldest events, and no longer claims their time") func capacity() {
+        var site = Site()
+        site.observe()
+        #expect(site.timeline.since == site.now)
+        for round in 0...Timeline.capacity {
+            site.now += 1
+            if round.isMultiple(of: 2) { site.miss("c") } else { site.answer("c") }
+            site.observe()
+        }
+
+        #expect(site.timeline.events.count == Timeline.capacity)
+        #expect(site.timeline.since == site.now - Int64(Timeline.capacity))
+    }
+
     @Test("a deposed leader that does not know it yet is shown as a voter") func deposed() {
         var site = Site()
         for node in ["b", "c"] { site.answer(node, leader: "b", term: 2) }

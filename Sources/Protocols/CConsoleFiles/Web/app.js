@@ -8,6 +8,7 @@ import { badge, button, icon } from "./lib/ui.js";
 /** @param {string} [reason] */
 function showLogin(reason) {
   stopRouter();
+  for (const dialog of document.querySelectorAll("dialog")) dialog.remove();
   document.title = "Log in · Claviger";
   fill(byId("account"));
   fill(

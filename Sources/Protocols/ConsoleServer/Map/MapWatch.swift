@@ -16,7 +16,7 @@ actor MapWatch {
     struct Frame: Sendable {
         let revision: Int
         let picture: MapPicture
-        let events: [Timeline.Event]
+        let timeline: Timeline
     }
 
     private enum Question: Hashable {
@@ -79,7 +79,7 @@ actor MapWatch {
         let picture = model.picture(at: MapClock.now)
         timeline.observe(picture)
         revision += 1
-        latest = Frame(revision: revision, picture: picture, events: timeline.events)
+        latest = Frame(revision: revision, picture: picture, timeline: timeline)
         for waiter in exchange(&waiting, with: []) { waiter.resume(returning: latest) }
     }
 

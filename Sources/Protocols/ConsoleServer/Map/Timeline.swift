@@ -2,7 +2,7 @@ import Administration
 
 /// What has changed from one map to the next: the health of nodes, and the leaders of groups.
 struct Timeline {
-    enum Kind: String, Encodable { case node, group }
+    enum Kind: String, Encodable { case node, placement, directory }
     enum Tone: String, Encodable { case good, warning, bad, unknown }
 
     struct Condition: Encodable, Equatable, Sendable {
@@ -27,14 +27,20 @@ struct Timeline {
     static let capacity = 200
 
     private(set) var events: [Event] = []
+    /// From when on the events are complete. Nil before the first map.
+    private(set) var since: Int64?
     private var conditions: [Kind: [String: Condition]] = [:]
 
     mutating func observe(_ picture: MapPicture) {
         guard !picture.isLimited else { return }
+        since = since ?? picture.time
         for node in picture.regions.flatMap(\.nodes) {
             note(Self.condition(of: node), of: node.name, .node, at: picture.time)
         }
-        for row in picture.rows { note(Self.condition(of: row), of: row.name, .group, at: picture.time) }
+        for row in picture.rows {
+            note(Self.condition(of: row), of: row.name, row.isDirectory ? .directory : .placement, at: picture.time)
+        }
+        if let dropped = events.dropLast(Self.capacity).last { since = dropped.time }
         events = events.suffix(Self.capacity)
     }
 

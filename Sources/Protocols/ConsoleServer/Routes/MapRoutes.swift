@@ -8,6 +8,7 @@ enum MapRoutes {
         let revision: Int
         let map: MapPicture
         let events: [Timeline.Event]
+        let eventsSince: Int64?
         let drill: DrillRunner.Progress?
     }
 
@@ -16,7 +17,8 @@ enum MapRoutes {
             let frame = await call.state.map.frame(after: try call.number("after", in: 0...Int.max))
             guard let frame else { throw ClientError(.cancelled, "the console is stopping") }
             return Update(
-                revision: frame.revision, map: frame.picture, events: frame.events, drill: call.state.drills.progress)
+                revision: frame.revision, map: frame.picture, events: frame.timeline.events,
+                eventsSince: frame.timeline.since, drill: call.state.drills.progress)
         },
         Route("drill/start", fields: ["region", "hard", "holdSeconds", "aroundSeconds"]) { call in
             let region = try call.text("region")

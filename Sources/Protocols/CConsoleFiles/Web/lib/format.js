@@ -55,7 +55,7 @@ export function listed(names, most = 4) {
 }
 
 /**
- * A message of the command line as a sentence. A first word that may be a name keeps its case.
+ * A message of the command line as a sentence. A first word with other characters than letters keeps its case.
  * @param {string} text
  */
 export function sentence(text) {

@@ -7,13 +7,16 @@ import { card, emptyState, icon, mark } from "../lib/ui.js";
 
 const WINDOW = 60_000;
 const MOST_LANES = 6;
+const KINDS = ["node", "placement", "directory"];
+const NOUNS = { node: "Node ", placement: "Placement ", directory: "The " };
 
 /**
  * The subjects that changed within the window or are not well, nodes first.
  * @param {MapEvent[]} events
+ * @param {number} since before this time, nothing is known
  * @param {number} now
  */
-function lanes(events, now) {
+function lanes(events, since, now) {
   const start = now - WINDOW;
   /** @type {Map<string, MapEvent[]>} */
   const bySubject = new Map();
@@ -23,11 +26,12 @@ function lanes(events, now) {
   }
   return [...bySubject.values()]
     .filter((own) => own[own.length - 1].time > start || own[own.length - 1].after.tone !== "good")
-    .sort(([a], [b]) => b.kind.localeCompare(a.kind) || a.number - b.number)
+    .sort(([a], [b]) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind) || a.number - b.number)
     .map((own) => {
       const [{ subject, before, time }] = own;
       const spans = own.map((event, index) => ({ ...event.after, from: event.time, to: own[index + 1]?.time ?? now }));
-      if (before) spans.unshift({ ...before, from: start, to: time });
+      if (before) spans.unshift({ ...before, from: since, to: time });
+      spans.unshift({ tone: "unknown", label: "not watched", text: "", from: start, to: spans[0].from });
       return { subject, spans: spans.filter(({ to }) => to > start) };
     });
 }
@@ -47,8 +51,7 @@ function bar({ tone, label, from, to }, now) {
 /** @param {MapEvent} event */
 function line({ time, kind, subject, after }) {
   const clock = h("time", {}, new Date(time).toISOString().slice(11, 21));
-  const noun = kind === "node" ? "Node " : subject === "directory" ? "The " : "Placement ";
-  return h("li", {}, clock, mark(after.tone, [noun, h("strong", {}, subject), ` ${after.text}`]));
+  return h("li", {}, clock, mark(after.tone, [NOUNS[kind], h("strong", {}, subject), ` ${after.text}`]));
 }
 
 export class Timeline {
@@ -62,10 +65,11 @@ export class Timeline {
 
   /**
    * @param {MapEvent[]} events
+   * @param {number} since
    * @param {number} now
    */
-  update(events, now) {
-    const all = lanes(events, now);
+  update(events, since, now) {
+    const all = lanes(events, since, now);
     const rows = all.slice(0, MOST_LANES).map(({ subject, spans }) => {
       const bars = spans.map((span) => bar(span, now));
       return [h("span", { class: "lane-name" }, subject), h("div", { class: "lane" }, bars)];

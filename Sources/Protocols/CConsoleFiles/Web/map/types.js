@@ -59,7 +59,7 @@
  * @typedef {object} MapEvent
  * @property {number} number
  * @property {number} time
- * @property {"node" | "group"} kind
+ * @property {"node" | "placement" | "directory"} kind
  * @property {string} subject
  * @property {Condition} [before]
  * @property {Condition} after
@@ -90,6 +90,6 @@
  * @property {string[]} problems
  */
 
-/** @typedef {{revision: number, map: Picture, events: MapEvent[], drill?: Drill}} Update */
+/** @typedef {{revision: number, map: Picture, events: MapEvent[], eventsSince?: number, drill?: Drill}} Update */
 
 export {};

@@ -77,7 +77,7 @@ export function survival({ survives, state, goal }) {
   if (state === "noQuorum") return { tone: "bad", text: "nothing" };
   if (!survives) return { tone: "unknown", text: "unknown" };
   const { anyNode, fatalRegions, fatalClouds } = survives;
-  if (!anyNode) return { tone: "warning", text: "no further voter", details: [`needs ${listed(fatalRegions, 3)}`] };
+  if (!anyNode) return { tone: "warning", text: "no further loss", details: ["needs each working voter"] };
   if (fatalRegions.length > 0) {
     const tone = goal === "node" ? "good" : "warning";
     return { tone, text: "any node", details: [`not region ${listed(fatalRegions, 3)}`] };

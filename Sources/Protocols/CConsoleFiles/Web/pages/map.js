@@ -65,7 +65,7 @@ class MapView {
       if (this.#failure) this.#showSummary([{ tone: "bad", text: "There is no map", details: [this.#failure] }]);
       return;
     }
-    const { map, events, drill } = this.#update;
+    const { map, events, eventsSince, drill } = this.#update;
     const picture = isOutdated ? outdated(map, silence) : map;
     const liveness = isOutdated ? `Last update ${age(silence)}` : "Live, twice a second";
     refill(this.#liveness, liveness, () => badge(isOutdated ? "unknown" : "plain", liveness));
@@ -80,7 +80,7 @@ class MapView {
         : card({}, emptyState("No regions are known yet", "The map appears when a node describes the federation.")),
     );
     this.#grid.update(picture, this.#pointed ?? this.#pinned, this.#pinned);
-    this.#timeline.update(events, map.time);
+    this.#timeline.update(events, eventsSince ?? map.time, map.time);
     this.#drill.update(drill, map.time);
     this.#showEffect(picture, isOutdated || drill?.phase === "running" || drill?.phase === "stopping");
   }
