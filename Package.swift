@@ -330,15 +330,16 @@ let package = Package(
         .target(
             name: "Administration",
             dependencies: [
-                "AuditFormats", "Bytes", "ClientAPI", "Compliance", "Files", "Identity", "KeyModel", "ProgramSupport",
-                "Sovereignty", "TimeFormats", "Topology", "Verification", "YAMLGuard", arguments, nio,
+                "AuditFormats", "Backup", "Bytes", "ClientAPI", "Compliance", "Files", "Identity", "KeyModel",
+                "ProgramSupport", "Sovereignty", "TimeFormats", "Topology", "Verification", "YAMLGuard", arguments, nio,
             ]),
         .target(name: "CConsoleFiles", exclude: ["Web"]),
         .target(
             name: "ConsoleServer",
             dependencies: [
-                "Addressing", "Administration", "Bytes", "CConsoleFiles", "ClientAPI", "Compliance", "HTTPServer",
-                "Identity", "Sovereignty", "StrictJSON", "Verification", crypto, nio, nioHTTP1, nioPosix,
+                "Addressing", "Administration", "AuditFormats", "Bytes", "CConsoleFiles", "ClientAPI", "Compliance",
+                "HTTPServer", "Identity", "KeyModel", "Sovereignty", "StrictJSON", "Verification", crypto, nio,
+                nioHTTP1, nioPosix,
             ]),
         .target(name: "SealControl", dependencies: ["UnaryGRPC", nio, nioPosix, protobuf], exclude: ["Protos"]),
         .target(name: "ClientSigning", dependencies: ["ClientAPI", nio, crypto, asn1]),

@@ -51,7 +51,7 @@ struct CredentialCommand: ParsableCommand {
                 try await $0.createCredential(
                     for: user.name, in: user.scope, expires: until?.milliseconds, isToken: vault)
             }
-            var row = Row(made.credential, scope: user.scope)
+            var row = CredentialRow(made.credential, scope: user.scope)
             row.secretAccessKey = made.secretAccessKey.unlessEmpty
             row.token = made.token.unlessEmpty
             row.endpoints = made.endpoints
@@ -70,7 +70,7 @@ struct CredentialCommand: ParsableCommand {
             }
         }
 
-        private static func script(forAccessKey row: Row) -> String {
+        private static func script(forAccessKey row: CredentialRow) -> String {
             script(
                 comments: [
                     "Policies name this user \(row.principal).", "Grants name it \(row.arn).",
@@ -83,7 +83,7 @@ struct CredentialCommand: ParsableCommand {
                 ])
         }
 
-        private static func script(forToken row: Row) -> String {
+        private static func script(forToken row: CredentialRow) -> String {
             script(
                 comments: [
                     "Policies name this user \(row.principal).", "The id of this token is \(row.accessKeyID).",
@@ -120,7 +120,7 @@ struct CredentialCommand: ParsableCommand {
             let all = try await federation.use(needing: "credentials") {
                 try await $0.listCredentials(in: scope, of: name ?? "")
             }
-            try federation.output.list(all.map { Row($0, scope: scope) }, Row.columns)
+            try federation.output.list(all.map { CredentialRow($0, scope: scope) }, CredentialRow.columns)
         }
     }
 
@@ -147,45 +147,5 @@ struct CredentialCommand: ParsableCommand {
                 ["user": user.name, "revoked": accessKey ?? "all"],
                 text: "\(user.scope): \(accessKey ?? "every credential") of \(user.name) is revoked")
         }
-    }
-
-    private struct Row: Encodable {
-        let accessKeyID: String
-        /// Only `create` has the secret and the endpoints.
-        var secretAccessKey: String?
-        var token: String?
-        var endpoints: [String]?
-        /// `aws` or `vault`.
-        let api: String
-        let region: String
-        let tenant: String
-        let user: String
-        let principal: String
-        let arn: String
-        let account: String
-        let issuer: String
-        @Nullable var created: String?
-        @Nullable var until: String?
-
-        init(_ credential: Claviger_V1_Credential, scope: String) {
-            accessKeyID = credential.accessKeyID
-            api = credential.isToken ? "vault" : "aws"
-            region = String(scope.prefix { $0 != "/" })
-            tenant = credential.tenant
-            user = credential.user
-            principal = credential.principal
-            arn = credential.arn
-            account = credential.account
-            issuer = credential.issuer
-            created = Timestamp.text(credential.created)
-            until = Timestamp.text(credential.expires)
-        }
-
-        static let columns: [Column<Row>] = [
-            Column("tenant") { $0.tenant }, Column("user") { $0.user }, Column("access key") { $0.accessKeyID },
-            Column("api") { $0.api }, Column("account") { $0.account },
-            Column("created") { $0.created ?? "-" }, Column("until") { $0.until ?? "-" },
-            Column("issuer") { $0.issuer },
-        ]
     }
 }

@@ -51,7 +51,7 @@ struct LoginCommand: ParsableCommand {
             let stored = try await method.federation.use(needing: LoginCommand.feature) {
                 try await $0.putLoginMethod(method.name, document: document, in: method.scope)
             }
-            var row = Row(stored.method)
+            var row = LoginMethodRow(stored.method)
             row.endedRoles = stored.endedRoles
             var lines = ["\(method.scope): the \(row.type) method \(row.name) is stored"]
             lines += row.roles.map { "role \($0.name) logs in as \($0.principal)" }
@@ -78,7 +78,7 @@ struct LoginCommand: ParsableCommand {
             let all = try await federation.use(needing: LoginCommand.feature) {
                 try await $0.listLoginMethods(in: scope)
             }
-            try federation.output.list(all.map { Row($0) }, Row.columns)
+            try federation.output.list(all.map { LoginMethodRow($0) }, LoginMethodRow.columns)
         }
     }
 
@@ -92,7 +92,7 @@ struct LoginCommand: ParsableCommand {
             let found = try await method.federation.use(needing: LoginCommand.feature) {
                 try await $0.loginMethod(method.name, in: method.scope)
             }
-            var row = Row(found.method)
+            var row = LoginMethodRow(found.method)
             row.document = found.document
             try method.federation.output.document(row, text: found.document)
             for role in row.roles where role.removed {
@@ -124,55 +124,4 @@ struct LoginCommand: ParsableCommand {
                 text: "\(method.scope): \(subject) is removed, and its tokens have ended")
         }
     }
-
-    private struct Row: Encodable {
-        struct Role: Encodable {
-            let name: String
-            let principal: String
-            let removed: Bool
-        }
-
-        struct Key: Encodable {
-            let id: String
-            let algorithm: String
-            let fetched: Bool
-        }
-
-        let name: String
-        let type: String
-        let description: String
-        @Nullable var issuer: String?
-        @Nullable var keySource: String?
-        let roles: [Role]
-        let keys: [Key]
-        @Nullable var updated: String?
-        @Nullable var keysUpdated: String?
-        /// Only `show` has the document, and only `put` the ended roles.
-        var document: String?
-        var endedRoles: [String]?
-
-        init(_ method: Claviger_V1_LoginMethod) {
-            name = method.name
-            type = method.type
-            description = method.description_p
-            roles = method.roles.map { Role(name: $0.name, principal: $0.principal, removed: $0.removed) }
-            keys = method.keys.map { Key(id: $0.id, algorithm: $0.algorithm, fetched: $0.fetched) }
-            issuer = method.issuer.unlessEmpty
-            keySource = method.keySource
-            updated = Timestamp.text(method.updated)
-            keysUpdated = Timestamp.text(method.keysUpdated)
-        }
-
-        static let columns: [Column<Row>] = [
-            Column("method") { $0.name }, Column("type") { $0.type },
-            Column("roles") { $0.roles.filter { !$0.removed }.map(\.name).joined(separator: ", ").unlessEmpty ?? "-" },
-            Column("issuer") { $0.issuer ?? "-" }, Column("keys") { $0.issuer == nil ? "-" : "\($0.keys.count)" },
-            Column("updated") { $0.updated ?? "-" },
-        ]
-    }
-}
-
-extension Claviger_V1_LoginMethod {
-    /// The URL from which the keys are fetched, if there is one.
-    var keySource: String? { discoveryURL.unlessEmpty ?? jwksURL.unlessEmpty }
 }

@@ -292,10 +292,7 @@ struct PrincipalOption: ParsableArguments {
         let answer = try await federation.use {
             try await $0.explainPolicy(key: key, identity: principal, action: action, context: context, tags: tags)
         }
-        if !answer.hasPartial, let known = Action(rawValue: action), known.scope != .key, !key.isEmpty {
-            Console.complain(
-                "warning: the node runs an older release, so it may decide real calls of \(action) differently")
-        }
+        if let doubt = answer.doubt(about: action, on: key) { Console.complain("warning: \(doubt)") }
         let lines = [answer.allowed ? "allowed" : "denied"] + answer.reasons.map { "  \($0)" }
         try federation.output.item(
             Result(
@@ -305,28 +302,7 @@ struct PrincipalOption: ParsableArguments {
     }
 }
 
-/// A policy as commands show it.
-struct PolicyRow: Encodable {
-    let placement: String
-    let name: String
-    let generation: UInt64
-    @Nullable var changed: String?
-    let document: String
-
-    init(_ policy: Claviger_V1_Policy) {
-        placement = policy.placement
-        name = policy.name
-        generation = policy.generation
-        changed = Timestamp.text(policy.changed)
-        document = policy.document
-    }
-
-    static let columns: [Column<PolicyRow>] = [
-        Column("placement") { $0.placement }, Column("policy") { $0.name },
-        Column("generation") { "\($0.generation)" }, Column("changed") { $0.changed ?? "-" },
-        Column("bytes") { "\($0.document.utf8.count)" },
-    ]
-
+extension PolicyRow {
     /// What nodes find doubtful, on standard error: a document can so be written to a file as it is.
     static func warn(of policies: [Claviger_V1_Policy]) {
         for policy in policies {

@@ -8,6 +8,8 @@ package struct CheckedRequest: Sendable {
     package let row: ApprovalRow
     /// What approvers sign.
     package let text: String
+    /// The approvers, as the same answer names them.
+    package let approvers: [Claviger_V1_Approver]
     private let id: [UInt8]
     private let placement: String
 
@@ -21,6 +23,7 @@ package struct CheckedRequest: Sendable {
         }
         self.row = row
         self.text = text
+        approvers = answer.approvers
         self.id = id
         self.placement = placement
     }

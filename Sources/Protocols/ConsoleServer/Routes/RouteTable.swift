@@ -3,6 +3,9 @@ extension Route {
     private static let pages: [[Route]] = [
         SessionRoutes.all,
         MapRoutes.all,
+        AccessRoutes.all,
+        ApprovalRoutes.all,
+        HealthRoutes.all,
     ]
 
     private static let byName = Dictionary(pages.joined().map { ($0.name, $0) }) { first, _ in first }

@@ -13,9 +13,16 @@ struct Route: Sendable {
         var notices: [String]
     }
 
-    private struct Refusal: Encodable {
+    /// An error as pages get it.
+    struct Refusal: Encodable {
         let code: String
         let message: String
+
+        init(_ error: any Error) {
+            let known = error as? ClientError
+            code = known?.code.rawValue ?? "failed"
+            message = known?.message ?? "\(error)"
+        }
     }
 
     let name: String
@@ -43,9 +50,7 @@ struct Route: Sendable {
             let call = try RouteCall(body, fields: fields, token: token, state: state)
             return Array(try await Invocation.$current.withValue(invocation) { try await run(call) })
         } catch {
-            let known = error as? ClientError
-            let refusal = Refusal(code: known?.code.rawValue ?? "failed", message: known?.message ?? "\(error)")
-            let answer = Answer<Bool>(error: refusal, notices: invocation.notices)
+            let answer = Answer<Bool>(error: Refusal(error), notices: invocation.notices)
             return (try? Array(JSONEncoder().encode(answer))) ?? []
         }
     }

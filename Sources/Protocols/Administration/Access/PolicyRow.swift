@@ -1,0 +1,35 @@
+package import ClientAPI
+import KeyModel
+
+/// A policy as commands show it.
+package struct PolicyRow: Encodable {
+    let placement: String
+    let name: String
+    let generation: UInt64
+    @Nullable var changed: String?
+    let document: String
+
+    package init(_ policy: Claviger_V1_Policy) {
+        placement = policy.placement
+        name = policy.name
+        generation = policy.generation
+        changed = Timestamp.text(policy.changed)
+        document = policy.document
+    }
+
+    package static let columns: [Column<PolicyRow>] = [
+        Column("placement") { $0.placement }, Column("policy") { $0.name },
+        Column("generation") { "\($0.generation)" }, Column("changed") { $0.changed ?? "-" },
+        Column("bytes") { "\($0.document.utf8.count)" },
+    ]
+}
+
+extension Claviger_V1_ExplainPolicyResponse {
+    /// Why the explanation may not hold for real calls; nil if it does. `target` is empty for the federation.
+    package func doubt(about action: String, on target: String) -> String? {
+        guard !hasPartial, let known = Action(rawValue: action), known.scope != .key, !target.isEmpty else {
+            return nil
+        }
+        return "the node runs an older release, so it may decide real calls of \(action) differently"
+    }
+}
