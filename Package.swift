@@ -434,7 +434,7 @@ let package = Package(
             dependencies: [
                 "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "EtcdClient", "ProgramSupport",
                 "Topology", "Identity", "LocalDeployment", "FederationHarness", "Adversary", "TestSupport", nio,
-                nioPosix, protobuf, arguments, histogram, nioHPACK, nioHTTP2, nioSSL, "StrictJSON",
+                nioPosix, protobuf, arguments, histogram, nioHPACK, nioHTTP2, nioSSL, "StrictJSON", "EtcdAPI",
             ]),
 
         // Tests, one target per module

@@ -57,6 +57,7 @@ final class FakeSystem: SystemUnderTest {
             switch target {
             case .node(let name): place.nodes.append(name)
             case .region(let region): place.nodes += nodes.filter { self.region(of: $0) == region }
+            case .cloud(let name): throw TestFailure(name, "the fake nodes are in no cloud")
             case .clients(let region): place.clients.append(region)
             case .leader: place.nodes.append(leader)
             case .followers(_, let count): place.nodes += nodes.filter { $0 != leader }.suffix(count)
