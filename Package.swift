@@ -338,8 +338,8 @@ let package = Package(
             name: "ConsoleServer",
             dependencies: [
                 "Addressing", "Administration", "AuditFormats", "Bytes", "CConsoleFiles", "ClientAPI", "Compliance",
-                "HTTPServer", "Identity", "KeyModel", "Sovereignty", "StrictJSON", "Verification", crypto, nio,
-                nioHTTP1, nioPosix,
+                "HTTPServer", "Identity", "KeyModel", "Sovereignty", "StrictJSON", "Verification", arguments, crypto,
+                nio, nioHTTP1, nioPosix,
             ]),
         .target(name: "SealControl", dependencies: ["UnaryGRPC", nio, nioPosix, protobuf], exclude: ["Protos"]),
         .target(name: "ClientSigning", dependencies: ["ClientAPI", nio, crypto, asn1]),

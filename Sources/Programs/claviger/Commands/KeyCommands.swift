@@ -1,6 +1,5 @@
 import Administration
 import ArgumentParser
-import Bytes
 import ClientAPI
 import KeyModel
 import NIOCore
@@ -147,12 +146,8 @@ struct KeyOptions: ParsableArguments {
 
     /// Prints a key with its description, its ARN and the clusters that need it, where the answer has them.
     func show(_ answer: Claviger_V1_KeyResponse) throws {
-        var row = KeyRow(answer.key)
-        row.arn = answer.arn.unlessEmpty
-        row.description = answer.keyDescription.unlessEmpty
-        let clusters = answer.clusterRecords.map(ClusterRecordRow.init)
-        row.clusters = clusters.isEmpty ? nil : clusters
-        let sections = [row.details] + ClusterRecordRow.sections(clusters)
+        let row = KeyRow(answer)
+        let sections = [row.details] + ClusterRecordRow.sections(row.clusters ?? [])
         try federation.output.item(row, text: sections.joined(separator: "\n\n"))
     }
 
@@ -202,119 +197,4 @@ struct TagOptions: ParsableArguments {
 
     /// Throws if a tag is given twice.
     func dictionary() throws -> [String: String] { try NamedValue.dictionary(tags + tagOptions) }
-}
-
-// MARK: - Results
-
-/// A key as commands show it.
-struct KeyRow: Encodable {
-    struct VersionRow: Encodable {
-        let version: UInt32
-        let state: String
-        @Nullable var created: String?
-        @Nullable var activated: String?
-        @Nullable var deactivated: String?
-        @Nullable var compromised: String?
-        @Nullable var destroyAfter: String?
-        @Nullable var destroyed: String?
-        @Nullable var expires: String?
-    }
-
-    struct RotationRow: Encodable, Sendable {
-        let ageSeconds: Int64
-        let uses: UInt64
-        let bytes: UInt64
-
-        var text: String {
-            let age =
-                ageSeconds.isMultiple(of: 86_400) ? (ageSeconds / 86_400).counted("day") : ageSeconds.counted("second")
-            let limits = [(ageSeconds > 0, age), (uses > 0, uses.counted("use")), (bytes > 0, bytes.counted("byte"))]
-                .filter(\.0)
-            return limits.isEmpty ? "never" : "after " + limits.map(\.1).joined(separator: " or ")
-        }
-    }
-
-    let name: String
-    let id: String
-    let state: String
-    let enabled: Bool
-    let generation: UInt64
-    let primaryVersion: UInt32
-    let algorithm: String
-    let purpose: String
-    let exportable: Bool
-    let imported: Bool
-    let floor: UInt32
-    @Nullable var rotation: RotationRow?
-    @Nullable var created: String?
-    let tags: [String: String]
-    let versions: [VersionRow]
-    var arn: String?
-    var description: String?
-    var clusters: [ClusterRecordRow]?
-
-    init(_ key: Claviger_V1_Key) {
-        name = key.name
-        id = Hexadecimal.encode(Array(key.id))
-        state = Self.text(key.state)
-        enabled = key.enabled
-        generation = key.generation
-        primaryVersion = key.primaryVersion
-        algorithm = key.algorithm
-        purpose = key.purpose
-        exportable = key.exportable
-        imported = key.imported
-        floor = max(key.floor, 1)
-        let limits = key.rotation
-        rotation =
-            key.hasRotation
-            ? RotationRow(ageSeconds: limits.ageMilliseconds / 1000, uses: limits.uses, bytes: limits.bytes) : nil
-        created = Timestamp.text(key.created)
-        tags = key.tags
-        versions = key.versions.map {
-            VersionRow(
-                version: $0.number, state: Self.text($0.state), created: Timestamp.text($0.created),
-                activated: Timestamp.text($0.activated), deactivated: Timestamp.text($0.deactivated),
-                compromised: Timestamp.text($0.compromised), destroyAfter: Timestamp.text($0.destroyAfter),
-                destroyed: Timestamp.text($0.destroyed), expires: Timestamp.text($0.expires))
-        }
-    }
-
-    private static func text(_ state: Claviger_V1_KeyState) -> String {
-        KeyStatus(rawValue: state.rawValue)?.text ?? "unknown"
-    }
-
-    private var tagText: String {
-        tags.sorted { $0.key < $1.key }.map { PairText.text($0.key, $0.value) }.joined(separator: ",")
-    }
-
-    static let columns: [Column<KeyRow>] = [
-        Column("key") { $0.name }, Column("state") { $0.state }, Column("enabled") { $0.enabled ? "yes" : "no" },
-        Column("version") { "\($0.primaryVersion)" }, Column("generation") { "\($0.generation)" },
-        Column("algorithm") { $0.algorithm }, Column("created") { $0.created ?? "-" }, Column("tags") { $0.tagText },
-    ]
-
-    private static let versionColumns: [Column<VersionRow>] = [
-        Column("version") { "\($0.version)" }, Column("state") { $0.state },
-        Column("created") { $0.created ?? "-" }, Column("activated") { $0.activated ?? "-" },
-        Column("deactivated") { $0.deactivated ?? "-" }, Column("compromised") { $0.compromised ?? "-" },
-        Column("destroyed after") { $0.destroyAfter ?? "-" }, Column("destroyed") { $0.destroyed ?? "-" },
-        Column("expires") { $0.expires ?? "-" },
-    ]
-
-    /// The text for one key: its fields, then its versions.
-    var details: String {
-        let lines: [String?] = [
-            "key         \(name)", "id          \(id)", "state       \(state)", "enabled     \(enabled ? "yes" : "no")",
-            "generation  \(generation)", "algorithm   \(algorithm)", "purpose     \(purpose)",
-            "exportable  \(exportable ? "yes" : "no")", "imported    \(imported ? "yes" : "no")",
-            "floor       \(floor)",
-            "rotation    \(rotation?.text ?? (algorithm == "aes-256" && !imported ? "the tenant's default" : "never"))",
-            "created     \(created ?? "-")",
-            "tags        \(tags.isEmpty ? "-" : tagText)", arn.map { "arn         \($0)" },
-            description.map { "description \(TerminalText.line($0))" }, "",
-            Output.table(Self.versionColumns, of: versions),
-        ]
-        return lines.compactMap(\.self).joined(separator: "\n")
-    }
 }

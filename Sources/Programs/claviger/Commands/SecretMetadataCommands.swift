@@ -2,26 +2,6 @@ import Administration
 import ArgumentParser
 import ClientAPI
 import ProgramSupport
-import TimeFormats
-
-/// One version of a secret, without its value.
-struct SecretVersionRow: Encodable {
-    let name: String
-    let version: UInt64
-    let state: String
-    @Nullable var created: String?
-    @Nullable var deletion: String?
-    let imported: Bool
-
-    init(_ version: Claviger_V1_SecretVersion, of name: String) {
-        self.name = name
-        self.version = version.number
-        state = version.destroyed ? "destroyed" : version.deleted ? "deleted" : "readable"
-        imported = version.imported
-        created = Timestamp.text(version.createdNanos / 1_000_000)
-        deletion = Timestamp.text(version.deletionNanos / 1_000_000)
-    }
-}
 
 extension SecretsCommand {
     struct History: AsyncParsableCommand {
@@ -30,25 +10,10 @@ extension SecretsCommand {
 
         @OptionGroup var secret: Subject
 
-        private struct Row: Encodable {
-            let name: String
-            let currentVersion: UInt64
-            @Nullable var created: String?
-            @Nullable var updated: String?
-            let settings: SettingsRow
-            let metadata: [String: String]
-            let versions: [SecretVersionRow]
-        }
-
         func run() async throws {
             let found = try await secret.use { try await $0.describeSecret(secret.name) }
             let entries = found.customMetadata.entries
-            let row = Row(
-                name: found.name, currentVersion: found.currentVersion,
-                created: Timestamp.text(found.createdNanos / 1_000_000),
-                updated: Timestamp.text(found.updatedNanos / 1_000_000), settings: SettingsRow(found.settings),
-                metadata: Dictionary(entries.map { ($0.name, $0.value) }) { first, _ in first },
-                versions: found.versions.map { SecretVersionRow($0, of: found.name) })
+            let row = SecretHistoryRow(found)
             var parts = ["secret                \(row.name)\n\(row.settings.text)"]
             if !entries.isEmpty {
                 parts.append(Output.table(["metadata", "value"], entries.map { [$0.name, $0.value] }))
@@ -110,7 +75,7 @@ extension SecretsCommand {
             if let deleteVersionAfter { settings.deleteVersionAfter = deleteVersionAfter.milliseconds }
             let output = secret.federation.output
             guard !mount || changesSettings else {
-                let row = SettingsRow(try await secret.use { try await $0.secretDefaults(ofMount: secret.name) })
+                let row = SecretSettingsRow(try await secret.use { try await $0.secretDefaults(ofMount: secret.name) })
                 return try output.item(row, text: row.text)
             }
             let entries = changesMetadata ? Claviger_V1_SecretMetadata(try NamedValue.dictionary(metadata)) : nil
@@ -121,27 +86,5 @@ extension SecretsCommand {
             }
             try output.item(["name": secret.name], text: "\(secret.name) has the new settings")
         }
-    }
-}
-
-private struct SettingsRow: Encodable {
-    let maxVersions: UInt32
-    let casRequired: Bool
-    @Nullable var deleteVersionAfter: String?
-
-    init(_ settings: Claviger_V1_SecretSettings) {
-        maxVersions = settings.maxVersions
-        casRequired = settings.casRequired
-        let delay = settings.deleteVersionAfter
-        deleteVersionAfter =
-            delay == 0 ? nil : DurationFormat.text(milliseconds: delay, inFirstOf: [.days, .hours, .minutes, .seconds])
-    }
-
-    var text: String {
-        """
-        max versions          \(maxVersions == 0 ? "not set" : "\(maxVersions)")
-        cas required          \(casRequired ? "yes" : "no")
-        delete version after  \(deleteVersionAfter ?? "not set")
-        """
     }
 }

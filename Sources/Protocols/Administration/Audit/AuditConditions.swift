@@ -107,7 +107,7 @@ package struct AuditConditions: ParsableArguments {
             Invocation.notify("most records of manageNodes \(advice)")
         } else if let start, start > MomentArgument.now + Self.clockTolerance {
             Invocation.notify("--since \(Self.text(start)) is in the future")
-        } else {
+        } else if !Invocation.current.collectsNotices {
             Console.progress("no record matches the conditions")
         }
     }

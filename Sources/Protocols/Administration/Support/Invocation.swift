@@ -9,7 +9,7 @@ package final class Invocation: Sendable {
 
     /// In milliseconds since 1970.
     package let began = Int64(Date().timeIntervalSince1970 * 1000)
-    private let collectsNotices: Bool
+    let collectsNotices: Bool
     private let given = Mutex<[String]>([])
 
     /// - Parameter collectsNotices: if false, notices go to standard error.

@@ -70,25 +70,34 @@ extension FailoverClient {
         return reply.secret
     }
 
-    /// All pages of the names in a mount or a folder, relative to it. The names of folders end with a slash.
-    package func listSecrets(
-        in folder: String, recursive: Bool = false, timeout: TimeAmount? = nil
-    ) async throws(ClientError) -> [String] {
+    /// One page of the names in a mount or a folder, relative to it. The names of folders end with a slash.
+    package func secretPage(
+        in folder: String, recursive: Bool, pageSize: UInt32 = 0, pageToken: String, timeout: TimeAmount? = nil
+    ) async throws(ClientError) -> Claviger_V1_ListSecretsResponse {
         var request = Claviger_V1_ListSecretsRequest()
         request.folder = folder.utf8.last == UInt8(ascii: "/") ? String(folder.dropLast()) : folder
         request.recursive = recursive
+        request.pageSize = pageSize
+        request.pageToken = pageToken
         request.consistencyToken = writtenSecrets.token(for: folder)
+        return try await send(.listSecrets, request, about: folder, timeout: timeout)
+    }
+
+    /// The names of all pages.
+    package func listSecrets(
+        in folder: String, recursive: Bool = false, timeout: TimeAmount? = nil
+    ) async throws(ClientError) -> [String] {
         var names: [String] = []
         var tokens: Set<[UInt8]> = []
+        var token = ""
         repeat {
-            let page: Claviger_V1_ListSecretsResponse = try await send(
-                .listSecrets, request, about: folder, timeout: timeout)
+            let page = try await secretPage(in: folder, recursive: recursive, pageToken: token, timeout: timeout)
             guard tokens.insert(Array(page.nextPageToken.utf8)).inserted else {
                 throw ClientError(.internalError, "the pages of the list do not advance")
             }
             names += page.names
-            request.pageToken = page.nextPageToken
-        } while !request.pageToken.isEmpty
+            token = page.nextPageToken
+        } while !token.isEmpty
         return names
     }
 

@@ -3,8 +3,11 @@ extension Route {
     private static let pages: [[Route]] = [
         SessionRoutes.all,
         MapRoutes.all,
+        KeyRoutes.all,
+        SecretRoutes.all,
         AccessRoutes.all,
         ApprovalRoutes.all,
+        AuditRoutes.all,
         HealthRoutes.all,
     ]
 

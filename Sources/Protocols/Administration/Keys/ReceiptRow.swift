@@ -1,0 +1,115 @@
+import Bytes
+package import ClientAPI
+
+/// A custodian who has to wipe shares before a receipt is complete.
+package struct CustodianWipeRow: Encodable {
+    package let custodian: String
+    @Nullable package var confirmed: String?
+    @Nullable package var attestedBy: String?
+
+    package init(_ wipe: Claviger_V1_Receipt.Custodian) {
+        custodian = wipe.principal
+        confirmed = Timestamp.text(wipe.confirmed)
+        attestedBy = wipe.attestedBy.unlessEmpty
+    }
+
+    /// A table behind an empty line, or nothing if there are no custodians.
+    package static func section(_ rows: [CustodianWipeRow]) -> String {
+        let cells = rows.map { [$0.custodian, WipeRow.state($0.confirmed, attestedBy: $0.attestedBy)] }
+        return cells.isEmpty ? "" : "\n\n" + Output.table(["custodian", "wipe of shares"], cells)
+    }
+}
+
+/// How far the destruction of a version has come.
+package struct ReceiptRow: Encodable {
+    package struct Export: Encodable {
+        @Nullable var exportedAt: String?
+        let requester: String
+        let recipient: String
+        @Nullable var approval: String?
+    }
+
+    package let name: String
+    package let id: String
+    package let version: UInt32
+    @Nullable package var unusableSince: String?
+    @Nullable package var destroyAfter: String?
+    @Nullable package var destroyed: String?
+    @Nullable package var goneFromStoresSince: String?
+    @Nullable package var goneFromBackupsFrom: String?
+    @Nullable package var destroyedBeforeRestore: String?
+    @Nullable package var broughtBack: String?
+    package let holders: [WipeRow]
+    package let custodians: [CustodianWipeRow]
+    /// Nil where the node does not say.
+    @Nullable package var imported: Bool?
+    @Nullable package var importedAt: String?
+    package let exported: String
+    package let exportCount: UInt64
+    package let exportSummary: String
+    package let recordedExports: [Export]
+
+    package init(_ receipt: Claviger_V1_Receipt) {
+        name = receipt.name
+        id = Hexadecimal.encode(Array(receipt.keyID))
+        version = receipt.version
+        let copies = receipt.outsideCopies
+        exported = receipt.hasOutsideCopies ? copies.exported : "unknown"
+        exportCount = copies.exportCount
+        exportSummary = receipt.hasOutsideCopies ? copies.exportSummary : Self.olderNode
+        recordedExports = copies.exports.map {
+            Export(
+                exportedAt: Timestamp.text($0.exportedAt), requester: $0.requester,
+                recipient: Hexadecimal.encode($0.recipient), approval: Hexadecimal.encode($0.approval).unlessEmpty)
+        }
+        holders = receipt.holders.map(WipeRow.init)
+        custodians = receipt.custodians.map(CustodianWipeRow.init)
+        unusableSince = Timestamp.text(receipt.unusableSince)
+        destroyAfter = Timestamp.text(receipt.destroyAfter)
+        destroyed = Timestamp.text(receipt.destroyed)
+        goneFromStoresSince = Timestamp.text(receipt.goneFromStoresSince)
+        goneFromBackupsFrom = Timestamp.text(receipt.goneFromBackupsFrom)
+        destroyedBeforeRestore = Timestamp.text(receipt.destroyedBeforeRestore)
+        broughtBack = Timestamp.text(receipt.broughtBack)
+        imported = receipt.hasOutsideCopies ? copies.importedAt != 0 : nil
+        importedAt = Timestamp.text(copies.importedAt)
+    }
+
+    private static let olderNode = "unknown: the node is older than 0.3, and does not report this"
+
+    package var text: String { "\(progress)\n\n\(outsideCopies)" }
+
+    private var outsideCopies: String {
+        let origin = importedAt.map { "yes, on \($0)" } ?? (imported == nil ? Self.olderNode : "no")
+        var text = """
+            imported                          \(origin)
+            exported                          \(exportSummary)
+            """
+        if imported == true || exportCount > 0 {
+            text += "\nthe destruction does not affect copies outside the placement"
+        }
+        guard !recordedExports.isEmpty else { return text }
+        let rows = recordedExports.map { [$0.exportedAt ?? "-", $0.requester, $0.recipient, $0.approval ?? "-"] }
+        return text + "\n\n" + Output.table(["exported", "requester", "recipient (SHA-256)", "approval"], rows)
+    }
+
+    private var progress: String {
+        guard let broughtBack else { return destruction }
+        let note = "destroyed \(destroyedBeforeRestore ?? "earlier"), and BROUGHT BACK by a restore \(broughtBack)"
+        guard unusableSince == nil else { return "\(destruction)\n\nbefore this, the version was \(note)" }
+        return "\(name), version \(version), exists: it was \(note)\nearlier receipts for it are void"
+    }
+
+    private var destruction: String {
+        return """
+            key                               \(name), version \(version)
+            id                                \(id)
+            unusable since                    \(unusableSince ?? "-")
+            destroyed                         \(destroyed ?? "not before \(destroyAfter ?? "-")")
+            gone from every live store since  \(goneFromStoresSince ?? "open")
+            gone from every backup from       \(goneFromBackupsFrom ?? "open")
+
+            \(WipeRow.table("holder", holders))
+            """ + CustodianWipeRow.section(custodians)
+    }
+}
