@@ -23,9 +23,16 @@ package enum LeaderStep: Hashable, Sendable {
         guard holders.count == group.replicas.count else {
             // After a recovery, another survivor would serve what it had for as long as the lost nodes stay away.
             let admitted = holders.filter { view.holder($0.replica) != nil }.map { ReplicaID($0.replica) }
-            guard !status.membership.isJoint, let survivor = admitted.first(where: { !status.membership.contains($0) })
+            guard !status.membership.isJoint else { return nil }
+            if let survivor = admitted.first(where: { !status.membership.contains($0) }) {
+                self = .changeMembers(.change([.init(.addLearner, survivor)]))
+                return
+            }
+            // A sole voter has the only copy, so a node that is back must not wait for one that may never return.
+            guard status.membership.voters.count == 1, view.placement != nil, admitted.count < holders.count,
+                let command = Self.preparation(of: group, placement, holders, in: state, view: view)
             else { return nil }
-            self = .changeMembers(.change([.init(.addLearner, survivor)]))
+            self = .propose(command)
             return
         }
         if let command = Self.preparation(of: group, placement, holders, in: state, view: view) {
