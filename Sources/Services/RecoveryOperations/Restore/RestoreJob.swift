@@ -119,6 +119,11 @@ actor RestoreJob {
         case .approvers(var approvers):
             approvers.group = runtime.group.rawValue
             return .approvers(approvers)
+        case .formerHolder(let former) where former.wipe.confirmedAt == nil:
+            guard try isOfFormerFederation(former.wipe) else { return item }
+            let lost = ReplicaID(node: ReplicaID(former.wipe.replica).node, incarnation: UInt16.max)
+            let wipe = Wipe(replica: lost.rawValue, node: former.wipe.node, region: former.wipe.region)
+            return .formerHolder(FormerHolder(wipe, oldestEpoch: former.oldestEpoch))
         case .lifecycle(let settings, _) where settings.auditRetention != nil && options.mode != .drill:
             // An older program could not read the entry, and would halt.
             let level = core.directory.state.cluster?.featureLevel ?? 0
@@ -143,6 +148,14 @@ actor RestoreJob {
             return item
         default: return item
         }
+    }
+
+    /// Whether this federation may give the disk's id to another disk, whose wipe would then pass for this one's.
+    /// The federation's chunks come first. A backup without them shows that only by an incarnation that is yet to come.
+    private func isOfFormerFederation(_ wipe: Wipe) throws -> Bool {
+        let state = core.directory.state
+        if let image = try federationImage(), image.lineage != state.cluster?.lineage { return true }
+        return state.node(ReplicaID(wipe.replica).node).map { $0.replica < wipe.replica } ?? true
     }
 
     /// The feature level at which the real run writes. A rehearsal may come before the placement has a group.
