@@ -2,7 +2,23 @@
 
 from pathlib import Path
 
-from local_federation import ROOT, Federation, Programs
+from disasters import (
+    CENTRAL,
+    KEY,
+    NORTH,
+    WEST,
+    at,
+    await_voters,
+    back_up,
+    create_key,
+    insist,
+    launch,
+    lose,
+    name_custodians,
+    release,
+)
+
+from local_federation import ROOT, Federation, Programs, wait_for
 from local_federation.commands import Result
 
 CLOUDS = ROOT / "chaos/topologies/clouds.yaml"
@@ -75,6 +91,42 @@ def test_a_goal_rises_with_a_move_guards_the_clouds_and_falls(start_federation, 
     lowered = apply(federation, in_cloud("eu-north", "azure", "aws"))
     assert lowered.code == 0, lowered.stderr
     assert goal_and_holders(federation)[0] == "region"
+
+
+def recover_at_west(federation: Federation) -> None:
+    lose(federation, CENTRAL, NORTH)
+    insist(federation, "placement", "recover", "--directory", "--yes")
+    insist(federation, "placement", "recover", "eu", "--yes")
+
+
+def test_a_recovery_and_a_restore_of_a_placement_that_survives_a_cloud(start_federation):
+    federation = start_federation(CLOUDS)
+    ciphertext = create_key(federation)
+    name_custodians(federation)
+
+    # One of the two lost clouds comes back, and gets a copy without waiting for the other.
+    recover_at_west(federation)
+    assert "not now: 1 of 3 holders (goal: cloud)" in federation.claviger("placement", "show", "eu").text
+    launch(federation, CENTRAL)
+    assert insist(federation, "decrypt", KEY, *at(federation, CENTRAL), stdin=ciphertext).text == KEY
+    refused = federation.claviger("node", "replace", NORTH, "--with", "eu-south", "--abandon", NORTH, check=False)
+    assert "first apply a topology with `survive: region`" in refused.text
+    launch(federation, NORTH)
+    await_voters(federation, "eu")
+    wait_for("the turnover ends", lambda: "complete" in federation.claviger("placement", "epochs", "eu").text)
+    back_up(federation)
+
+    # The backup names second disks, and the federation that is set up again will give their ids to others.
+    lose(federation, *SPREAD, "eu-south")
+    federation.claviger("local", "up", "--topology", "topology.yaml")
+    federation.claviger(*release(federation, WEST), "--yes")
+
+    assert insist(federation, "decrypt", KEY, stdin=ciphertext).text == KEY
+    assert goal_and_holders(federation) == ("cloud", SPREAD)
+    former = federation.json("placement", "epochs", "eu")["formerHolders"]
+    assert sorted((row["node"], row["incarnation"], row["confirmed"]) for row in former) == [
+        (node, 65535, None) for node in SPREAD
+    ]
 
 
 def test_the_goal_waits_for_the_upgrade_and_the_released_command_line_goes_on(programs):

@@ -102,7 +102,7 @@ struct PlacementRow: Encodable {
         Column("placement") { $0.name }, Column("jurisdictions") { $0.jurisdictions.joined(separator: ",") },
         Column("replicas") { "\($0.replicas)" }, Column("holders") { $0.holders.joined(separator: ",") },
         Column("leader") { $0.leader ?? "-" }, Column("group") { "\($0.group)" },
-        Column("staleness") { "\($0.maximumStalenessMilliseconds) ms" }, Column("survives") { $0.survive ?? "-" },
+        Column("staleness") { "\($0.maximumStalenessMilliseconds) ms" }, Column("survives") { $0.survival },
     ]
 
     /// The text for one placement.
@@ -116,8 +116,15 @@ struct PlacementRow: Encodable {
         preferred      \(preferredRegion ?? "-")
         group          \(group)
         max staleness  \(maximumStalenessMilliseconds) ms
-        survives       \(survive ?? "-")
+        survives       \(survival)
         """
+    }
+
+    /// A placement that lacks holders, as after a recovery, does not meet its goal.
+    private var survival: String {
+        guard let survive else { return "-" }
+        return holders.count < replicas
+            ? "not now: \(holders.count) of \(replicas) holders (goal: \(survive))" : survive
     }
 }
 

@@ -95,12 +95,15 @@ extension TopologySteps {
         }
         guard let heir = best(of: suitable, for: node, beside: others) else {
             let places = placement.regions.isEmpty ? placement.allowedJurisdictions : placement.regions
+            let advice =
+                placement.survive == .cloud
+                ? ": add a node in a cloud that has room, or first apply a topology with `survive: region`" : ""
             return refuse(
                 "placements.\(placement.name) replica at \(node.name)",
                 because:
                     "it needs a node in \(Self.list(places)) that has none, so that the placement "
                     + "survives the loss of a "
-                    + placement.survive.rawValue)
+                    + placement.survive.rawValue + advice)
         }
         move(group, to: others + [heir])
     }
