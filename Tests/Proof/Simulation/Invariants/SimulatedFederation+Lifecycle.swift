@@ -29,8 +29,9 @@ extension SimulatedFederation {
         if plan.faults.contains(.approvals) { checkApprovals(of: known) }
         if plan.hasDisaster { followRestores(of: known) }
         guard history.isFollowed else { return }
-        checkActivation(in: group, history)
+        // A key in one cloud is mostly on too few disks as well, and only the first violation is reported.
         if plan.hasClouds { checkEpochClouds(in: group, history) }
+        checkActivation(in: group, history)
         let holders = view.holders.map { ReplicaID($0.replica) }
         if view.featureLevel >= FeatureLevel.keyLifecycle { history.holders.formUnion(holders) }
         // An abandoned history gives the same epoch numbers to other keys.
