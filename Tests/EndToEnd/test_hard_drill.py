@@ -17,6 +17,8 @@ from local_federation import Federation
         (["--region", "eu-west", "--audit-rpo", "1s"], "--audit-rpo requires --hard"),
         (["--hard", "--region", "eu-west", "--out", "drill.pdf"], "does not end in .txt, .json, .html or .csv"),
         (["--hard", "--region", "eu-west", "--out", "missing/drill.html"], "cannot be written"),
+        (["--hard", "--region", "eu-west", "--metrics", "missing/drill.prom"], "cannot be written"),
+        (["--hard", "--region", "eu-west", "--out", "d.txt", "--metrics", "d.txt"], "give each a file of its own"),
         (["--hard", "--region", "eu-west", "--hold", "61s"], "the maxStaleness of placement eu"),
         (["--hard", "--cloud", "ibm"], "there is no cloud 'ibm'; the clouds are aws, azure, gcp"),
     ],
@@ -26,6 +28,7 @@ def test_a_wrong_drill_does_not_begin(shared_federation: Federation, options: li
 
     assert result.code != 0
     assert problem in result.stderr
+    assert "probes run" not in result.stderr
 
 
 def test_the_report_has_the_figures_and_a_signature_that_covers_them(federation: Federation) -> None:

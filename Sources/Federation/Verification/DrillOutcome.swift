@@ -107,6 +107,12 @@ package struct DrillCalls: Sendable, Equatable {
         gaps(end: end).first { $0.upperBound > fault }
     }
 
+    /// Whether no answer came during the outage. Its first quarter is left to answers that were on their way.
+    package func hasGap(outlasting outage: Range<Double>) -> Bool {
+        let settled = outage.lowerBound + (outage.upperBound - outage.lowerBound) / 4
+        return !answers.contains { $0 >= settled && $0 < outage.upperBound }
+    }
+
     /// The times without an answer that a time line shows, the longest first.
     package func noticeableGaps(end: Double) -> [Range<Double>] {
         Array(gaps(end: end).prefix(Self.shown).prefix { $0.upperBound - $0.lowerBound > Self.noticeableGap })

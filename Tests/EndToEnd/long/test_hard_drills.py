@@ -8,6 +8,7 @@ import socket
 import ssl
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 from aws_site import three_nodes
@@ -185,6 +186,46 @@ def test_a_restart_of_a_silent_node_fails_the_drill(site: Federation) -> None:
 
     assert drill.returncode == 1
     assert {"problem": f"{NORTH} restarted during the drill, which ended its silence"} in report["problems"]
+
+
+def test_the_report_has_the_outage_that_an_operator_has_cut_short(site: Federation) -> None:
+    with running(site, *hard(NORTH, "60s", "--output", "json")) as drill:
+        await_silence(site, NORTH, drill)
+        site.claviger("drill", "end", *at(site, NORTH))
+        report = json.loads(drill.communicate(timeout=60 + PATIENCE_SECONDS)[0])
+
+    assert report["problems"] == [{"problem": f"somebody else ended the silence of {NORTH} early"}]
+    assert report["outage"] < 60
+
+
+def test_an_output_that_fails_loses_no_other(site: Federation) -> None:
+    folder = site.folder / "gone"
+    folder.mkdir()
+    files = ["--metrics", "gone/drill.prom", "--out", "gone/drill.txt", "--out", "kept.json"]
+    with running(site, *hard(NORTH, "4s", *files)) as drill:
+        await_silence(site, NORTH, drill)
+        folder.rmdir()
+        printed, complaints = drill.communicate(timeout=PATIENCE_SECONDS)
+
+    assert drill.returncode == 1
+    assert "gone/drill.prom" in complaints
+    assert "gone/drill.txt" in complaints
+    assert "== Objectives" in printed
+    assert json.loads((site.folder / "kept.json").read_text())["nodes"] == [NORTH]
+
+
+def test_a_silence_that_ends_before_the_election_proves_no_rto(start_federation, tmp_path: Path) -> None:
+    topology = tmp_path / "slow.yaml"
+    three = (ROOT / "topology/three.yaml").read_text(encoding="utf-8")
+    topology.write_text(f"{three}timing: {{election: 6s}}\n", encoding="utf-8")
+    federation = start_federation(topology)
+    allow_drills(federation)
+
+    result = federation.claviger(*hard(federation.leader("eu"), "3s", "--output", "json"), check=False)
+
+    assert result.code == 1
+    (problem,) = json.loads(result.stdout)["problems"]
+    assert re.match("placement eu: writes did not resume during the silence.*a longer --hold", problem["problem"])
 
 
 def test_a_missed_objective_of_a_cloud_exits_with_1(site: Federation) -> None:

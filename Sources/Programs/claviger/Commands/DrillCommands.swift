@@ -2,7 +2,6 @@ import Administration
 import ArgumentParser
 import ClientAPI
 import Compliance
-import Files
 import KeyModel
 import ProgramSupport
 import Topology
@@ -111,9 +110,6 @@ struct DrillCommand: ParsableCommand {
             try report.checkPlaces()
             let isGood = try await federation.use { client in
                 let result = try await drill(client).run()
-                if let path = report.metrics {
-                    try PrivateFile.write(result.metrics, to: path, mode: 0o644, replacing: true)
-                }
                 try await report.publish(result, to: federation.output, signedBy: client)
                 return result.outcome.isGood
             }

@@ -28,13 +28,16 @@ struct DrillReportOptions: ParsableArguments {
             throw ValidationError(
                 "--out: \(path) does not end in .txt, .json, .html or .csv; rename it or add --format")
         }
+        if let metrics, out.contains(metrics) {
+            throw ValidationError("--out and --metrics both name \(metrics); give each a file of its own")
+        }
     }
 
     /// Finds a mistyped place before the drill, which nobody wants to repeat for that.
     func checkPlaces() throws {
-        for path in out {
+        for (option, path) in out.map({ ("--out", $0) }) + (metrics.map { [("--metrics", $0)] } ?? []) {
             let folder = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
-            guard !path.isEmpty, access(path + "/", F_OK) != 0 else { throw LocatedError("--out", "requires a file") }
+            guard !path.isEmpty, access(path + "/", F_OK) != 0 else { throw LocatedError(option, "requires a file") }
             guard FileFacts(path: path).map({ $0.kind != .regular }) ?? false || access(folder, W_OK) == 0 else {
                 throw LocatedError(path, "cannot be written: \(SystemError.phrase)")
             }
@@ -45,25 +48,29 @@ struct DrillReportOptions: ParsableArguments {
     func publish(_ result: DrillResult, to output: Output, signedBy client: FailoverClient) async throws {
         let printed = (out.isEmpty ? format : nil) ?? (result.record.isHard ? Self.format(of: output) : nil)
         var documents: [ReportFormat: [UInt8]] = [:]
-        var failure: (any Error)?
+        var failures: [any Error] = []
+        // A drill is not repeated lightly, so each output is written whatever becomes of the others.
+        func attempt(_ write: () throws -> Void) {
+            do { try write() } catch { failures.append(error) }
+        }
+        if let metrics { attempt { try PrivateFile.write(result.metrics, to: metrics, mode: 0o644, replacing: true) } }
         do {
             for format in Set(out.compactMap(format(of:)) + [printed].compactMap(\.self)) {
                 documents[format] = try await result.signedReport(as: format, by: client)
             }
         } catch {
-            failure = CommandFailure("the report could not be signed: \(error)")
-        }
-        // The figures are shown whatever else fails.
-        if let printed, let document = documents[printed] {
-            try ReportCommand.write(document, as: printed, to: nil)
-        } else {
-            try output.item(result.outcome, text: result.summary)
+            failures.append(CommandFailure("the report could not be signed: \(error)"))
         }
         for path in out {
             guard let format = format(of: path), let document = documents[format] else { continue }
-            try ReportCommand.write(document, as: format, to: path)
+            attempt { try ReportCommand.write(document, as: format, to: path) }
         }
-        if let failure { throw failure }
+        if let printed, let document = documents[printed] {
+            attempt { try ReportCommand.write(document, as: printed, to: nil) }
+        } else {
+            attempt { try output.item(result.outcome, text: result.summary) }
+        }
+        guard failures.isEmpty else { throw CommandFailure(failures.map { "\($0)" }.joined(separator: "; ")) }
     }
 
     private func format(of path: String) -> ReportFormat? {

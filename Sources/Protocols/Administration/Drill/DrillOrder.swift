@@ -53,10 +53,11 @@ package struct DrillOrder: Sendable {
             .compactMap { survey.answer(of: $0)?.status }
         let settings = RegionLossDrill.Settings(
             isHard: isHard, hold: length, around: around, objectives: objectives, announce: announce)
-        return try await RegionLossDrill(plan, settings, control: client) { log in
+        return try await RegionLossDrill(plan, settings, control: client) { log, listener in
             guard isHard else { return SoftOutage(of: plan.leaving, for: length, control: client, log: log) }
             return HardOutage(
-                of: plan.leaving, for: length, limit: limit, watching: others, control: client, log: log)
+                of: plan.leaving, for: length, limit: limit, watching: others, control: client, listener: listener,
+                log: log)
         } connect: {
             try await connect($0)
         }

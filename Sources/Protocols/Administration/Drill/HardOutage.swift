@@ -10,6 +10,8 @@ final class HardOutage: Outage {
         var engaged: Set<String> = []
         /// Nodes that have confirmed their silence.
         var silenced: Set<String> = []
+        /// Nodes that have answered before their time was over.
+        var returnedEarly: Set<String> = []
         var silentSince = ContinuousClock.now
         var unexported: [DrillRecord.Unexported] = []
     }
@@ -29,19 +31,22 @@ final class HardOutage: Outage {
     /// After which the nodes return by themselves.
     private let longest: Duration
     private let control: FailoverClient
+    /// Calls the silent nodes, which close the connections on which a call was lost.
+    private let listener: FailoverClient
     private let log: DrillLog
     private let state = Mutex(State())
 
     /// - Parameter limit: the longest silence that the nodes accept.
     init(
         of nodes: [String], for length: Duration, limit: Duration, watching others: [Claviger_V1_NodeStatusResponse],
-        control: FailoverClient, log: DrillLog
+        control: FailoverClient, listener: FailoverClient, log: DrillLog
     ) {
         self.nodes = nodes
         self.others = others.filter { Self.failure(of: $0, before: $0) == nil }
         self.length = length
         longest = min(length + Self.grace, limit)
         self.control = control
+        self.listener = listener
         self.log = log
     }
 
@@ -80,6 +85,12 @@ final class HardOutage: Outage {
                 return nil
             }
             for other in others { group.addTask { try await self.awaitFailure(of: other) } }
+            for node in nodes {
+                group.addTask {
+                    try await self.awaitAnswer(of: node, until: since + self.length)
+                    return nil
+                }
+            }
             if let failure = try await group.next() ?? nil { log.fail("the drill was ended early: \(failure)") }
         }
     }
@@ -142,11 +153,21 @@ final class HardOutage: Outage {
             return state.silenced.contains(node)
         }
         guard wasSilenced else { return }
+        let wasShort = .milliseconds(ending.silentMilliseconds) + Self.grace / 2 < planned
         if !ending.wasSilent {
             log.fail("\(node) restarted during the drill, which ended its silence")
-        } else if !ending.isEndedNow, .milliseconds(ending.silentMilliseconds) + Self.grace / 2 < planned {
+        } else if state.withLock({ $0.returnedEarly.contains(node) }) || !ending.isEndedNow && wasShort {
             log.fail("somebody else ended the silence of \(node) early")
         }
+    }
+
+    /// Returns when a silent node answers, so that the report shows the outage that took place.
+    private func awaitAnswer(of node: String, until end: ContinuousClock.Instant) async throws {
+        while (try? await listener.nodeStatus(node: node, timeout: Self.patience)) == nil {
+            try await Task.sleep(for: Self.watchInterval)
+        }
+        try Task.checkCancellation()
+        if .now < end { state.withLock { _ = $0.returnedEarly.insert(node) } }
     }
 
     private func awaitFailure(of before: Claviger_V1_NodeStatusResponse) async throws -> String {

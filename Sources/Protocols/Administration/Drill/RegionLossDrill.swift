@@ -36,16 +36,20 @@ package final class RegionLossDrill: Sendable {
     package var length: Duration { settings.hold + settings.around * 2 }
 
     /// Makes the drill's keys and a client for each region. `connect` makes a client that prefers the regions given.
+    /// The outage gets a client of its own.
     init(
-        _ plan: DrillPlan, _ settings: Settings, control: FailoverClient, outage: (DrillLog) -> any Outage,
+        _ plan: DrillPlan, _ settings: Settings, control: FailoverClient,
+        outage: (DrillLog, FailoverClient) -> any Outage,
         connect: ([String]) async throws -> FailoverClient
     ) async throws {
         for placement in plan.placements { try await DrillKey.make(in: placement.name, control) }
         var clients: [String: FailoverClient] = [:]
+        let outageClient: FailoverClient
         do {
             for region in plan.placements.flatMap(plan.regions) where clients[region] == nil {
                 clients[region] = try await connect([region])
             }
+            outageClient = try await connect([])
         } catch {
             for client in clients.values { await client.close() }
             throw error
@@ -63,11 +67,11 @@ package final class RegionLossDrill: Sendable {
         }
         self.plan = plan
         self.settings = settings
-        self.outage = outage(log)
+        self.outage = outage(log, outageClient)
         self.log = log
         self.control = control
         self.probes = probes
-        self.clients = Array(clients.values)
+        self.clients = clients.values + [outageClient]
     }
 
     /// Runs the drill. Whatever ends it, nodes are back in service, or will be when their time is over. Throws when it
@@ -129,6 +133,7 @@ package final class RegionLossDrill: Sendable {
         var record = DrillRecord()
         var written: [DrillOutcome.Written] = []
         var rows: [DrillOutcome.Row] = []
+        if settings.isHard, log.problems.isEmpty { checkFailovers(moments) }
         for probe in probes {
             let bound = probe.kind == .writes ? settings.objectives.recoveryTime : settings.objectives.cryptoGap
             let calls = probe.calls
@@ -160,6 +165,17 @@ package final class RegionLossDrill: Sendable {
         record.events = log.events
         record.problems = log.problems
         return DrillResult(record, started: log.started.timeIntervalSince1970.rounded(), rows: rows, written: written)
+    }
+
+    /// A gap that only the return of the nodes has ended would have been longer in a real loss, so it proves nothing.
+    private func checkFailovers(_ moments: Moments) {
+        let silence = moments.fault..<moments.outageEnd
+        for probe in probes where probe.calls.hasGap(outlasting: silence) {
+            let calls = probe.kind == .writes ? "writes" : "crypto calls from \(probe.region)"
+            log.fail(
+                "placement \(probe.placement): \(calls) did not resume during the silence, so a real loss may stop "
+                    + "them for longer than was measured; repeat the drill with a longer --hold")
+        }
     }
 
     private func recorded(_ row: DrillOutcome.Row, of calls: DrillCalls, end: Double) -> DrillRecord.Probe {
