@@ -1,5 +1,7 @@
 """The console's map of a real federation, in a browser."""
 
+import json
+
 import pytest
 from conftest import start
 from console_sites import EU_AND_ONE_MORE, allow_drills, cell, shown_leader, wait_until_well, write_topology
@@ -62,12 +64,15 @@ def test_a_narrow_window_scrolls_the_map_and_not_the_page(page):
     assert page.script("return document.documentElement.scrollWidth <= innerWidth")
 
 
-def test_watching_leaves_no_audit_records_and_a_tenants_user_gets_a_limited_map(
+def test_watching_leaves_no_audit_records_and_a_user_without_the_right_gets_a_limited_map(
     site, own_console, start_console, browser
 ):
     identity = str(site.folder / "shop")
     user = "spiffe://claviger.local/tenant/acme/user/shop"
     site.claviger("ca", "issue", "--ca", str(site.directory / "ca"), "--uri", user, "--out", identity)
+    statement = {"id": "blind", "effect": "forbid", "principals": [user], "actions": ["readCluster"]}
+    (site.folder / "blind.yaml").write_text(json.dumps({"statements": [statement]}), encoding="utf-8")
+    site.claviger("federation", "policy", "put", "blind", "blind.yaml")
     limited = start_console(site, "--identity", identity)
 
     def records():
@@ -82,8 +87,9 @@ def test_watching_leaves_no_audit_records_and_a_tenants_user_gets_a_limited_map(
     browser.find(cell("eu", "us-east"), "no report")
     watch(own_console, frames=3)
 
+    # A record of the policy can still reach a node meanwhile.
     assert before
-    assert records() == before
+    assert [line for line in records() - before if "blind" not in line and "audit.detail" not in line] == []
 
 
 def test_a_console_in_another_jurisdiction_sends_no_call_about_the_placement(site, start_console, browser):
@@ -133,7 +139,7 @@ def test_the_map_follows_a_failover_and_a_new_login_works_without_a_quorum(site,
     page.log_in(start_console(site))
     page.find("[data-row=eu] .subject", "no quorum")
     page.find(".summary", "There is no quorum in eu and the directory")
-    page.find(".summary", "Next step for eu: start")
+    page.find(".summary", "Next step for eu: bring back")
     assert page.all(".leader") == []
 
     # This console knows only a node that is away.

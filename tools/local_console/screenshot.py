@@ -1,5 +1,6 @@
 """Takes the README's picture: the map of six regions, a few seconds after the leader's region was killed."""
 
+import os
 import sys
 import time
 from pathlib import Path
@@ -8,19 +9,32 @@ from local_console import Browser, Console
 from local_federation import ROOT, Federation, Programs, RunError
 from local_federation.signals import interrupt_on_signals
 
+# The pages use the system's font, and the picture should not depend on which one that is.
+FONTS = """<fontconfig>
+  <dir>/usr/share/fonts/opentype/inter</dir>
+  <cachedir>{cache}</cachedir>
+  <match><edit name="family" mode="prepend" binding="strong"><string>Inter</string></edit></match>
+</fontconfig>
+"""
+
 
 def take(file: Path) -> None:
     with Federation(Programs.from_environment()) as federation:
         federation.up(ROOT / "topology/local.yaml")
+        fonts = federation.folder / "fonts.conf"
+        fonts.write_text(FONTS.format(cache=federation.folder / "fonts"), encoding="utf-8")
+        os.environ["FONTCONFIG_FILE"] = str(fonts)
         with Console(federation) as console, Browser() as browser:
-            browser.set_window(width=1320, height=850)
+            browser.set_window(width=1320, height=830)
             browser.log_in(console)
             browser.find("[data-row=eu] [data-region=eu-west] .leader")
             browser.find(".summary", "Every placement has all its voters")
+            # The time line begins when the map is opened.
+            time.sleep(8)
             federation.kill("eu-west")
             browser.find("[data-row=eu] td:not([data-region=eu-west]) .leader")
             # The bars of the time line need this long to have room for their words.
-            time.sleep(15)
+            time.sleep(8)
             file.parent.mkdir(parents=True, exist_ok=True)
             browser.screenshot(file)
             if messages := browser.take_log():

@@ -155,7 +155,11 @@ export class Grid {
       const now = rowState(row);
       const outlook = column < 0 ? survival(row) : lossInRow(row, row.cells[column]);
       refill(state, now, () => verdictElements(now));
-      refill(verdict, outlook, () => verdictElements(outlook));
+      refill(verdict, outlook, () => {
+        // A dense map has no room for long details.
+        verdict.title = [outlook.text, ...(outlook.details ?? [])].join(", ");
+        return verdictElements(outlook);
+      });
       for (const [place, cell] of row.cells.entries()) {
         this.#updateCell(cells[place], cell, isLimited);
         cells[place].classList.toggle("pointed", place === column);
@@ -250,7 +254,7 @@ export function legend() {
     "footer",
     { class: "legend" },
     symbols.map(([symbol, text]) => h("span", {}, icon(symbol), text)),
-    h("span", {}, h("i", { class: "forbidden" }), "not allowed there"),
+    h("span", {}, h("i", { class: "forbidden" }), "not allowed, and empty unless marked"),
     h("span", { class: "explanation" }, "Lag counts log entries. The time is since a quorum confirmed the replica."),
   );
 }

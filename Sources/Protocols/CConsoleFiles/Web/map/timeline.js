@@ -5,7 +5,8 @@ import { card, emptyState, icon, mark } from "../lib/ui.js";
 
 /** @import { Condition, MapEvent } from "./types.js" */
 
-const WINDOW = 60_000;
+/** The chart grows by steps to a minute, so that a short watch fills it too. */
+const WINDOWS = [20_000, 40_000, 60_000];
 const MOST_LANES = 6;
 const KINDS = ["node", "placement", "directory"];
 const NOUNS = { node: "Node ", placement: "Placement ", directory: "The " };
@@ -14,10 +15,10 @@ const NOUNS = { node: "Node ", placement: "Placement ", directory: "The " };
  * The subjects that changed within the window or are not well, nodes first.
  * @param {MapEvent[]} events
  * @param {number} since before this time, nothing is known
+ * @param {number} start
  * @param {number} now
  */
-function lanes(events, since, now) {
-  const start = now - WINDOW;
+function lanes(events, since, start, now) {
   /** @type {Map<string, MapEvent[]>} */
   const bySubject = new Map();
   for (const event of events) {
@@ -38,13 +39,14 @@ function lanes(events, since, now) {
 
 /**
  * @param {Condition & {from: number, to: number}} span
+ * @param {number} length of the window
  * @param {number} now
  */
-function bar({ tone, label, from, to }, now) {
-  const left = Math.max(0, 1 - (now - from) / WINDOW);
+function bar({ tone, label, from, to }, length, now) {
+  const left = Math.max(0, 1 - (now - from) / length);
   const element = h("div", { class: `bar ${tone}`, title: label }, icon(tone), h("span", {}, label));
   element.style.left = `${left * 100}%`;
-  element.style.right = `${((now - to) / WINDOW) * 100}%`;
+  element.style.right = `${((now - to) / length) * 100}%`;
   return element;
 }
 
@@ -69,13 +71,14 @@ export class Timeline {
    * @param {number} now
    */
   update(events, since, now) {
-    const all = lanes(events, since, now);
+    const length = WINDOWS.find((step) => now - since <= step) ?? Math.max(...WINDOWS);
+    const all = lanes(events, since, now - length, now);
     const rows = all.slice(0, MOST_LANES).map(({ subject, spans }) => {
-      const bars = spans.map((span) => bar(span, now));
+      const bars = spans.map((span) => bar(span, length, now));
       return [h("span", { class: "lane-name" }, subject), h("div", { class: "lane" }, bars)];
     });
     const more = all.length > MOST_LANES ? `+ ${all.length - MOST_LANES} more` : "";
-    const ticks = ["60 s ago", "45", "30", "15", "now"].map((text) => h("small", {}, text));
+    const ticks = [4, 3, 2, 1, 0].map((part) => h("small", {}, part ? `−${(part * length) / 4000} s` : "now"));
     fill(this.#chart, rows, rows.length > 0 && [h("small", {}, more), h("div", { class: "axis" }, ticks)]);
     refill(this.#list, [events.at(-1)?.number, events.at(-1)?.time], () =>
       events.length > 0

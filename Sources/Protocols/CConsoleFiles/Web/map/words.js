@@ -173,7 +173,7 @@ export function summary({ problem, isLimited, describedBy, describedAge, regions
       ({ name, advice }) => `Next step for ${name}: ${advice ?? "run 'claviger doctor'"}.`,
     );
     const more = steps.length > 3 ? ["'claviger doctor' has the steps for the others."] : [];
-    const details = [`${causes} Writes fail there.`, ...steps.slice(0, 3), ...more];
+    const details = [`Writes fail there. ${trouble[0] ?? ""}`, ...steps.slice(0, 3), ...more];
     verdicts.push({ tone: "bad", text: `There is no quorum in ${names(rowsIn("noQuorum"))}`, details });
   } else if (rowsIn("noLeader").length > 0) {
     const details = [`${causes} Enough voters run to elect one.`];

@@ -88,7 +88,7 @@ class MapView {
   /** @param {import("../map/words.js").Verdict[]} verdicts */
   #showSummary(verdicts) {
     refill(this.#summary, verdicts, () =>
-      verdicts.map(({ tone, text, details = [] }) => notice(tone, text, ...details.map(withCommands))),
+      verdicts.map(({ tone, text, details = [] }) => notice(tone, `${text}. `, ...details.map(withCommands))),
     );
   }
 
