@@ -25,11 +25,15 @@ final class NodeSeals: Sendable {
         var audit: AuditLog?
         /// Records from before the audit log was open.
         var waiting: [AuditRecord] = []
+        /// The seal commands that run or wait for their turn.
+        var commands = 0
     }
 
     /// Time between two proofs of each seal. Key services are asked less often, as `SealPace` says.
     private static let proofInterval = Duration.seconds(15)
     private static let waitingLimit = 256
+    /// The control socket takes more calls than this, so that `seal list` is answered while a command hangs.
+    private static let commandLimit = 8
 
     let keyring: Keyring
     private let place: FederationTopology.Node
@@ -49,7 +53,7 @@ final class NodeSeals: Sendable {
     /// Opens the control socket. Only the node's user and root can connect.
     func listen() async throws {
         let server = UnaryServer(
-            services: [AsyncUnaryAdapter(SealHandler(seals: self), limit: 8)],
+            services: [AsyncUnaryAdapter(SealHandler(seals: self), limit: 2 * Self.commandLimit)],
             group: MultiThreadedEventLoopGroup.singleton)
         state.withLock { $0.server = server }
         let path = SealClient(data: keyring.settings.data).socketPath
@@ -72,6 +76,22 @@ final class NodeSeals: Sendable {
         try await withCheckedThrowingContinuation { (continuation: CheckedContinuation<Void, any Error>) in
             queue.async { continuation.resume(with: Result { try body() }) }
         }
+    }
+
+    /// The same for a seal command, of which only a few may wait.
+    func performCommand(_ command: @escaping @Sendable () throws -> Void) async throws {
+        let count = state.withLock { state in
+            state.commands += 1
+            return state.commands
+        }
+        defer { state.withLock { $0.commands -= 1 } }
+        guard count <= Self.commandLimit else {
+            throw SealError(
+                .unavailable,
+                "\(Self.commandLimit) earlier seal commands have not ended; if that lasts, look for a seal whose file "
+                    + "cannot be read, such as a pipe or a file on a lost network disk")
+        }
+        try await perform(command)
     }
 
     /// Takes the sealed files once they are open, and with the audit log that has to show each change of them.

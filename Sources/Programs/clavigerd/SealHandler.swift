@@ -30,7 +30,7 @@ struct SealHandler: AsyncUnaryService {
         record.door = "control"
         var failure: GRPCStatus?
         do {
-            try await seals.perform { [keyring = seals.keyring] in
+            try await seals.performCommand { [keyring = seals.keyring] in
                 switch method {
                 case .list: break
                 case .prove: try keyring.prove(request.names)

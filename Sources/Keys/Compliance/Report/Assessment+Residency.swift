@@ -33,7 +33,7 @@ extension Assessment {
         Report.Table(
             "seals", ["node", "seal", "kind", "key", "endpoint", "jurisdictions"],
             note: "A key service sees the root key of the node that it seals. Its jurisdictions are those that the "
-                + "node's seals file declares. "
+                + "node's seals file declares. They are absent while that file does not name the key that sealed. "
                 + "A holder that is not reported has not answered, or runs an older release."
         ) { row in
             for holder in state.holders {

@@ -75,6 +75,8 @@ struct AzureService: KeyService {
         case _ where answer.isTransient: return answer.transientFailure(code: code)
         case 400 where right == "unwrapKey": return answer.rejection(code: code)
         case 401: advice = "it refuses a new token too; check that the vault belongs to the identity's tenant"
+        case 403 where code == "ForbiddenByFirewall" || code == "ForbiddenByConnection":
+            advice = "the vault's firewall or a private endpoint must admit the node"
         case 403:
             advice =
                 "the node needs the right \(right) on \(key.name), as in the role Key Vault Crypto Service Encryption "
@@ -119,7 +121,7 @@ struct AzureService: KeyService {
                 "client_assertion": try TokenFile.read(path),
             ])
         guard !answer.isSuccess else { return try answer.accessToken() }
-        let number = answer.json["error_codes"]?.firstItem?.integer.map { " AADSTS\($0)" } ?? ""
+        let number = answer.json["error_codes"]?.arrayItems.first?.integer.map { " AADSTS\($0)" } ?? ""
         throw answer.refusalOfLogin(
             code: answer.json["error"]?.text.map { $0 + number },
             "the client \(client) needs a federated credential for the token in \(path)")

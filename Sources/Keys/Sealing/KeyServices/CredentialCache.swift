@@ -47,6 +47,7 @@ enum TokenFile {
     static func isToken(_ text: String) -> Bool { NameRules.isPrintable(text, 1...limit) }
 
     static func read(_ path: String) throws(SealError) -> String {
+        try RegularFile.check(path)
         var text = try SealError.catching { try TextFile.read(path, limit: limit, droppingMark: true) }
             .drop(while: \.isWhitespace)
         while text.last?.isWhitespace == true { text.removeLast() }
@@ -54,6 +55,16 @@ enum TokenFile {
             throw SealError(.unavailable, "\(path) must contain a token on one line, and nothing else")
         }
         return String(text)
+    }
+}
+
+/// Opening a pipe would block the call, and with it every later seal command.
+enum RegularFile {
+    /// A missing file passes, because its reader has the better error.
+    static func check(_ path: String) throws(SealError) {
+        var status = stat()
+        guard stat(path, &status) == 0, status.st_mode & S_IFMT != S_IFREG else { return }
+        throw SealError(.unavailable, "\(path) must be a regular file, and not a folder, a pipe or a device")
     }
 }
 

@@ -3,6 +3,14 @@ import StrictJSON
 
 /// Google Cloud KMS.
 struct GoogleService: KeyService {
+    /// Denials that no role ends, by the reason in the error's details.
+    private static let adviceByReason = [
+        "ACCESS_TOKEN_SCOPE_INSUFFICIENT": "give the instance the access scope cloud-platform or cloudkms",
+        "SERVICE_DISABLED": "enable the Cloud KMS API in the projects of the key and of the node",
+        "BILLING_DISABLED": "enable billing for the key's project",
+        "SECURITY_POLICY_VIOLATED": "a perimeter of VPC Service Controls must admit the node",
+    ]
+
     private let key: KeyServiceKey
     private let google: GoogleKey
     private let owner: SealOwner
@@ -58,7 +66,10 @@ struct GoogleService: KeyService {
             return Self.damage(answer)
         case "INVALID_ARGUMENT" where !isEncrypting: return answer.rejection(code: code)
         case "PERMISSION_DENIED":
-            advice = "the node needs roles/cloudkms.cryptoKeyEncrypterDecrypter on \(key.name)"
+            let reasons = answer.json["error"]?["details"]?.arrayItems.compactMap { $0["reason"]?.text } ?? []
+            advice =
+                reasons.compactMap { Self.adviceByReason[$0] }.first
+                ?? "the node needs roles/cloudkms.cryptoKeyEncrypterDecrypter on \(key.name)"
         case "FAILED_PRECONDITION":
             let version = isEncrypting ? "the primary version" : "the version that sealed the node"
             advice = "\(version) is disabled or destroyed; restore and enable it in \(key.name)"

@@ -47,6 +47,9 @@ struct KeyServiceWrap {
         self.keyDigest = keyDigest
         self.ciphertext = ciphertext
     }
+
+    /// Whether a key of this name has wrapped.
+    func isUnder(_ key: KeyServiceKey) -> Bool { keyDigest == (try? key.digest()) }
 }
 
 /// The node that a wrap belongs to. Nodes may share a key, and still none opens the keyring of another.
@@ -103,7 +106,14 @@ struct KeyServiceProvider: SealProvider {
         guard let wrap = KeyServiceWrap(wrapped.bytes) else {
             throw SealError(.rejected, "the keyring's entry for this seal is not one that a node has written")
         }
-        var plaintext = try service.decrypt(wrap.ciphertext)
+        var plaintext: [UInt8]
+        do throws(SealError) {
+            plaintext = try service.decrypt(wrap.ciphertext)
+        } catch {
+            // A right on a misspelt key would not help, though that is what the service asks for.
+            guard error.code == .denied, !wrap.isUnder(key) else { throw error }
+            throw SealError(.denied, "\(SealError.otherKeyInSealsFile), or another address for it; \(error)")
+        }
         guard plaintext.count == KeyringFile.rootKeySize else { throw SealError(.rejected, SealError.otherKeyOrOwner) }
         return try SealError.catching { SharedSecret(try SecretBytes(wiping: &plaintext)) }
     }

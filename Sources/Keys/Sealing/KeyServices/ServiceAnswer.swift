@@ -70,6 +70,7 @@ struct ServiceAnswer {
 
 extension SealError {
     static let otherKeyOrOwner = "the key, the cluster id or the node's name is not the one that sealed the node"
+    static let otherKeyInSealsFile = "the seals file names another key than the one that sealed the node"
 }
 
 extension JSON {
@@ -80,8 +81,8 @@ extension JSON {
         if case .number(let digits) = self { Int64(digits) } else { text.flatMap { Int64($0) } }
     }
 
-    /// The first item of an array.
-    var firstItem: JSON? {
-        if case .array(let items) = self { items.first } else { nil }
+    /// The items of an array, and none of anything else.
+    var arrayItems: [JSON] {
+        if case .array(let items) = self { items } else { [] }
     }
 }

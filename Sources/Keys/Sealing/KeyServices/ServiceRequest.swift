@@ -80,6 +80,7 @@ struct ServiceRequest {
             var configuration = TLSConfiguration.makeClientConfiguration()
             configuration.minimumTLSVersion = .tlsv12
             if let authorities {
+                try RegularFile.check(authorities)
                 configuration.trustRoots = .certificates(try TLSCredentials.authorities(inFile: authorities))
             }
             if let identity {

@@ -35,6 +35,9 @@ struct TransitService: KeyService {
 
     private var binding: JSON { .base64(owner.binding) }
 
+    /// A server answers for a wrong namespace as it does for a wrong path or token.
+    private var inNamespace: String { transit.namespace.map { " in the namespace \($0)" } ?? "" }
+
     private var request: ServiceRequest {
         var request = ServiceRequest(party: "the transit server", url: key.endpoint, authorities: key.authorities)
         request.headers["x-vault-request"] = "true"
@@ -52,22 +55,25 @@ struct TransitService: KeyService {
         }
         guard !answer.isSuccess else { return answer }
         // The server has no codes, so its words are only searched.
-        let words = answer.json["errors"]?.firstItem?.text ?? ""
+        let words = answer.json["errors"]?.arrayItems.first?.text ?? ""
         switch answer.status {
         case 400 where operation == "encrypt":
             throw answer.failure(
                 .denied, code: nil, "\(key.name) must be an AES-GCM or ChaCha20 key that is not derived")
         case 400 where words.contains("too old"):
             throw answer.failure(
-                .rejected, code: nil, "the version that sealed the node is below min_decryption_version")
+                .denied, code: nil,
+                "the version that sealed the node is below min_decryption_version of \(key.name); lower that until "
+                    + "the node has rewrapped")
         case 400 where words.contains("not found"):
             throw answer.failure(.rejected, code: nil, "the key \(key.name) does not exist")
         case 400: throw answer.rejection(code: nil)
         case 403:
             throw answer.failure(
                 .denied, code: nil,
-                "the token must be valid and have the right 'update' on \(path), and the key must exist")
-        case 404: throw answer.failure(.denied, code: nil, "no transit engine is mounted at \(transit.mount)")
+                "the token must be valid and have the right 'update' on \(path)\(inNamespace), and the key must exist")
+        case 404:
+            throw answer.failure(.denied, code: nil, "no transit engine is mounted at \(transit.mount)\(inNamespace)")
         default: throw Self.otherFailure(answer, advice: "see the server's log")
         }
     }
@@ -82,9 +88,10 @@ struct TransitService: KeyService {
         let answer = try request.post("/v1/\(path)", json: body)
         guard answer.isSuccess else {
             // Only the server knows which claim or name is wrong. Its words could quote the JWT.
-            var words = answer.json["errors"]?.firstItem?.text ?? "no reason"
+            var words = answer.json["errors"]?.arrayItems.first?.text ?? "no reason"
             for part in presented?.split(separator: ".") ?? [] { words.replace(part, with: "(token)") }
-            throw Self.otherFailure(answer, advice: "\(path) refuses the node: \(Excerpt.of(words, atMost: 200))")
+            throw Self.otherFailure(
+                answer, advice: "\(path)\(inNamespace) refuses the node: \(Excerpt.of(words, atMost: 200))")
         }
         let auth = answer.json["auth"]
         return Lease(

@@ -70,29 +70,32 @@ extension Keyring {
         guard let file, let root, let slot = file.slot(name) else { return true }
         guard let key = seals[name]?.definition.keyService, let stored = KeyServiceWrap(slot), key.kind == slot.kind
         else { throw SealError(.refused, "the seals file does not define this seal as \(slot.kind)") }
-        let isSameKey = stored.keyDigest == (try key.digest())
-        if !isSameKey { try checkOpens(slot, of: file, root: root, among: seals) }
+        let isSameName = stored.isUnder(key)
+        try checkIsSameKey(slot, of: file, root: root, isSameName: isSameName, among: seals)
         let fresh = try seals.slot(name, for: root)
         let version = KeyServiceWrap(fresh)?.ciphertext.version ?? ""
-        guard !isSameKey || version != stored.ciphertext.version else { return true }
+        guard !isSameName || version != stored.ciphertext.version else { return true }
         guard try replace(slot, with: fresh) else { return false }
         observe?(name, .replaced(formerVersion: stored.ciphertext.version, version: version))
         return true
     }
 
-    /// A mistake in the seals file must not move the root key to another key. A renamed key still opens the slot.
-    private func checkOpens(
-        _ slot: KeyringFile.Slot, of file: KeyringFile, root: SharedSecret, among seals: SealSet
+    /// Neither a mistake in the seals file nor a wrong server behind the right address may move the root key to another
+    /// key. A renamed key still opens the slot. A denial under the right name may be that of a destroyed version.
+    private func checkIsSameKey(
+        _ slot: KeyringFile.Slot, of file: KeyringFile, root: SharedSecret, isSameName: Bool, among seals: SealSet
     ) throws(SealError) {
         do throws(SealError) {
             if try seals.unwrap(slot, of: file)?.bytes.constantTimeEquals(root.bytes) == true { return }
         } catch {
             if error.code == .unavailable { throw error }
+            if error.code == .denied, isSameName { return }
         }
+        let cause =
+            isSameName ? "the service no longer has the key that sealed the node" : SealError.otherKeyInSealsFile
         throw SealError(
             .refused,
-            "the seals file names another key than the one that sealed the node; restore the previous one, or, if the "
-                + "change is intended, run `\(settings.command("rotate"))`")
+            "\(cause); restore the previous one, or, if the change is intended, run `\(settings.command("rotate"))`")
     }
 }
 

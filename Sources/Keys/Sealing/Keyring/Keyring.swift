@@ -286,12 +286,14 @@ package final class Keyring: Seal, Redacted {
     package var status: [SealStatus] {
         state.withLock { state in
             var rows = (state.file?.slots ?? []).map { slot in
-                SealStatus(
+                let wrap = KeyServiceWrap(slot)
+                let named = state.seals[slot.name]?.definition.keyService
+                return SealStatus(
                     name: slot.name, kind: slot.kind, isEnrolled: true,
                     proof: current(state.proofs[slot.name], of: slot.kind),
                     escrow: slot.kind == .escrow ? EscrowWrap(slot.wrapped) : nil,
-                    key: state.seals[slot.name]?.definition.keyService,
-                    keyVersion: KeyServiceWrap(slot)?.ciphertext.version ?? "",
+                    key: named.flatMap { wrap?.isUnder($0) == true ? $0 : nil },
+                    keyVersion: wrap?.ciphertext.version ?? "",
                     rewrap: state.rewraps[slot.name] ?? .init())
             }
             if state.file == nil, let direct = state.direct {

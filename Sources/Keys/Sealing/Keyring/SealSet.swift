@@ -106,8 +106,10 @@ struct SealSet: Sendable {
         _ name: String, for root: SharedSecret, replacing file: KeyringFile? = nil
     ) throws(SealError) -> KeyringFile.Slot {
         guard let seal = self[name] else {
-            let cause = hasSealsFile ? "the seals file has no" : "the node runs without --seals, so no file names the"
-            throw SealError(.refused, "\(cause) seal \(name)")
+            guard !hasSealsFile else { throw SealError(.refused, "the seals file has no seal \(name)") }
+            throw SealError(
+                .refused,
+                "the node runs without --seals, so no file names the seal \(name); restart the node with a seals file")
         }
         var former: WrappedRoot?
         if let file, let slot = file.slots.first(where: { $0.name == name && $0.kind == seal.definition.kind }) {

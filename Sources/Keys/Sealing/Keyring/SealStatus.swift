@@ -21,7 +21,7 @@ package struct SealStatus: Sendable {
     package let isEnrolled: Bool
     package let proof: Proof
     package var escrow: EscrowWrap?
-    /// Of a key service, as the seals file has it.
+    /// Of a key service, as the seals file has it. Nil while that file names another key than the one that sealed.
     package var key: KeyServiceKey?
     /// The version of a service's key that the root key is under; empty where there are no versions.
     package var keyVersion = ""
