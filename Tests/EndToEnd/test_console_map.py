@@ -102,6 +102,8 @@ def test_a_console_in_another_jurisdiction_sends_no_call_about_the_placement(sit
     refusal = abroad.call("drill/start", region="eu-west")["error"]["message"]
 
     assert "placement eu allows only EU, and this machine is under US" in refusal
+    # Audit records are asked of one named node, and not of any holder.
+    assert abroad.call("audit/search", placement="eu")["error"]["message"] in refusal
     assert [placement["isOpen"] for placement in abroad.call("placements")["result"]] == [False]
 
 
