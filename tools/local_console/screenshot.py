@@ -6,7 +6,7 @@ import time
 from pathlib import Path
 
 from local_console import Browser, Console
-from local_federation import ROOT, Federation, Programs, RunError
+from local_federation import ROOT, Federation, Programs, RunError, wait_for
 from local_federation.signals import interrupt_on_signals
 
 # The pages use the system's font, and the picture should not depend on which one that is.
@@ -27,12 +27,12 @@ def take(file: Path) -> None:
         with Console(federation) as console, Browser() as browser:
             browser.set_window(width=1320, height=830)
             browser.log_in(console)
-            browser.find("[data-row=eu] [data-region=eu-west] .leader")
             browser.find(".summary", "Every placement has all its voters")
             # The time line begins when the map is opened.
             time.sleep(8)
-            federation.kill("eu-west")
-            browser.find("[data-row=eu] td:not([data-region=eu-west]) .leader")
+            leader = wait_for("eu has a leader", lambda: federation.leader("eu"))
+            federation.kill(leader)
+            browser.find(f"[data-row=eu] td:not([data-region={leader}]) .leader")
             # The bars of the time line need this long to have room for their words.
             time.sleep(8)
             file.parent.mkdir(parents=True, exist_ok=True)

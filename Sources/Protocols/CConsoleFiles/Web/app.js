@@ -26,6 +26,8 @@ function showLogin(reason) {
 }
 
 async function logOut() {
+  // A page that went on asking would be refused.
+  stopRouter();
   // The tab forgets its token even if the console has stopped.
   await call("logout").catch(() => undefined);
   forgetToken();
