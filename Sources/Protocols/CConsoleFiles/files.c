@@ -5,8 +5,44 @@
 
 // In alphabetical order. A test checks that every file below Web is served.
 static const console_file files[] = {
+    {"access/credentials.js", (const unsigned char[]){
+#embed "Web/access/credentials.js" suffix(, 0)
+    }},
+    {"access/policies.js", (const unsigned char[]){
+#embed "Web/access/policies.js" suffix(, 0)
+    }},
+    {"access/why.js", (const unsigned char[]){
+#embed "Web/access/why.js" suffix(, 0)
+    }},
     {"app.js", (const unsigned char[]){
 #embed "Web/app.js" suffix(, 0)
+    }},
+    {"approvals/ended.js", (const unsigned char[]){
+#embed "Web/approvals/ended.js" suffix(, 0)
+    }},
+    {"approvals/request.js", (const unsigned char[]){
+#embed "Web/approvals/request.js" suffix(, 0)
+    }},
+    {"approvals/standing.js", (const unsigned char[]){
+#embed "Web/approvals/standing.js" suffix(, 0)
+    }},
+    {"health/backups.js", (const unsigned char[]){
+#embed "Web/health/backups.js" suffix(, 0)
+    }},
+    {"health/doctor.js", (const unsigned char[]){
+#embed "Web/health/doctor.js" suffix(, 0)
+    }},
+    {"health/findings.js", (const unsigned char[]){
+#embed "Web/health/findings.js" suffix(, 0)
+    }},
+    {"health/placements.js", (const unsigned char[]){
+#embed "Web/health/placements.js" suffix(, 0)
+    }},
+    {"health/seals.js", (const unsigned char[]){
+#embed "Web/health/seals.js" suffix(, 0)
+    }},
+    {"health/turnover.js", (const unsigned char[]){
+#embed "Web/health/turnover.js" suffix(, 0)
     }},
     {"icon.svg", (const unsigned char[]){
 #embed "Web/icon.svg" suffix(, 0)
@@ -28,6 +64,12 @@ static const console_file files[] = {
     }},
     {"lib/forms.js", (const unsigned char[]){
 #embed "Web/lib/forms.js" suffix(, 0)
+    }},
+    {"lib/listing.js", (const unsigned char[]){
+#embed "Web/lib/listing.js" suffix(, 0)
+    }},
+    {"lib/rights.js", (const unsigned char[]){
+#embed "Web/lib/rights.js" suffix(, 0)
     }},
     {"lib/router.js", (const unsigned char[]){
 #embed "Web/lib/router.js" suffix(, 0)
@@ -59,6 +101,15 @@ static const console_file files[] = {
     {"navigation.js", (const unsigned char[]){
 #embed "Web/navigation.js" suffix(, 0)
     }},
+    {"pages/access.js", (const unsigned char[]){
+#embed "Web/pages/access.js" suffix(, 0)
+    }},
+    {"pages/approvals.js", (const unsigned char[]){
+#embed "Web/pages/approvals.js" suffix(, 0)
+    }},
+    {"pages/health.js", (const unsigned char[]){
+#embed "Web/pages/health.js" suffix(, 0)
+    }},
     {"pages/map.js", (const unsigned char[]){
 #embed "Web/pages/map.js" suffix(, 0)
     }},
@@ -67,6 +118,12 @@ static const console_file files[] = {
     }},
     {"styles/components.css", (const unsigned char[]){
 #embed "Web/styles/components.css" suffix(, 0)
+    }},
+    {"styles/documents.css", (const unsigned char[]){
+#embed "Web/styles/documents.css" suffix(, 0)
+    }},
+    {"styles/health.css", (const unsigned char[]){
+#embed "Web/styles/health.css" suffix(, 0)
     }},
     {"styles/map.css", (const unsigned char[]){
 #embed "Web/styles/map.css" suffix(, 0)

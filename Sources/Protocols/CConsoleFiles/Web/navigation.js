@@ -7,4 +7,7 @@
 export const pages = [
   // Each page has one line.
   { name: "map", title: "Map", load: () => import("./pages/map.js") },
+  { name: "access", title: "Access", load: () => import("./pages/access.js") },
+  { name: "approvals", title: "Approvals", load: () => import("./pages/approvals.js") },
+  { name: "health", title: "Health", load: () => import("./pages/health.js") },
 ];
