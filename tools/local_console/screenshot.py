@@ -25,7 +25,7 @@ def take(file: Path) -> None:
         fonts.write_text(FONTS.format(cache=federation.folder / "fonts"), encoding="utf-8")
         os.environ["FONTCONFIG_FILE"] = str(fonts)
         with Console(federation) as console, Browser() as browser:
-            browser.set_window(width=1320, height=830)
+            browser.set_window(width=1320, height=1200)
             browser.log_in(console)
             browser.find(".summary", "Every placement has all its voters")
             # The time line begins when the map is opened.
@@ -36,6 +36,7 @@ def take(file: Path) -> None:
             # The bars of the time line need this long to have room for their words.
             time.sleep(8)
             file.parent.mkdir(parents=True, exist_ok=True)
+            browser.set_window(width=1320, height=browser.script("return document.body.offsetHeight + 1"))
             browser.screenshot(file)
             if messages := browser.take_log():
                 raise RunError(f"The browser has logged: {messages}")
