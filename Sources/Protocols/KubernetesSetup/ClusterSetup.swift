@@ -78,6 +78,7 @@ package struct ClusterSetup: Sendable {
     var podPath: String { "\(settings.folder)/claviger-kms-plugin.pod.yaml" }
     var renewalUnit: String { "claviger-plugin-renew" }
 
+    /// Where the plugin serves this key to the API server.
     package func socketPath(of key: KeyAssignment) -> String { "\(settings.socketFolder)/\(key.socketName).sock" }
 
     /// One policy for each cluster and key, so that storing it replaces no other rule.

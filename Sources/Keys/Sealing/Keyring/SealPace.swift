@@ -26,6 +26,7 @@ package struct SealPace: Sendable {
         proofDue = now + (pause ?? Self.proofInterval)
     }
 
+    /// A rewrap that has failed is tried again as often as a seal is proved.
     package mutating func noteRewrap(hasSucceeded: Bool, at now: ContinuousClock.Instant) {
         rewrapDue = now + (hasSucceeded ? Self.rewrapInterval : Self.proofInterval)
     }

@@ -2,12 +2,14 @@ package import ClientAPI
 
 /// A login method as commands show it.
 package struct LoginMethodRow: Encodable {
+    /// A role of the method, and the principal that its logins get.
     package struct Role: Encodable {
         package let name: String
         package let principal: String
         package let removed: Bool
     }
 
+    /// A public key with which the method verifies JWTs.
     package struct Key: Encodable {
         let id: String
         let algorithm: String

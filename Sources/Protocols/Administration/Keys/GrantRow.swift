@@ -44,6 +44,7 @@ package struct GrantRow: Encodable {
 
     private var standing: String { (status ?? "unknown") + (cause.map { ": \($0)" } ?? "") }
 
+    /// The columns of a table of grants. A list of one key needs no column for the key.
     package static func columns(withKey: Bool) -> [Column<GrantRow>] {
         let columns: [Column<GrantRow>] = [
             Column("id") { $0.id }, Column("principal") { $0.principal },

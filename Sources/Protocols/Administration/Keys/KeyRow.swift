@@ -5,6 +5,7 @@ import ProgramSupport
 
 /// A key as commands show it.
 package struct KeyRow: Encodable {
+    /// One version of the key, with the dates of its states.
     package struct VersionRow: Encodable {
         package let version: UInt32
         package let state: String
@@ -17,6 +18,7 @@ package struct KeyRow: Encodable {
         @Nullable var expires: String?
     }
 
+    /// The limits at which the key rotates by itself.
     package struct RotationRow: Encodable, Sendable {
         let ageSeconds: Int64
         let uses: UInt64

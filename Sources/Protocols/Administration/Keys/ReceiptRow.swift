@@ -22,6 +22,7 @@ package struct CustodianWipeRow: Encodable {
 
 /// How far the destruction of a version has come.
 package struct ReceiptRow: Encodable {
+    /// An export of the version before its destruction.
     package struct Export: Encodable {
         @Nullable var exportedAt: String?
         let requester: String

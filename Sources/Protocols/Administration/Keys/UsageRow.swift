@@ -2,6 +2,7 @@ package import ClientAPI
 
 /// Who used a key, and which clusters need it.
 package struct UsageRow: Encodable {
+    /// When a principal last used a version in a region.
     package struct Caller: Encodable {
         let version: UInt32
         let principal: String
@@ -9,6 +10,7 @@ package struct UsageRow: Encodable {
         let lastUsed: String
     }
 
+    /// How much one version has been used.
     package struct Total: Encodable {
         let version: UInt32
         let uses: UInt64

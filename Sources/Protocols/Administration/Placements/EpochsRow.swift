@@ -16,6 +16,7 @@ package struct WipeRow: Encodable, Sendable {
         attestedBy = wipe.attestedBy.unlessEmpty
     }
 
+    /// Says in words whether a wipe is confirmed, or only attested by somebody.
     package static func state(_ confirmed: String?, attestedBy: String?) -> String {
         confirmed.map { "\(attestedBy.map { "attested by \($0)" } ?? "confirmed") \($0)" } ?? "not confirmed"
     }

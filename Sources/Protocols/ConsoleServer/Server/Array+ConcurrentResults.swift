@@ -7,7 +7,8 @@ extension Array where Element: Sendable {
             for (place, element) in enumerated() {
                 group.addTask {
                     do {
-                        return (place, .success(try await work(element)))
+                        let value = try await work(element)
+                        return (place, .success(value))
                     } catch {
                         return (place, .failure(error))
                     }

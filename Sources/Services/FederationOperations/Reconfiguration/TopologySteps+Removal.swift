@@ -96,7 +96,7 @@ extension TopologySteps {
         guard let heir = best(of: suitable, for: node, beside: others) else {
             let places = placement.regions.isEmpty ? placement.allowedJurisdictions : placement.regions
             let advice =
-                placement.survive == .cloud
+                placement.survive.covers(.cloud)
                 ? ": add a node in a cloud that has room, or first apply a topology with `survive: region`" : ""
             return refuse(
                 "placements.\(placement.name) replica at \(node.name)",
