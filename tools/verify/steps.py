@@ -13,6 +13,7 @@ PAGES_TOO = Scope.EVERYTHING
 
 _CLIENTS = ("deps-interop",)
 _RELEASES = ("deps-interop", "released")
+_KEY_SERVICES = (*_RELEASES, "deps-key-services")
 _CHAOS = ("deps-chaos", "released")
 # The short set has no time left for these.
 _CLOUD_SCENARIOS = partial(chaos.play_named, names=("cloud-loss", "kms-away", "audit-rpo", "drill-hard"))
@@ -29,7 +30,7 @@ STEPS: tuple[Step, ...] = (
     Step("integration", partial(checks.tests, stage="integration"), PAGES_TOO, needs=_RELEASES),
     Step("integration-long", partial(checks.tests, stage="integration-long"), PAGES_TOO, needs=_RELEASES),
     Step("pytest", partial(checks.tests, stage="pytest"), PAGES_TOO, needs=_RELEASES),
-    Step("pytest-long", partial(checks.tests, stage="pytest-long"), PAGES_TOO, needs=_RELEASES),
+    Step("pytest-long", partial(checks.tests, stage="pytest-long"), PAGES_TOO, needs=_KEY_SERVICES),
     Step("aws-clients", partial(checks.tests, stage="aws-clients"), PAGES_TOO, needs=("deps-aws",)),
     Step("vault-clients", partial(checks.tests, stage="vault-clients"), PAGES_TOO, needs=("deps-vault",)),
     Step("kubernetes", partial(checks.tests, stage="kubernetes"), PAGES_TOO, needs=("deps-kubernetes",)),

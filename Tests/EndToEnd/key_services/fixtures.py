@@ -1,0 +1,51 @@
+"""A plugin of pytest with a key service and a node that it seals. `bench.kinds` chooses the service."""
+
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from vault_site import BAO
+
+from key_services import real
+from key_services.bench import CLASSES, Node, require
+from key_services.front import KeyService
+from local_federation import Federation
+
+
+@pytest.fixture(scope="session")
+def moto(tmp_path_factory) -> Iterator[real.Backend]:
+    require(real.MOTO_PYTHON)
+    with real.running("aws", tmp_path_factory.mktemp("moto")) as backend:
+        yield backend
+
+
+@pytest.fixture(scope="session")
+def bao(tmp_path_factory) -> Iterator[real.Backend]:
+    require(real.MOTO_PYTHON, BAO)
+    with real.running("transit", tmp_path_factory.mktemp("bao")) as backend:
+        yield backend
+
+
+@pytest.fixture
+def service(request, tmp_path: Path) -> Iterator[KeyService]:
+    arguments = []
+    if request.param == "aws":
+        arguments = [request.getfixturevalue("moto")]
+    if request.param == "transit":
+        authority = request.getfixturevalue("shared_federation").directory / "nodes/eu-north/identity/ca.pem"
+        arguments = [request.getfixturevalue("bao"), authority]
+    with CLASSES[request.param](tmp_path, *arguments) as service:
+        yield service
+
+
+@pytest.fixture
+def node(shared_federation: Federation, service: KeyService) -> Iterator[Node]:
+    # The path of the control socket may have only 107 bytes.
+    with tempfile.TemporaryDirectory(prefix="claviger-") as folder:
+        node = Node(shared_federation, Path(folder))
+        node.service = service
+        node.passphrase.unlink()
+        node.configure(kms=service.seal())
+        yield node
+        node.kill()
