@@ -38,12 +38,22 @@ export async function backups(page) {
     });
   const chosen = page.query.get("placement");
   if (chosen) return details(await onePlacement("backups", chosen, page.signal), chosen, verdicts(chosen));
-  return eachPlacement(page, "backups", "Backups", [
-    { title: "Newest backup", kind: "nowrap", cell: (status) => (status.lastBackup ? ago(status.lastBackup) : "none") },
-    { title: "Schedule", kind: "nowrap", cell: schedule },
-    { title: "Custodians", kind: "nowrap", cell: custody },
-    { title: "The doctor's findings", cell: (_, placement) => verdicts(placement) },
-  ]);
+  return eachPlacement(
+    page,
+    "backups",
+    "Backups",
+    [
+      {
+        title: "Newest backup",
+        kind: "nowrap",
+        cell: (status) => (status.lastBackup ? ago(status.lastBackup) : "none"),
+      },
+      { title: "Schedule", kind: "nowrap", cell: schedule },
+      { title: "Custodians", kind: "nowrap", cell: custody },
+      { title: "The doctor's findings", cell: (_, placement) => verdicts(placement) },
+    ],
+    verdicts,
+  );
 }
 
 /**

@@ -15,10 +15,21 @@ import { card, emptyState, mark, withCommands } from "../lib/ui.js";
 
 /** A browser opens six connections to a host, and the page's other calls need some. */
 const PARALLEL_CALLS = 4;
+const REFUSED = ["permissionDenied", "sovereigntyViolation"];
+
+/**
+ * The client sends these questions as it sends changes, and words their timeout for a change.
+ * @param {Refusal} error
+ * @returns {Refusal}
+ */
+function asQuestion(error) {
+  const message = "no holder answered in time; the findings show whether the placement has a quorum";
+  return error.code === "outcomeUnknown" ? { code: "deadlineExceeded", message } : error;
+}
 
 /** @param {Refusal} error */
 function absence({ code, message }) {
-  const isRefused = code === "permissionDenied" || code === "sovereigntyViolation";
+  const isRefused = REFUSED.includes(code);
   const title = code === "permissionDenied" ? "No policy allows this to you" : "Not allowed in this jurisdiction";
   return [mark(isRefused ? "lock" : "unknown", isRefused ? title : "Not known"), h("small", {}, withCommands(message))];
 }
@@ -30,8 +41,9 @@ function absence({ code, message }) {
  * @param {"backups" | "turnover"} view
  * @param {string} label
  * @param {{title: string, kind?: "nowrap", cell: (value: Value, placement: string) => Content}[]} columns
+ * @param {(placement: string) => Content} [otherwise] what else is known of a placement that does not answer
  */
-export async function eachPlacement({ signal }, view, label, columns) {
+export async function eachPlacement({ signal }, view, label, columns, otherwise = () => "") {
   /** @type {import("../lib/forms.js").Placement[]} */
   const placements = await call("placements", {}, signal);
   const names = placements.map(({ name }) => name);
@@ -64,13 +76,15 @@ export async function eachPlacement({ signal }, view, label, columns) {
   /** @param {Content} content */
   const across = (content) => h("td", { colspan: columns.length }, content);
   /** @param {Answer<Value>} answer */
-  const showAnswer = ({ placement, value, error }) =>
-    show(
-      placement,
-      value
-        ? columns.map(({ cell, kind }) => h("td", { class: kind }, cell(value, placement)))
-        : across(error && absence(error)),
-    );
+  const showAnswer = ({ placement, value, error }) => {
+    if (value)
+      return show(
+        placement,
+        columns.map(({ cell, kind }) => h("td", { class: kind }, cell(value, placement))),
+      );
+    const isRefused = REFUSED.includes(error?.code ?? "");
+    show(placement, across([error && absence(asQuestion(error)), !isRefused && otherwise(placement)]));
+  };
   for (const name of names) show(name, across(h("span", { class: "muted" }, "Asking its holders…")));
   for (let start = 0; start < Math.min(PARALLEL_CALLS, names.length); start++) {
     const part = names.filter((_, place) => place % PARALLEL_CALLS === start);
@@ -95,5 +109,6 @@ export async function onePlacement(view, placement, signal) {
   /** @type {Answer<Value>[]} */
   const [{ value, error }] = await call(`health/${view}`, { placements: [placement] }, signal);
   if (value) return value;
-  throw new CallError(error?.code ?? "failed", error?.message ?? "");
+  const { code, message } = asQuestion(error ?? { code: "failed", message: "the console gave no answer" });
+  throw new CallError(code, message);
 }

@@ -24,7 +24,7 @@ export function principal(id) {
 /**
  * Like `load`, but a lack of rights gets words of its own.
  * @param {string} title what the user may not see
- * @param {string} reason
+ * @param {Content} reason
  * @param {() => Promise<Content>} make
  */
 export function loadIfAllowed(title, reason, make) {

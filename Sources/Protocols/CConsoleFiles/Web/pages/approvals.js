@@ -4,9 +4,9 @@ import { standing } from "../approvals/standing.js";
 import { call } from "../lib/api.js";
 import { fill, h } from "../lib/dom.js";
 import { count } from "../lib/format.js";
-import { choosePlacement } from "../lib/forms.js";
+import { choosePlacement, field, input, searchForm } from "../lib/forms.js";
 import { loadIfAllowed, principal } from "../lib/rights.js";
-import { refresh, url } from "../lib/router.js";
+import { navigate, refresh, url } from "../lib/router.js";
 import { table } from "../lib/table.js";
 import { ago, badge, button, card, emptyState, notice, pageHeader, tabs, withCommands } from "../lib/ui.js";
 
@@ -52,9 +52,16 @@ export async function render(page) {
         : (view.name === "approvers" ? approvers : openRequests)(overview, placement),
     ];
   };
-  const reason =
-    "Requests can name every tenant, so only approvers and those with listApprovals for the placement see them. " +
-    "You can open a request of your own by its ID, at /approvals?placement=PLACEMENT&request=ID.";
+  const reason = h(
+    "div",
+    { class: "stack" },
+    "Requests can name every tenant, so only approvers and those with listApprovals for the placement see them.",
+    searchForm(
+      "Open",
+      (values) => navigate(url("approvals", { placement, request: values.request.trim() })),
+      field("The ID of a request of your own", input("request", { type: "search", required: true })),
+    ),
+  );
   root.append(tabs(links), loadIfAllowed(`You may not see the requests of ${placement}`, reason, content));
 }
 
