@@ -26,6 +26,21 @@ static const console_file files[] = {
     {"approvals/standing.js", (const unsigned char[]){
 #embed "Web/approvals/standing.js" suffix(, 0)
     }},
+    {"audit/conditions.js", (const unsigned char[]){
+#embed "Web/audit/conditions.js" suffix(, 0)
+    }},
+    {"audit/events.js", (const unsigned char[]){
+#embed "Web/audit/events.js" suffix(, 0)
+    }},
+    {"audit/follow.js", (const unsigned char[]){
+#embed "Web/audit/follow.js" suffix(, 0)
+    }},
+    {"audit/search.js", (const unsigned char[]){
+#embed "Web/audit/search.js" suffix(, 0)
+    }},
+    {"audit/verify.js", (const unsigned char[]){
+#embed "Web/audit/verify.js" suffix(, 0)
+    }},
     {"health/backups.js", (const unsigned char[]){
 #embed "Web/health/backups.js" suffix(, 0)
     }},
@@ -49,6 +64,24 @@ static const console_file files[] = {
     }},
     {"index.html", (const unsigned char[]){
 #embed "Web/index.html" suffix(, 0)
+    }},
+    {"keys/changes.js", (const unsigned char[]){
+#embed "Web/keys/changes.js" suffix(, 0)
+    }},
+    {"keys/details.js", (const unsigned char[]){
+#embed "Web/keys/details.js" suffix(, 0)
+    }},
+    {"keys/list.js", (const unsigned char[]){
+#embed "Web/keys/list.js" suffix(, 0)
+    }},
+    {"keys/receipt.js", (const unsigned char[]){
+#embed "Web/keys/receipt.js" suffix(, 0)
+    }},
+    {"keys/types.js", (const unsigned char[]){
+#embed "Web/keys/types.js" suffix(, 0)
+    }},
+    {"keys/words.js", (const unsigned char[]){
+#embed "Web/keys/words.js" suffix(, 0)
     }},
     {"lib/api.js", (const unsigned char[]){
 #embed "Web/lib/api.js" suffix(, 0)
@@ -74,6 +107,9 @@ static const console_file files[] = {
     {"lib/router.js", (const unsigned char[]){
 #embed "Web/lib/router.js" suffix(, 0)
     }},
+    {"lib/search.js", (const unsigned char[]){
+#embed "Web/lib/search.js" suffix(, 0)
+    }},
     {"lib/session.js", (const unsigned char[]){
 #embed "Web/lib/session.js" suffix(, 0)
     }},
@@ -82,6 +118,9 @@ static const console_file files[] = {
     }},
     {"lib/ui.js", (const unsigned char[]){
 #embed "Web/lib/ui.js" suffix(, 0)
+    }},
+    {"lib/values.js", (const unsigned char[]){
+#embed "Web/lib/values.js" suffix(, 0)
     }},
     {"map/drill.js", (const unsigned char[]){
 #embed "Web/map/drill.js" suffix(, 0)
@@ -107,11 +146,29 @@ static const console_file files[] = {
     {"pages/approvals.js", (const unsigned char[]){
 #embed "Web/pages/approvals.js" suffix(, 0)
     }},
+    {"pages/audit.js", (const unsigned char[]){
+#embed "Web/pages/audit.js" suffix(, 0)
+    }},
     {"pages/health.js", (const unsigned char[]){
 #embed "Web/pages/health.js" suffix(, 0)
     }},
+    {"pages/keys.js", (const unsigned char[]){
+#embed "Web/pages/keys.js" suffix(, 0)
+    }},
     {"pages/map.js", (const unsigned char[]){
 #embed "Web/pages/map.js" suffix(, 0)
+    }},
+    {"pages/secrets.js", (const unsigned char[]){
+#embed "Web/pages/secrets.js" suffix(, 0)
+    }},
+    {"secrets/details.js", (const unsigned char[]){
+#embed "Web/secrets/details.js" suffix(, 0)
+    }},
+    {"secrets/list.js", (const unsigned char[]){
+#embed "Web/secrets/list.js" suffix(, 0)
+    }},
+    {"secrets/trail.js", (const unsigned char[]){
+#embed "Web/secrets/trail.js" suffix(, 0)
     }},
     {"styles/base.css", (const unsigned char[]){
 #embed "Web/styles/base.css" suffix(, 0)
@@ -127,6 +184,9 @@ static const console_file files[] = {
     }},
     {"styles/map.css", (const unsigned char[]){
 #embed "Web/styles/map.css" suffix(, 0)
+    }},
+    {"styles/records.css", (const unsigned char[]){
+#embed "Web/styles/records.css" suffix(, 0)
     }},
     {0, 0},
 };

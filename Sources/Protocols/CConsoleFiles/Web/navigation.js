@@ -7,7 +7,10 @@
 export const pages = [
   // Each page has one line.
   { name: "map", title: "Map", load: () => import("./pages/map.js") },
+  { name: "keys", title: "Keys", load: () => import("./pages/keys.js") },
+  { name: "secrets", title: "Secrets", load: () => import("./pages/secrets.js") },
   { name: "access", title: "Access", load: () => import("./pages/access.js") },
   { name: "approvals", title: "Approvals", load: () => import("./pages/approvals.js") },
+  { name: "audit", title: "Audit", load: () => import("./pages/audit.js") },
   { name: "health", title: "Health", load: () => import("./pages/health.js") },
 ];

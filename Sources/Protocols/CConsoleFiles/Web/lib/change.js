@@ -56,6 +56,8 @@ export function confirmChange({ title, body, command, action, isDangerous = fals
   dialog.addEventListener("cancel", (event) => submit.disabled && event.preventDefault());
   const left = new AbortController();
   addEventListener("popstate", () => submit.disabled || dialog.close(), { signal: left.signal });
+  // A link, such as that to a request for approval, leads away from the change.
+  failure.addEventListener("click", ({ target }) => target instanceof HTMLAnchorElement && dialog.close());
   document.body.append(dialog);
   dialog.showModal();
   (fields.querySelector("input") ?? cancel).focus();

@@ -1,11 +1,17 @@
-import { h } from "./dom.js";
+import { fill, h } from "./dom.js";
 import { count } from "./format.js";
-import { button, load } from "./ui.js";
+import { button, emptyState, load } from "./ui.js";
 
 /** @typedef {import("./dom.js").Content} Content */
 /**
  * @template Row
  * @typedef {{title: string, cell: (row: Row) => Content, kind?: "number" | "name" | "nowrap"}} Column
+ */
+/**
+ * A search that takes long shows its rows so far. `unfinished` says how far one has come that stops early.
+ * @template Row, Cursor
+ * @typedef {(cursor: Cursor | undefined, showSoFar: (rows: Row[], progress: string) => void)
+ *   => Promise<{rows: Row[], next?: Cursor, unfinished?: string}>} FetchPage
  */
 
 /**
@@ -32,26 +38,36 @@ export function table(label, columns, rows) {
  * @param {object} options
  * @param {string} options.label
  * @param {Column<Row>[]} options.columns
- * @param {(cursor: Cursor | undefined) => Promise<{rows: Row[], next?: Cursor}>} options.fetchPage
+ * @param {FetchPage<Row, Cursor>} options.fetchPage
  * @param {Content} options.empty stands in place of a page without rows
  */
 export function pagedTable({ label, columns, fetchPage, empty }) {
   const element = h("div", { class: "paged" });
+  /**
+   * @param {Row[]} rows
+   * @param {string} progress
+   */
+  const showSoFar = (rows, progress) => {
+    const status = h("footer", {}, h("span", { class: "muted" }, `Searching… ${progress}`));
+    fill(element, rows.length > 0 && table(label, columns, rows), status);
+  };
   /**
    * @param {(Cursor | undefined)[]} cursors those of all pages up to this one
    * @param {string} [pressed] the button that gets the focus back
    */
   const show = (cursors, pressed) =>
     load(element, async () => {
-      const { rows, next } = await fetchPage(cursors.at(-1));
+      const { rows, next, unfinished } = await fetchPage(cursors.at(-1), showSoFar);
       const back = button("Previous", () => show(cursors.slice(0, -1), "back"));
       const forward = button("Next", () => show([...cursors, next], "forward"));
       back.disabled = cursors.length === 1;
       forward.disabled = next === undefined;
       const focused = (pressed === "back" ? [back, forward] : [forward, back]).find(({ disabled }) => !disabled);
       if (pressed) setTimeout(() => focused?.focus());
-      const place = h("span", { class: "muted" }, `Page ${count(cursors.length)} · ${count(rows.length, "row")}`);
-      return [rows.length > 0 ? table(label, columns, rows) : empty, focused && h("footer", {}, place, back, forward)];
+      const words = [`Page ${count(cursors.length)}`, count(rows.length, "row"), unfinished].filter(Boolean);
+      const place = h("span", { class: "muted" }, words.join(" · "));
+      const none = unfinished ? emptyState("Nothing found so far", "Next goes on with the search.") : empty;
+      return [rows.length > 0 ? table(label, columns, rows) : none, focused && h("footer", {}, place, back, forward)];
     });
   return show([undefined]);
 }

@@ -162,8 +162,11 @@ export function errorState(error, retry) {
   if (!(error instanceof CallError)) reportError(error);
   const [tone, title] = (error instanceof CallError && REFUSALS[error.code]) || ["bad", "This did not work"];
   const message = h("span", { class: "lines" }, withCommands(messageOf(error)));
+  const [, placement, request] = /claviger approval approve (\S+) ([0-9a-f]+)/.exec(messageOf(error)) ?? [];
+  const approvals = `/approvals?${new URLSearchParams({ placement, request })}`;
+  const link = request && h("a", { href: approvals }, "Open the request");
   const again = retry && tone !== "lock" && button("Try again", retry);
-  return h("div", { class: "error", role: "alert" }, notice(tone, title, message, again));
+  return h("div", { class: "error", role: "alert" }, notice(tone, title, message, link, again));
 }
 
 /** @type {WeakMap<Element, object>} */

@@ -1,0 +1,254 @@
+/** The page of one key. */
+
+import { call } from "../lib/api.js";
+import { fill, h } from "../lib/dom.js";
+import { count, listed, sentence } from "../lib/format.js";
+import { url } from "../lib/router.js";
+import { pagedTable, pagesOf, table } from "../lib/table.js";
+import {
+  ago,
+  badge,
+  button,
+  card,
+  emptyState,
+  facts,
+  load,
+  loadingState,
+  notice,
+  pageHeader,
+  withCommands,
+} from "../lib/ui.js";
+import { absent, caller, chips, fixed, moment, trail, unlessDenied } from "../lib/values.js";
+import { disable, enable, rotate } from "./changes.js";
+import { receiptCard } from "./receipt.js";
+import { neededVersions, needs, rotationRule, stateBadge } from "./words.js";
+
+/** @typedef {import("./types.js").Key} Key */
+/** @typedef {import("./types.js").Version} Version */
+/** @typedef {import("./types.js").Usage} Usage */
+/** @typedef {import("./types.js").Grant} Grant */
+
+const ROWS = 10;
+
+/**
+ * @param {import("../lib/router.js").Page} page
+ * @param {string} name
+ */
+export async function showKey({ root, signal }, name) {
+  const [placement, tenant] = name.split("/");
+  const path = trail([
+    { title: "Keys", href: url("keys") },
+    { title: placement, href: url("keys", { placement }) },
+    ...(tenant ? [{ title: tenant, href: url("keys", { placement, begins: `${tenant}/` }) }] : []),
+  ]);
+  const loading = loadingState();
+  fill(root, path, pageHeader(name, ""), loading);
+  const { key, isConfirmed } = /** @type {{key: Key, isConfirmed: boolean}} */ (
+    await call("keys/show", { key: name }, signal).finally(() => loading.remove())
+  );
+  let knowsClusters = false;
+  const clusters = h("div");
+  const usage = load(h("div"), async () => {
+    fill(clusters, clusterTable(key, false));
+    /** @type {Usage | undefined} */
+    const found = await unlessDenied(call("keys/usage", { key: key.name }, signal));
+    knowsClusters = Boolean(found);
+    fill(clusters, clusterTable(key, knowsClusters));
+    return found ? usageTables(found) : emptyState("Not shown to you", "Usage requires the action getKeyUsage.");
+  });
+  const grants = load(h("div"), async () => {
+    /** @type {Grant[] | undefined} */
+    const found = await unlessDenied(call("keys/grants", { key: key.name }, signal));
+    return found ? grantTable(found) : emptyState("Not shown to you", "Grants require the action listGrants.");
+  });
+  const hasEnded = ["destroyed", "pending destruction"].includes(key.state);
+  const records = url("audit", { placement, tenant, key: key.name.split("/")[2] });
+  fill(
+    root,
+    path,
+    pageHeader(
+      [key.name, " ", stateBadge(key.state)],
+      key.description,
+      h("a", { href: records, class: "beside" }, "Audit records"),
+      !hasEnded && key.enabled && !key.imported && button("Rotate…", () => rotate(key)),
+      !hasEnded && key.enabled && button("Disable…", () => disable(key, knowsClusters)),
+      !hasEnded && !key.enabled && button("Enable…", () => enable(key), "primary"),
+    ),
+    warnings(key, name, isConfirmed),
+    h(
+      "div",
+      { class: "columns even" },
+      card({ title: "Properties" }, properties(key)),
+      card({ title: "Kubernetes clusters" }, clusters),
+    ),
+    card({ title: "Versions" }, versionTable(key)),
+    card({ title: "Usage" }, usage),
+    card({ title: "Grants" }, grants),
+    receiptCard(key, signal),
+  );
+}
+
+/**
+ * @param {Key} key
+ * @param {string} asked
+ * @param {boolean} isConfirmed
+ */
+function warnings(key, asked, isConfirmed) {
+  const newest = key.versions.at(-1);
+  const risks = (key.clusters ?? []).flatMap((cluster) => cluster.warnings);
+  return [
+    !isConfirmed &&
+      notice(
+        "unknown",
+        "No quorum has confirmed this",
+        "It is the key as one holder has it, which may be out of date.",
+      ),
+    asked !== key.name && notice("info", `${asked} is an alias of this key`),
+    risks.length > 0 &&
+      notice("warning", "A Kubernetes cluster is at risk", ...risks.map((risk) => withCommands(`${risk}.`))),
+    newest?.state === "pending" &&
+      notice(
+        "info",
+        `Version ${newest.version} is pending, because a holder does not answer`,
+        "It comes into use automatically when every holder has received it, or is too stale to serve requests.",
+      ),
+  ];
+}
+
+/** @param {Key} key */
+function properties(key) {
+  return facts([
+    ["Algorithm", `${key.algorithm}, for the purpose ${key.purpose}`],
+    ["Origin", `${key.imported ? "Imported" : "Generated here"}, ${key.exportable ? "exportable" : "not exportable"}`],
+    ["Rotation", rotationRule(key)],
+    ["Oldest usable version", key.floor],
+    ["Created", moment(key.created)],
+    ["Generation", key.generation],
+    ["ID", fixed(key.id)],
+    ["ARN", fixed(key.arn)],
+    ["Tags", chips(key.tags) ?? absent()],
+  ]);
+}
+
+/** @param {Key} key */
+function versionTable({ versions, primaryVersion, clusters = [] }) {
+  /** @type {[string, Exclude<keyof Version, "version" | "state">][]} */
+  const times = [
+    ["Created", "created"],
+    ["Activated", "activated"],
+    ["Deactivated", "deactivated"],
+    ["Compromised", "compromised"],
+    ["Expires", "expires"],
+    ["Destroy after", "destroyAfter"],
+    ["Destroyed", "destroyed"],
+  ];
+  /** @param {Version} row */
+  const users = ({ version }) => clusters.filter((record) => needs(record, version)).map(({ cluster }) => cluster);
+  /** @type {import("../lib/table.js").Column<Version>[]} */
+  const columns = [
+    {
+      title: "Version",
+      kind: "nowrap",
+      cell: ({ version }) => [version, version === primaryVersion && [" ", badge("plain", "primary")]],
+    },
+    { title: "State", cell: ({ state }) => stateBadge(state) },
+  ];
+  for (const [title, name] of times) {
+    if (versions.some((row) => row[name])) columns.push({ title, kind: "nowrap", cell: (row) => moment(row[name]) });
+  }
+  if (clusters.length > 0) columns.push({ title: "Needed by", cell: (row) => listed(users(row)) || absent() });
+  return pagedTable({ label: "Versions", columns, fetchPage: pagesOf([...versions].reverse(), ROWS), empty: null });
+}
+
+/**
+ * @param {Key} key
+ * @param {boolean} isKnown
+ */
+function clusterTable({ clusters }, isKnown) {
+  if (!clusters && !isKnown) return emptyState("Not known", "The records of clusters require the action getKeyUsage.");
+  if (!clusters) {
+    const advice = "Only clusters that `claviger kubernetes inspect` has recorded are known.";
+    return emptyState("No cluster is recorded", withCommands(advice));
+  }
+  return table(
+    "Kubernetes clusters",
+    [
+      { title: "Cluster", cell: ({ cluster, source }) => [cluster, h("small", {}, source)] },
+      { title: "Needs versions", cell: neededVersions },
+      {
+        title: "Objects",
+        kind: "number",
+        cell: ({ counts }) => count(counts.reduce((sum, { objects }) => sum + objects, 0)),
+      },
+      { title: "Inspected", kind: "nowrap", cell: ({ inspected }) => (inspected ? ago(inspected) : absent()) },
+    ],
+    clusters,
+  );
+}
+
+/** @param {Usage} usage */
+function usageTables({ callers, totals, silentHolders }) {
+  const gap =
+    silentHolders.length > 0 &&
+    notice("unknown", `No answer from ${listed(silentHolders)}`, "The latest uses there may be missing.");
+  const lastUses = pagedTable({
+    label: "Last uses",
+    columns: [
+      { title: "Caller", kind: "name", cell: ({ principal }) => caller(principal) },
+      { title: "Version", kind: "number", cell: ({ version }) => version },
+      { title: "Region", kind: "nowrap", cell: ({ region }) => region },
+      { title: "Last used", kind: "nowrap", cell: ({ lastUsed }) => moment(lastUsed) },
+    ],
+    fetchPage: pagesOf(callers, ROWS),
+    empty: emptyState("No use has been recorded"),
+  });
+  const sums = pagedTable({
+    label: "Totals",
+    columns: [
+      { title: "Version", cell: ({ version }) => version },
+      { title: "Encrypted or signed", kind: "number", cell: ({ uses }) => count(uses, "time") },
+      { title: "Bytes", kind: "number", cell: ({ bytes }) => count(bytes) },
+    ],
+    fetchPage: pagesOf(
+      [...totals].sort((a, b) => b.version - a.version),
+      ROWS,
+    ),
+    empty: null,
+  });
+  return [gap && h("div", { class: "padded" }, gap), h("div", { class: "split" }, lastUses, totals.length > 0 && sums)];
+}
+
+/** @param {Grant[]} grants */
+function grantTable(grants) {
+  /** @type {Record<string, import("../lib/ui.js").Tone>} */
+  const tones = { active: "good", limited: "warning", inactive: "lock" };
+  return pagedTable({
+    label: "Grants",
+    columns: [
+      { title: "Principal", kind: "name", cell: ({ principal, id }) => [caller(principal), h("small", {}, id)] },
+      {
+        title: "Status",
+        cell: ({ status = "unknown", cause }) => [
+          badge(tones[status] ?? "unknown", status),
+          cause && h("small", {}, sentence(cause)),
+        ],
+      },
+      { title: "Actions", cell: ({ actions }) => actions.join(", ") },
+      {
+        title: "Context",
+        cell: ({ context, exactContext }) => [
+          exactContext && "exactly ",
+          chips(context) ?? (exactContext ? "none" : "any"),
+        ],
+      },
+      { title: "Until", kind: "nowrap", cell: ({ until }) => moment(until) },
+      {
+        title: "Issuer",
+        kind: "name",
+        cell: ({ issuer, delegated }) => [caller(issuer), delegated && h("small", {}, "delegated")],
+      },
+    ],
+    fetchPage: pagesOf(grants, ROWS),
+    empty: emptyState("No grants", "Only policies give rights on this key."),
+  });
+}

@@ -1,0 +1,111 @@
+/** The receipts of a key's destroyed versions. */
+
+import { call } from "../lib/api.js";
+import { fill, h } from "../lib/dom.js";
+import { sentence, timestamp } from "../lib/format.js";
+import { select } from "../lib/forms.js";
+import { table } from "../lib/table.js";
+import { button, card, emptyState, errorState, facts, load, mark, notice, saveFile } from "../lib/ui.js";
+import { caller, moment } from "../lib/values.js";
+
+/** @typedef {import("./types.js").Receipt} Receipt */
+
+/**
+ * Every version can be asked for, because one that a restore has brought back looks like any other.
+ * @param {import("./types.js").Key} key
+ * @param {AbortSignal} signal
+ */
+export function receiptCard({ name, versions }, signal) {
+  const newestFirst = [...versions].reverse();
+  const ended = newestFirst.find(({ state }) => state === "destroyed" || state === "pending destruction");
+  const choices = newestFirst.map(({ version, state }) => ({
+    value: `${version}`,
+    label: `Version ${version}, ${state}`,
+  }));
+  const chosen = select("version", choices, ended && `${ended.version}`);
+  chosen.ariaLabel = "Version";
+  const content = h(
+    "div",
+    {},
+    emptyState("No version is destroyed", "A receipt begins when a destruction is scheduled."),
+  );
+  const show = () =>
+    load(content, async () => {
+      const fields = { key: name, version: Number(chosen.value) };
+      const failure = h("div");
+      const save = () =>
+        call("keys/signed-receipt", fields, signal).then(
+          (text) => {
+            fill(failure);
+            saveFile(`receipt-${name.replaceAll("/", "-")}-${fields.version}.html`, text);
+          },
+          (error) => fill(failure, errorState(error)),
+        );
+      const footer = h("footer", { class: "padded" }, button("Save a signed receipt", save));
+      return [describe(await call("keys/receipt", fields, signal)), footer, failure];
+    });
+  if (ended) show();
+  return card({ title: "Receipts", actions: [chosen, button("Show the receipt", show)] }, content);
+}
+
+/** @param {Receipt} receipt */
+function describe(receipt) {
+  const open = () => mark("unknown", "Not yet");
+  const { broughtBack, destroyedBeforeRestore, destroyAfter, importedAt, imported } = receipt;
+  const restored =
+    broughtBack &&
+    notice(
+      "warning",
+      `A restore brought this version back at ${timestamp(broughtBack)}`,
+      `It had been destroyed ${destroyedBeforeRestore ? `at ${timestamp(destroyedBeforeRestore)}` : "earlier"}. Earlier receipts for it are void.`,
+    );
+  const dates = facts([
+    ["Version", receipt.version],
+    ["Unusable since", moment(receipt.unusableSince)],
+    [
+      "Destroyed",
+      receipt.destroyed ? moment(receipt.destroyed) : destroyAfter && ["Not before ", moment(destroyAfter)],
+    ],
+    ["Gone from every live store since", receipt.goneFromStoresSince ? moment(receipt.goneFromStoresSince) : open()],
+    ["Gone from every backup from", receipt.goneFromBackupsFrom ? moment(receipt.goneFromBackupsFrom) : open()],
+    ["Imported", importedAt ? moment(importedAt) : imported === null ? mark("unknown", "Not known") : "No"],
+    ["Exported", sentence(receipt.exportSummary).replace(/^no\.$/, "No")],
+    [
+      "Other copies",
+      (imported || receipt.exportCount > 0) &&
+        mark("warning", "The destruction does not affect copies outside the placement"),
+    ],
+  ]);
+  const wipes = [
+    ...receipt.holders.map((wipe) => ({ ...wipe, who: wipe.node, what: `disk ${wipe.incarnation} in ${wipe.region}` })),
+    ...receipt.custodians.map((wipe) => ({ ...wipe, who: wipe.custodian, what: "a custodian's shares" })),
+  ];
+  const wipeTable = table(
+    "Wipes",
+    [
+      { title: "Held by", cell: ({ who, what }) => [caller(who), h("small", {}, what)] },
+      {
+        title: "Wipe",
+        cell: ({ confirmed, attestedBy }) =>
+          confirmed
+            ? mark("good", [attestedBy ? ["Attested by ", caller(attestedBy), " "] : "Confirmed ", moment(confirmed)])
+            : mark("unknown", "Not confirmed"),
+      },
+    ],
+    wipes,
+  );
+  const exports = table(
+    "Exports",
+    [
+      { title: "Exported", kind: "nowrap", cell: ({ exportedAt }) => moment(exportedAt) },
+      { title: "Requester", kind: "name", cell: ({ requester }) => caller(requester) },
+      { title: "Recipient (SHA-256)", kind: "name", cell: ({ recipient }) => recipient },
+    ],
+    receipt.recordedExports,
+  );
+  return [
+    restored && h("div", { class: "padded" }, restored),
+    h("div", { class: "split" }, dates, wipes.length > 0 && wipeTable),
+    receipt.recordedExports.length > 0 && exports,
+  ];
+}

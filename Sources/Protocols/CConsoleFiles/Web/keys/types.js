@@ -1,0 +1,91 @@
+/** What the routes about keys return. Times are in RFC 3339. */
+
+/** @typedef {string | null} Time */
+/**
+ * @typedef {object} Version
+ * @property {number} version
+ * @property {string} state
+ * @property {Time} created
+ * @property {Time} activated
+ * @property {Time} deactivated
+ * @property {Time} compromised
+ * @property {Time} destroyAfter
+ * @property {Time} destroyed
+ * @property {Time} expires
+ */
+/**
+ * @typedef {object} Cluster
+ * @property {string} cluster
+ * @property {"live" | "snapshot"} source
+ * @property {Time} inspected
+ * @property {number[]} foundVersions
+ * @property {number | null} neededFrom
+ * @property {{resource: string | null, version: number, objects: number}[]} counts
+ * @property {string[]} warnings
+ */
+/**
+ * @typedef {object} Listed
+ * @property {string} name
+ * @property {string} state
+ * @property {string} algorithm
+ * @property {string} purpose
+ * @property {number} primaryVersion
+ * @property {Time} [created]
+ * @property {Record<string, string>} tags
+ */
+/**
+ * @typedef {object} Details
+ * @property {string} id
+ * @property {boolean} enabled
+ * @property {number} generation
+ * @property {boolean} exportable
+ * @property {boolean} imported
+ * @property {number} floor
+ * @property {{ageSeconds: number, uses: number, bytes: number} | null} rotation
+ * @property {Version[]} versions
+ * @property {string} [arn]
+ * @property {string} [description]
+ * @property {Cluster[]} [clusters]
+ */
+/** @typedef {Listed & Details} Key */
+/**
+ * @typedef {object} Usage
+ * @property {{version: number, principal: string, region: string, lastUsed: string}[]} callers
+ * @property {{version: number, uses: number, bytes: number}[]} totals
+ * @property {string[]} silentHolders
+ * @property {Cluster[]} clusters
+ */
+/**
+ * @typedef {object} Grant
+ * @property {string} id
+ * @property {string} principal
+ * @property {string[]} actions
+ * @property {Record<string, string>} context
+ * @property {boolean} exactContext
+ * @property {string} issuer
+ * @property {boolean} delegated
+ * @property {Time} until
+ * @property {string} [status]
+ * @property {string} [cause]
+ */
+/** @typedef {{confirmed: Time, attestedBy: string | null}} Wipe */
+/**
+ * @typedef {object} Receipt
+ * @property {number} version
+ * @property {Time} unusableSince
+ * @property {Time} destroyAfter
+ * @property {Time} destroyed
+ * @property {Time} goneFromStoresSince
+ * @property {Time} goneFromBackupsFrom
+ * @property {Time} destroyedBeforeRestore
+ * @property {Time} broughtBack
+ * @property {(Wipe & {node: string, incarnation: number, region: string})[]} holders
+ * @property {(Wipe & {custodian: string})[]} custodians
+ * @property {boolean | null} imported
+ * @property {Time} importedAt
+ * @property {number} exportCount
+ * @property {string} exportSummary
+ * @property {{exportedAt: Time, requester: string, recipient: string}[]} recordedExports
+ */
+
+export {};

@@ -1,0 +1,64 @@
+import { count } from "../lib/format.js";
+import { url } from "../lib/router.js";
+import { badge } from "../lib/ui.js";
+
+/** @typedef {import("./types.js").Cluster} Cluster */
+
+/** @type {Record<string, import("../lib/ui.js").Tone>} */
+const TONES = {
+  active: "good",
+  pending: "info",
+  deactivated: "info",
+  disabled: "warning",
+  archived: "lock",
+  expired: "warning",
+  "pending destruction": "warning",
+  compromised: "bad",
+  destroyed: "bad",
+};
+
+/** @param {string} state */
+export function stateBadge(state) {
+  return badge(TONES[state] ?? "unknown", state);
+}
+
+/** @param {string} name placement/tenant/key */
+export function keyURL(name) {
+  return url("keys", { key: name });
+}
+
+/**
+ * @param {Cluster} cluster
+ * @param {number} version
+ */
+export function needs({ foundVersions, neededFrom }, version) {
+  return foundVersions.includes(version) || version >= (neededFrom ?? Infinity);
+}
+
+/**
+ * As `1, 3 and later`.
+ * @param {Cluster} cluster
+ */
+export function neededVersions({ foundVersions, neededFrom }) {
+  const older = foundVersions.filter((version) => version < (neededFrom ?? Infinity));
+  return [...older, ...(neededFrom === null ? [] : [`${neededFrom} and later`])].join(", ");
+}
+
+/** @param {import("./types.js").Key} key */
+export function rotationRule({ rotation, algorithm, imported }) {
+  if (!rotation) return algorithm === "aes-256" && !imported ? "By the tenant's default" : "Only manually";
+  const { ageSeconds, uses, bytes } = rotation;
+  const age = ageSeconds % 86_400 === 0 ? count(ageSeconds / 86_400, "day") : count(ageSeconds, "second");
+  const limits = [ageSeconds > 0 && age, uses > 0 && count(uses, "use"), bytes > 0 && count(bytes, "byte")];
+  return limits.some(Boolean) ? `After ${limits.filter(Boolean).join(" or ")}` : "Only manually";
+}
+
+/**
+ * People paste a key's whole name where `tenant/key` is asked for.
+ * @param {string} name
+ * @param {string} placement
+ */
+export function withoutPlacement(name, placement) {
+  const parts = name.split("/");
+  return parts.length > 2 && parts[0] === placement ? parts.slice(1).join("/") : name;
+}

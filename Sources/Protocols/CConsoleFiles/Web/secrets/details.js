@@ -1,0 +1,161 @@
+/** The page of one secret. A value is in the page only between a click that asks for it and the next that hides it. */
+
+import { call } from "../lib/api.js";
+import { fill, h } from "../lib/dom.js";
+import { count } from "../lib/format.js";
+import { url } from "../lib/router.js";
+import { pagedTable, pagesOf, table } from "../lib/table.js";
+import { badge, button, card, emptyState, facts, load, pageHeader } from "../lib/ui.js";
+import { absent, chips, copyButton, moment, unlessDenied } from "../lib/values.js";
+import { folderTrail } from "./trail.js";
+
+/** @typedef {{version: number, state: string, created: string | null, deletion: string | null, imported: boolean}} Version */
+/**
+ * @typedef {object} History
+ * @property {number} currentVersion
+ * @property {string | null} created
+ * @property {string | null} updated
+ * @property {{maxVersions: number, casRequired: boolean, deleteVersionAfter: string | null}} settings
+ * @property {Record<string, string>} metadata
+ * @property {Version[]} versions
+ */
+/** @typedef {{version: number, fields: {name: string, text: string}[]}} Value */
+
+/** @type {Record<string, import("../lib/ui.js").Tone>} */
+const TONES = { readable: "good", deleted: "warning", destroyed: "bad" };
+
+/**
+ * @param {import("../lib/router.js").Page} page
+ * @param {string} name
+ */
+export function showSecret({ root, signal }, name) {
+  const [placement, tenant = "", ...path] = name.split("/");
+  const records = url("audit", { placement, tenant, secret: path.join("/") });
+  const head = [
+    folderTrail(placement, tenant, path.slice(0, -1)),
+    pageHeader(name, "", h("a", { href: records, class: "beside" }, "Audit records")),
+  ];
+  const content = load(h("div", { class: "stack" }), async () => {
+    /** @type {History | undefined} */
+    const history = await unlessDenied(call("secrets/history", { secret: name }, signal));
+    const value = valueCard(name, signal);
+    if (!history) {
+      const refusal = emptyState("Not shown to you", "The history requires the action describeSecret.");
+      return [value.element, card({ title: "History" }, refusal)];
+    }
+    return [
+      value.element,
+      h(
+        "div",
+        { class: "columns" },
+        card({ title: "History" }, versionTable(history, value.show)),
+        card({ title: "Metadata" }, metadata(history)),
+      ),
+    ];
+  });
+  fill(root, head, content);
+}
+
+/**
+ * @param {string} secret
+ * @param {AbortSignal} signal
+ */
+function valueCard(secret, signal) {
+  const content = h("div", { class: "value" });
+  let isShown = false;
+  const toggle = button("", () => (isShown ? hide() : show(undefined)), "primary");
+  const hide = () => {
+    isShown = false;
+    fill(toggle, "Show the value");
+    // As a load, this also discards an answer that is still on its way.
+    load(content, async () =>
+      emptyState("Hidden", "Showing a value reads it, and leaves a readSecret record in the audit log."),
+    );
+  };
+  /** @param {number | undefined} version the current one if absent */
+  const show = (version) => {
+    isShown = true;
+    fill(toggle, "Hide the value");
+    toggle.focus();
+    load(content, async () => {
+      /** @type {Value} */
+      const value = await call("secrets/read", { secret, version }, signal);
+      return fieldTable(value);
+    });
+  };
+  hide();
+  // The browser may keep a page that it leaves, to show it again at Back.
+  addEventListener("pagehide", hide, { signal });
+  signal.addEventListener("abort", hide);
+  return { element: card({ title: "Value", actions: toggle }, content), show };
+}
+
+/** @param {Value} value */
+function fieldTable({ version, fields }) {
+  if (fields.length === 0) return emptyState(`Version ${version} has no fields`);
+  return table(
+    "Fields",
+    [
+      { title: "Field", kind: "name", cell: ({ name }) => name },
+      {
+        title: `Value in version ${version}`,
+        kind: "name",
+        cell: ({ text }) => h("span", { class: "lines", translate: "no" }, text),
+      },
+      { title: "Clipboard", kind: "number", cell: ({ name, text }) => copyButton(text, name) },
+    ],
+    fields,
+  );
+}
+
+/**
+ * @param {History} history
+ * @param {(version: number) => void} show
+ */
+function versionTable({ versions, currentVersion }, show) {
+  /** @type {import("../lib/table.js").Column<Version>[]} */
+  const columns = [
+    {
+      title: "Version",
+      kind: "nowrap",
+      cell: ({ version }) => [version, version === currentVersion && [" ", badge("plain", "current")]],
+    },
+    {
+      title: "State",
+      cell: ({ state, deletion }) => [
+        badge(TONES[state], state),
+        deletion &&
+          state !== "destroyed" &&
+          h("small", {}, state === "readable" ? "until " : "since ", moment(deletion)),
+      ],
+    },
+    {
+      title: "Created",
+      kind: "nowrap",
+      cell: ({ created, imported }) => [moment(created), imported && h("small", {}, "imported")],
+    },
+    {
+      title: "Value",
+      kind: "number",
+      cell: ({ version, state }) =>
+        state === "readable"
+          ? button(["Show", h("span", { class: "unseen" }, ` version ${version}`)], () => show(version), "quiet")
+          : absent(),
+    },
+  ];
+  const empty = emptyState("No versions", "The secret has only settings so far.");
+  return pagedTable({ label: "History", columns, fetchPage: pagesOf([...versions].reverse(), 10), empty });
+}
+
+/** @param {History} history */
+function metadata({ created, updated, settings, metadata }) {
+  const inherited = "Not set for this secret";
+  return facts([
+    ["Created", moment(created)],
+    ["Updated", moment(updated)],
+    ["Versions kept", settings.maxVersions ? count(settings.maxVersions) : inherited],
+    ["Check-and-set", settings.casRequired ? "Required" : inherited],
+    ["Versions deleted after", settings.deleteVersionAfter ?? inherited],
+    ["Custom metadata", chips(metadata) ?? absent()],
+  ]);
+}
