@@ -49,14 +49,12 @@ struct AuditSearch: Encodable {
         let request = conditions.request
         let asked = places.isEmpty ? sources : places.map(\.source)
         let found = try await LogAnswers(of: asked, within: .seconds(10)) { source in
-            // A log has up to two records of one event.
+            // A log has up to two records of one event, and some are needed to complete the last events.
             try await Self.read(
-                source, request, from: places.first { $0.source == source }, count: 2 * limit + 1, by: client)
+                source, request, from: places.first { $0.source == source }, count: 2 * limit + 20, by: client)
         }
         let parts = found.answers
-        let times = Set(parts.flatMap(\.times)).sorted(by: >)
-        let horizon = parts.map(\.horizon).max() ?? .min
-        let oldest = max(horizon, times.count >= limit ? times[limit - 1] : .min)
+        let oldest = Self.oldestTime(toTakeOf: parts, limit: limit)
         var taken: [ExportedRecord] = []
         var rest: [LogPlace] = []
         for part in parts {
@@ -74,6 +72,23 @@ struct AuditSearch: Encodable {
         reached = rest.isEmpty || oldest == .max ? nil : oldest / 1_000_000
         since = request.conditions.since
         until = request.conditions.until
+    }
+
+    /// Where this step ends: after `limit` events, but not between the records of one. Holders write the record of a
+    /// change a moment late, so it can stand behind a newer record in one log and not in another.
+    private static func oldestTime(toTakeOf parts: [Part], limit: Int) -> Int64 {
+        let horizon = parts.map(\.horizon).max() ?? .min
+        let records = parts.flatMap { zip($0.times, $0.records.map(\.record.time)) }.sorted { $0.0 > $1.0 }
+        // All records of one event have the same time.
+        let ends = Dictionary(records.map { counted, own in (own, counted) }, uniquingKeysWith: min)
+        var events: Set<Int64> = []
+        var oldest = Int64.max
+        for (counted, own) in records {
+            guard events.count < limit || counted >= oldest else { return max(horizon, oldest) }
+            events.insert(own)
+            oldest = min(oldest, ends[own] ?? counted)
+        }
+        return horizon
     }
 
     private static func read(
