@@ -84,32 +84,6 @@ def test_an_approver_signs_the_text_that_is_shown_and_the_used_request_is_listed
     assert all(words in row for words in ("Carried out", "approved by operator/ann", "approved by operator/bob"))
 
 
-def test_a_text_that_differs_from_the_request_is_not_signed(site, anns, browser):
-    request = open_request(site, *policy_put(site, "bank", "altered", "plain"))
-    browser.log_in(anns, f"/approvals?placement=bank&request={request}")
-    browser.click("Reject…")
-
-    browser.script("document.querySelector('dialog .listing').lastChild.remove()")
-    browser.click("Sign the rejection")
-
-    browser.find("dialog .error")
-    assert (
-        "approve or reject"
-        in anns.call("approvals/vote", placement="bank", digest=request, verdict="yes")["error"]["message"]
-    )
-    assert (
-        "64 hexadecimal digits"
-        in anns.call("approvals/vote", placement="bank", digest="ab", verdict="reject")["error"]["message"]
-    )
-    assert site.json("approval", "show", "bank", request)["state"] == "pending"
-
-    browser.click("Cancel")
-    browser.click("Reject…")
-    browser.click("Sign the rejection")
-    browser.find("main .badge", "Rejected")
-    assert site.json("approval", "show", "bank", request)["rejectedBy"] == [f"{PEOPLE}/ann"]
-
-
 def test_a_user_with_rights_in_one_tenant_is_told_so_and_sees_no_other_tenant(site, start_console, browser):
     shops = start_console(site, "--identity", issue_identity(site, SHOP))
     browser.log_in(shops, "/access?view=why&target=eu/acme/orders&action=encrypt")

@@ -7,6 +7,7 @@ from conftest import start
 from console_people import (
     APPROLE,
     MARKUP,
+    PEOPLE,
     SHOP,
     govern,
     issue_identity,
@@ -50,6 +51,32 @@ def test_credentials_and_login_methods_are_shown_without_secrets(site, anns, bro
     browser.find("td", "spiffe://claviger.local/tenant/acme/role/web")
     assert MARKUP in browser.text(".facts")
     assert browser.all("main :is(img, b)") == []
+
+
+def test_a_text_that_differs_from_the_request_is_not_signed(site, anns, browser):
+    request = open_request(site, *policy_put(site, "bank", "altered", "plain"))
+    browser.log_in(anns, f"/approvals?placement=bank&request={request}")
+    browser.click("Reject…")
+
+    browser.script("document.querySelector('dialog .listing').lastChild.remove()")
+    browser.click("Sign the rejection")
+
+    browser.find("dialog .error")
+    assert (
+        "approve or reject"
+        in anns.call("approvals/vote", placement="bank", digest=request, verdict="yes")["error"]["message"]
+    )
+    assert (
+        "64 hexadecimal digits"
+        in anns.call("approvals/vote", placement="bank", digest="ab", verdict="reject")["error"]["message"]
+    )
+    assert site.json("approval", "show", "bank", request)["state"] == "pending"
+
+    browser.click("Cancel")
+    browser.click("Reject…")
+    browser.click("Sign the rejection")
+    browser.find("main .badge", "Rejected")
+    assert site.json("approval", "show", "bank", request)["rejectedBy"] == [f"{PEOPLE}/ann"]
 
 
 def test_a_console_without_a_key_signs_nothing_and_says_how(site, start_console, browser):
