@@ -1,13 +1,9 @@
 """The console's audit page."""
 
-import time
-
-from console_pages import MARKUP, assert_no_markup, column, create_keys, events, result, search
+from console_pages import MARKUP, assert_no_markup, column, events, result, search
 from grpc_calls import search as search_audit
 
 from local_federation import wait_for
-
-COUNT_CALLS = "return performance.getEntriesByType('resource').filter(({name}) => name.includes('/api/audit/')).length"
 
 
 def test_the_steps_of_a_search_have_each_record_once_and_the_newest_first(shared_federation, tenant, console):
@@ -49,19 +45,14 @@ def test_conditions_find_a_record_whose_markup_stays_text(shared_federation, ten
     assert_no_markup(browser)
 
 
-def test_following_is_bounded_and_ends_with_its_page(shared_federation, tenant, console, browser):
-    browser.log_in(console, f"/audit?placement=eu&view=follow&action=createKey&tenant={tenant.removeprefix('eu/')}")
-    browser.find(".state", "Waiting for records")
-    create_keys(shared_federation, [f"{tenant}/k{number}" for number in range(220)])
-    shared_federation.claviger("key", "create", f"{tenant}/last")
+def test_records_of_no_placement_are_found_at_their_nodes(shared_federation, console):
+    shared_federation.claviger("federation", "policy", "get")
+    fields = {"nodes": list(shared_federation.states()), "conditions": ["--action=getPolicy"]}
 
-    browser.find("tbody tr:first-child", f"{tenant}/last")
-    names = column(browser, 3, "Audit records")
-    assert len(names) == len(set(names)) == 200
+    step = result(console, "audit/search", **fields)
+    found = events(step)
+    while not found and (places := step.get("next")):
+        step = result(console, "audit/search", **fields, places=places)
+        found = events(step)
 
-    browser.click("Verify", ".tabs a")
-    browser.find(".state", "Not verified yet")
-    calls = browser.script(COUNT_CALLS)
-    # Following would ask twice in this time. A call that was under way may still be counted.
-    time.sleep(2.5)
-    assert browser.script(COUNT_CALLS) <= calls + 1
+    assert (found[0]["action"], found[0]["placement"]) == ("getPolicy", "")

@@ -1,4 +1,4 @@
-"""The console's pages with many keys, and while holders are away. CONSOLE_KEYS sets the number of keys."""
+"""The console's pages with many keys, over time, and while holders are away. CONSOLE_KEYS sets the number of keys."""
 
 import os
 import time
@@ -7,6 +7,7 @@ from console_pages import column, create_keys, events, result, search
 from grpc_calls import search as search_audit
 
 KEYS = int(os.environ.get("CONSOLE_KEYS", "100000"))
+COUNT_CALLS = "return performance.getEntriesByType('resource').filter(({name}) => name.includes('/api/audit/')).length"
 # Resolves to the milliseconds from a click until the table has the key.
 TIME_CLICK = """
 const [control, name] = arguments;
@@ -93,3 +94,21 @@ def test_a_search_shows_one_holders_records_although_the_others_have_none(federa
     while places := step.get("next"):
         step = result(console, "audit/search", **fields, places=places)
         assert {event["keyName"] for event in events(step)} <= {"k7"}
+
+
+def test_following_is_bounded_and_ends_with_its_page(shared_federation, tenant, console, browser):
+    browser.log_in(console, f"/audit?placement=eu&view=follow&action=createKey&tenant={tenant.removeprefix('eu/')}")
+    browser.find(".state", "Waiting for records")
+    create_keys(shared_federation, [f"{tenant}/k{number}" for number in range(220)])
+    shared_federation.claviger("key", "create", f"{tenant}/last")
+
+    browser.find("tbody tr:first-child", f"{tenant}/last")
+    names = column(browser, 3, "Audit records")
+    assert len(names) == len(set(names)) == 200
+
+    browser.click("Verify", ".tabs a")
+    browser.find(".state", "Not verified yet")
+    calls = browser.script(COUNT_CALLS)
+    # Following would ask twice in this time. A call that was under way may still be counted.
+    time.sleep(2.5)
+    assert browser.script(COUNT_CALLS) <= calls + 1
