@@ -9,6 +9,8 @@ enum SecretRoutes {
             let name: String
             /// Anything but a string is given as its JSON, so that the browser rounds no number.
             let text: String
+            /// Otherwise `text` is JSON, such as a number.
+            let isString: Bool
         }
 
         let version: UInt64
@@ -48,7 +50,9 @@ enum SecretRoutes {
                 throw ClientError(.internalError, "the node has answered with a value that is no JSON object")
             }
             let fields = members.map {
-                Value.Field(name: $0.key, text: $0.value.text ?? String(decoding: $0.value.bytes, as: UTF8.self))
+                Value.Field(
+                    name: $0.key, text: $0.value.text ?? String(decoding: $0.value.bytes, as: UTF8.self),
+                    isString: $0.value.text != nil)
             }
             return Value(version: answer.version.number, fields: fields)
         },
