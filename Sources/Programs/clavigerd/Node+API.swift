@@ -62,7 +62,7 @@ extension Node {
         FederationHandler(
             federation: federation, version: version, startedAt: wallClock(), isDraining: { runner.isDraining },
             certificateEnds: { certificateEnd.milliseconds }, host: { hostState(settings, federation.core.cluster) },
-            health: { reporter.report(for: $0, groups: $1) })
+            health: { reporter.report(for: $0, under: $1, groups: $2) })
     }
 
     /// The handlers behind the runner, with Encrypt and Decrypt, and the health check.

@@ -35,10 +35,11 @@ extension Node {
     }
 
     /// The judgement as a caller of `NodeStatus` may see it.
-    func report(for context: RequestContext, groups: [GroupCondition]) -> HealthReport {
+    func report(for context: RequestContext, under jurisdictions: [String], groups: [GroupCondition]) -> HealthReport {
         let facts = facts(groups: groups)
+        let open = jurisdictions.isEmpty ? nil : placementsOpen(under: jurisdictions)
         var visible = Diagnosis()
-        for finding in Diagnosis(of: facts, now: Self.wallClock()).findings {
+        for finding in Diagnosis(of: facts, now: Self.wallClock()).findings where finding.isShown(ifOpen: open) {
             let action: Action? =
                 switch finding.check {
                 case .backup, .shares: .describeBackups
@@ -65,6 +66,15 @@ extension Node {
                 keyVersion: seal.keyVersion)
         }
         return HealthReport(standing: facts.standing, findings: visible.findings, seals: automatic)
+    }
+
+    /// A placement may hold back a wider rule of the directory, so both must allow the jurisdictions.
+    private func placementsOpen(under jurisdictions: [String]) -> Set<String> {
+        let open = directory.state.placements.filter { listed in
+            let inForce = placements[listed.name]?.view.placement?.placement ?? listed
+            return listed.permits(jurisdictions: jurisdictions) && inForce.permits(jurisdictions: jurisdictions)
+        }
+        return Set(open.map(\.name.rawValue))
     }
 
     func registerHealthMetric() {
@@ -209,8 +219,8 @@ final class HealthReporter: Sendable {
 
     var isReady: Bool { state.withLock { $0.node }?.readiness().isReady ?? false }
 
-    func report(for context: RequestContext, groups: [GroupCondition]) -> HealthReport? {
-        state.withLock { $0.node }?.report(for: context, groups: groups)
+    func report(for context: RequestContext, under jurisdictions: [String], groups: [GroupCondition]) -> HealthReport? {
+        state.withLock { $0.node }?.report(for: context, under: jurisdictions, groups: groups)
     }
 }
 

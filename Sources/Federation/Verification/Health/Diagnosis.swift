@@ -26,6 +26,9 @@ package struct Diagnosis: Equatable, Sendable {
 
         /// Whether it judges a placement's rows, so that all holders report the same.
         package var isAboutPlacement: Bool { [.restore, .backup, .shares, .destruction].contains(self) }
+
+        /// Whether it says no more about a placement than how its replicas are. The others judge its contents.
+        var isAboutReplicas: Bool { [.node, .seal, .quorum, .history, .serving].contains(self) }
     }
 
     /// What was seen of one node, group, region or file.
@@ -178,5 +181,13 @@ package struct Diagnosis: Equatable, Sendable {
 
     private static func size(_ bytes: UInt64) -> String {
         bytes >= 10 << 30 ? "\(bytes >> 30) GiB" : bytes >= 1 << 20 ? "\(bytes >> 20) MiB" : "\(bytes >> 10) KiB"
+    }
+}
+
+extension Diagnosis.Finding {
+    /// Whether it may reach a machine that can open only these placements. Nil stands for all.
+    package func isShown(ifOpen open: Set<String>?) -> Bool {
+        guard let open, let placement else { return true }
+        return open.contains(placement) || check.isAboutReplicas
     }
 }

@@ -14,13 +14,15 @@ final class CallRace {
         var deadline: NIODeadline
         /// Each node of the route is asked once at most: the answer says how they are, not what the federation serves.
         var asksOnce = false
+        /// For a read that goes to one node at a time, as a write does. Its failure leaves no outcome in doubt.
+        var changesNothing = false
         var trace: CallTrace?
         /// How much longer than usual a sound node may work on it.
         var extraTime = TimeAmount.zero
         /// How much longer than usual the reply may take if it is large. A second node is asked as early as ever.
         var extraReplyTime = TimeAmount.zero
 
-        var isWrite: Bool { !mayHedge && !asksOnce }
+        var isWrite: Bool { !mayHedge && !asksOnce && !changesNothing }
     }
 
     private let core: ClientCore

@@ -5,6 +5,8 @@ package import SwiftProtobuf
 /// A method that works through a whole placement, at one node.
 package protocol PlacementMethod: CaseIterable, RawRepresentable<String>, Sendable {
     var path: String { get }
+    /// Whether no call of it can change the placement.
+    var changesNothing: Bool { get }
 }
 
 extension PlacementMethod {
@@ -19,6 +21,7 @@ package enum BackupMethod: String, PlacementMethod {
     case reportShares, declareBackupInterval, describeBackupRetention
 
     package var path: String { "/claviger.v1.BackupService/" + name }
+    package var changesNothing: Bool { [.describeBackups, .describeBackupRetention, .readChunk].contains(self) }
 }
 
 extension FailoverClient {
@@ -30,7 +33,7 @@ extension FailoverClient {
         var request = Claviger_V1_BackupSettingsRequest.with(fill)
         request.placement = placement
         request.idempotencyKey = Data(Self.newIdempotencyKey())
-        return try await send(method.path, request, toKey: placement + "/", isWrite: true, timeout: nil)
+        return try await send(method.path, request, toLeaderOf: placement + "/", changesNothing: method.changesNothing)
     }
 
     /// Tells the placement which of the caller's shares are whole and which are not, by the check values of their epoch
@@ -48,7 +51,7 @@ extension FailoverClient {
     package func backupRetention(of placement: String) async throws(ClientError) -> Claviger_V1_BackupRetention {
         let request = Claviger_V1_BackupSettingsRequest.with { $0.placement = placement }
         let path = BackupMethod.describeBackupRetention.path
-        return try await send(path, request, toKey: placement + "/", isWrite: true, timeout: nil)
+        return try await send(path, request, toLeaderOf: placement + "/", changesNothing: true)
     }
 
     /// Calls one node, or any holder of a placement.
@@ -61,11 +64,12 @@ extension FailoverClient {
     /// These calls work through a whole placement, so an attempt may take most of `timeout`.
     func callHolder<Response: Message>(
         _ method: some PlacementMethod, _ request: some Message, node: String?, placement: String,
-        mayHedge: Bool = false, timeout: TimeAmount
+        mayHedge: Bool = false, isDryRun: Bool = false, timeout: TimeAmount
     ) async throws(ClientError) -> Response {
         try await send(
             method.path, request,
             route: node.map { .node($0, placement: placement) } ?? .holders(placement: placement, isWrite: true),
-            mayHedge: mayHedge, timeout: timeout, extraTime: .nanoseconds(timeout.nanoseconds / 2))
+            mayHedge: mayHedge, timeout: timeout, changesNothing: isDryRun || method.changesNothing,
+            extraTime: .nanoseconds(timeout.nanoseconds / 2))
     }
 }

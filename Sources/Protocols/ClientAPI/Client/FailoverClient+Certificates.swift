@@ -29,7 +29,8 @@ extension FailoverClient {
         var request = Claviger_V1_RehearseRevocationsRequest()
         request.subjects = subjects
         let _: Claviger_V1_RehearseRevocationsResponse = try await send(
-            CertificateMethod.rehearseRevocations.path, request, route: .anywhere, mayHedge: false, timeout: nil)
+            CertificateMethod.rehearseRevocations.path, request, route: .anywhere, mayHedge: false, timeout: nil,
+            changesNothing: true)
     }
 
     /// What nodes refuse, as the named node says or any.

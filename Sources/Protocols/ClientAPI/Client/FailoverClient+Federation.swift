@@ -1,5 +1,6 @@
 import FoundationEssentials
 package import NIOCore
+import SwiftProtobuf
 
 extension FailoverClient {
     /// The federation as the nearest healthy node sees it.
@@ -63,7 +64,7 @@ extension FailoverClient {
         node: String, timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_NodeStatusResponse {
         try await send(
-            FederationMethod.nodeStatus, Claviger_V1_NodeStatusRequest(), route: .node(node), mayHedge: true,
+            FederationMethod.nodeStatus, statusRequest, route: .node(node), mayHedge: true,
             timeout: timeout)
     }
 
@@ -72,7 +73,7 @@ extension FailoverClient {
         -> Claviger_V1_NodeStatusResponse
     {
         try await send(
-            FederationMethod.nodeStatus, Claviger_V1_NodeStatusRequest(), route: .node(node), mayHedge: false,
+            FederationMethod.nodeStatus, statusRequest, route: .node(node), mayHedge: false,
             timeout: timeout, asksOnce: true, extraTime: timeout)
     }
 
@@ -123,4 +124,9 @@ extension FailoverClient {
         return try await send(
             FederationMethod.isolateNode, request, route: .node(node), mayHedge: false, timeout: timeout)
     }
+}
+
+extension ClientConfiguration {
+    /// Asks for no findings about the placements that this machine must not open.
+    var statusRequest: Claviger_V1_NodeStatusRequest { .with { $0.jurisdictions = jurisdictions } }
 }

@@ -54,10 +54,9 @@ extension FailoverClient {
         let _: Claviger_V1_ForgetClusterResponse = try await send(.forgetCluster, request, to: request.placement)
     }
 
-    /// All go the way of writes, to the leader first, because all need a quorum.
     private func send<Response: Message>(
         _ method: KubernetesMethod, _ request: some Message, to placement: String
     ) async throws(ClientError) -> Response {
-        try await send(method.path, request, toKey: placement + "/", isWrite: true, timeout: nil)
+        try await send(method.path, request, toLeaderOf: placement + "/", changesNothing: method == .listClusterRecords)
     }
 }

@@ -20,6 +20,8 @@ package enum LifecycleMethod: String, CaseIterable, Sendable {
     case attestWipe = "AttestWipe"
 
     package var path: String { "/claviger.v1.LifecycleService/\(rawValue)" }
+
+    var changesNothing: Bool { [.getReceipt, .getKeyUsage, .getAutoRotation, .describeEpochs].contains(self) }
 }
 
 extension FailoverClient {
@@ -66,7 +68,7 @@ extension FailoverClient {
         request.overrideClusters = clusters
         request.expectedGeneration = expectedGeneration
         request.idempotencyKey = Data(Self.newIdempotencyKey())
-        return try await send(.setKeyFloor, request, to: name)
+        return try await send(LifecycleMethod.setKeyFloor.path, request, toLeaderOf: name, changesNothing: isDryRun)
     }
 
     /// Of a key or of `placement/tenant`.
@@ -126,10 +128,9 @@ extension FailoverClient {
         return try await send(.attestWipe, request, to: placement + "/")
     }
 
-    /// All go the way of writes, to the leader first: most need a quorum.
     private func send<Response: Message>(
         _ method: LifecycleMethod, _ request: some Message, to name: String, timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Response {
-        try await send(method.path, request, toKey: name, isWrite: true, timeout: timeout)
+        try await send(method.path, request, toLeaderOf: name, changesNothing: method.changesNothing, timeout: timeout)
     }
 }

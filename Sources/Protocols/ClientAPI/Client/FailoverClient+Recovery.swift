@@ -6,14 +6,17 @@ package enum RecoveryMethod: String, PlacementMethod {
     case recover
 
     package var path: String { "/claviger.v1.BackupService/" + name }
+    package var changesNothing: Bool { false }
 }
 
 extension FailoverClient {
     /// Calls one node, or any holder of a placement.
     package func call<Response: Message>(
-        _ method: RecoveryMethod, _ request: some Message, node: String?, placement: String, timeout: TimeAmount
+        _ method: RecoveryMethod, _ request: Claviger_V1_RecoverRequest, node: String?, placement: String,
+        timeout: TimeAmount
     ) async throws(ClientError) -> Response {
-        try await callHolder(method, request, node: node, placement: placement, timeout: timeout)
+        try await callHolder(
+            method, request, node: node, placement: placement, isDryRun: !request.hasFromIndex, timeout: timeout)
     }
 
     /// Calls the fenced node that the request names. Such nodes do not describe the federation, so the configured

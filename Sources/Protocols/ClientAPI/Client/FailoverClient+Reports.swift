@@ -54,7 +54,7 @@ extension FailoverClient {
         request.format = format
         if let version { request.version = version }
         let reply: Claviger_V1_SignReceiptResponse = try await send(
-            ReportMethod.signReceipt.path, request, toKey: name, isWrite: true, timeout: nil)
+            ReportMethod.signReceipt.path, request, toLeaderOf: name, changesNothing: true)
         return Array(reply.document)
     }
 

@@ -14,6 +14,8 @@ package enum RestoreMethod: String, PlacementMethod {
         default: "/claviger.v1.RestoreService/" + name
         }
     }
+
+    package var changesNothing: Bool { self == .getReleaseKey || self == .describeRestore }
 }
 
 extension FailoverClient {
@@ -36,7 +38,7 @@ extension FailoverClient {
         request.changes = changes
         request.idempotencyKey = Data(Self.newIdempotencyKey())
         guard let timeout else {
-            let isWrite = method != .describeRestore
+            let isWrite = !method.changesNothing
             return try await send(method.path, request, toKey: placement + "/", isWrite: isWrite, timeout: nil)
         }
         return try await call(method, request, node: nil, placement: placement, timeout: timeout)

@@ -20,7 +20,7 @@ extension FailoverClient {
         request.name = name
         return try await send(
             TransitMethod.describeTransitKey.path, request, route: try route(toScope: name.tenant), mayHedge: false,
-            timeout: nil)
+            timeout: nil, changesNothing: true)
     }
 
     /// All pages of the keys in a mount of `placement/tenant`, as Vault's clients spell them.

@@ -13,6 +13,7 @@ package final class FailoverClient: Sendable {
     let defaultTimeout: TimeAmount
     /// Whether nodes are asked that the configuration does not name.
     package let asksOthers: Bool
+    let statusRequest: Claviger_V1_NodeStatusRequest
     let writtenSecrets = WrittenTokens()
 
     /// Follows the calls that are made while it is set, of any client.
@@ -26,6 +27,7 @@ package final class FailoverClient: Sendable {
         self.eventLoop = loop
         self.defaultTimeout = defaultTimeout
         asksOthers = configuration.asksOthers
+        statusRequest = configuration.statusRequest
         do {
             core = try await loop.submit {
                 let core = ClientCore(configuration: configuration, eventLoop: loop)
@@ -60,7 +62,8 @@ package final class FailoverClient: Sendable {
     /// One call: encodes, races, decodes.
     func send<Request: Message, Response: Message>(
         _ method: String, _ request: Request, route: CallRoute, mayHedge: Bool, timeout: TimeAmount?,
-        asksOnce: Bool = false, extraTime: TimeAmount = .zero, extraReplyTime: TimeAmount = .zero
+        asksOnce: Bool = false, changesNothing: Bool = false, extraTime: TimeAmount = .zero,
+        extraReplyTime: TimeAmount = .zero
     ) async throws(ClientError) -> Response {
         let bytes: [UInt8]
         do {
@@ -70,8 +73,8 @@ package final class FailoverClient: Sendable {
         }
         let sent = CallRace.Request(
             method: method, message: ByteBuffer(bytes: bytes), route: route, mayHedge: mayHedge,
-            deadline: .now() + (timeout ?? defaultTimeout), asksOnce: asksOnce, trace: Self.trace, extraTime: extraTime,
-            extraReplyTime: extraReplyTime)
+            deadline: .now() + (timeout ?? defaultTimeout), asksOnce: asksOnce, changesNothing: changesNothing,
+            trace: Self.trace, extraTime: extraTime, extraReplyTime: extraReplyTime)
         let reply = try await race(sent).get()
         do {
             return try Response(serializedBytes: Array(reply.readableBytesView))
@@ -87,6 +90,16 @@ package final class FailoverClient: Sendable {
     ) async throws(ClientError) -> Response {
         let route = try route(toKey: name, isWrite: isWrite)
         return try await send(method, request, route: route, mayHedge: !isWrite, timeout: timeout, extraTime: extraTime)
+    }
+
+    /// One call that needs a quorum even if it only reads, so it goes to the placement's leader first.
+    func send<Response: Message>(
+        _ method: String, _ request: some Message, toLeaderOf name: String, changesNothing: Bool,
+        timeout: TimeAmount? = nil
+    ) async throws(ClientError) -> Response {
+        try await send(
+            method, request, route: try route(toKey: name, isWrite: true), mayHedge: false, timeout: timeout,
+            changesNothing: changesNothing)
     }
 
     /// What a node needs to make or check a key: finding and testing the primes of RSA takes seconds.

@@ -1,4 +1,5 @@
 import NIOCore
+import SwiftProtobuf
 import Transport
 import UnaryGRPC
 
@@ -8,6 +9,7 @@ final class NodeLink {
     let client: UnaryClient
     private let avoidance: TimeAmount
     private let probeTimeout: TimeAmount
+    private let probeRequest: ByteBuffer
     private let trustDomain: String
     private var failures = 0
     private var probe: Scheduled<Void>?
@@ -18,6 +20,8 @@ final class NodeLink {
         self.endpoint = endpoint
         avoidance = configuration.avoidance
         probeTimeout = configuration.attemptTimeout
+        // Encoding fails only for a message of gigabytes.
+        probeRequest = ByteBuffer(bytes: (try? configuration.statusRequest.serializedBytes()) ?? [UInt8]())
         let trustDomain = configuration.trustDomain
         self.trustDomain = trustDomain
         client = try UnaryClient(
@@ -60,7 +64,7 @@ final class NodeLink {
     private func sendProbe() {
         let bound = NIOLoopBound(self, eventLoop: client.eventLoop)
         client.call(
-            FederationMethod.nodeStatus, ByteBuffer(), deadline: .now() + probeTimeout
+            FederationMethod.nodeStatus, probeRequest, deadline: .now() + probeTimeout
         ) { bound.value.probed($0) }
     }
 

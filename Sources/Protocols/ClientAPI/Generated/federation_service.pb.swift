@@ -475,6 +475,10 @@ package nonisolated struct Claviger_V1_NodeStatusRequest: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
+  /// The jurisdictions that the caller's machine is under. For a placement that does not allow all of them, the health
+  /// report leaves out the findings about backups, shares, restores, exporters and destructions.
+  package var jurisdictions: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1611,18 +1615,29 @@ nonisolated extension Claviger_V1_InventoryResponse: SwiftProtobuf.Message, Swif
 
 nonisolated extension Claviger_V1_NodeStatusRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatusRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jurisdictions\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    // Load everything into unknown fields
-    while try decoder.nextFieldNumber() != nil {}
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.jurisdictions) }()
+      default: break
+      }
+    }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.jurisdictions.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.jurisdictions, fieldNumber: 1)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_NodeStatusRequest, rhs: Claviger_V1_NodeStatusRequest) -> Bool {
+    if lhs.jurisdictions != rhs.jurisdictions {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -31,8 +31,6 @@ enum HealthRoutes {
         var error: Route.Refusal?
     }
 
-    /// The checks that say no more about a placement than the map does. The others judge its contents.
-    private static let checksOfReplicas: [Diagnosis.Check] = [.node, .seal, .quorum, .history, .serving]
     private static let placementsPerCall = 256
 
     static let all = [
@@ -57,11 +55,8 @@ enum HealthRoutes {
             report.nodes = health.nodes.map(row(of:))
             return health
         }
-        // A node's status is about all its placements, so the client cannot refuse the call.
-        report.findings = diagnosis.findings.filter { finding in
-            guard !jurisdictions.isEmpty, let placement = finding.placement else { return true }
-            return open.contains(placement) || checksOfReplicas.contains(finding.check)
-        }
+        // Nodes say nothing about the backups of a closed placement, which the doctor would report as unknown.
+        report.findings = diagnosis.findings.filter { $0.isShown(ifOpen: jurisdictions.isEmpty ? nil : open) }
         return report
     }
 

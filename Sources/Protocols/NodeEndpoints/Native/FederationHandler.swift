@@ -26,6 +26,10 @@ package struct FederationHandler: NativeHandler {
         case upgradeCluster = "UpgradeCluster"
     }
 
+    /// Returns the report for a caller whose machine is under the jurisdictions.
+    package typealias Reporter =
+        @Sendable (RequestContext, _ jurisdictions: [String], [GroupCondition]) -> HealthReport?
+
     package let methods = Method.allCases.map { "/claviger.v1.FederationService/\($0.rawValue)" }
 
     private let federation: FederationService
@@ -35,14 +39,14 @@ package struct FederationHandler: NativeHandler {
     private let isDraining: @Sendable () -> Bool
     private let certificateEnds: @Sendable () -> Int64
     private let host: @Sendable () -> HostState
-    private let health: @Sendable (RequestContext, [GroupCondition]) -> HealthReport?
+    private let health: Reporter
 
     /// - Parameter certificateEnds: when the node's certificate runs out, in milliseconds since 1970.
     package init(
         federation: FederationService, version: String, startedAt: Int64,
         isDraining: @escaping @Sendable () -> Bool, certificateEnds: @escaping @Sendable () -> Int64 = { 0 },
         host: @escaping @Sendable () -> HostState = { HostState() },
-        health: @escaping @Sendable (RequestContext, [GroupCondition]) -> HealthReport? = { _, _ in nil }
+        health: @escaping Reporter = { _, _, _ in nil }
     ) {
         self.federation = federation
 
@@ -80,7 +84,8 @@ package struct FederationHandler: NativeHandler {
             return try encode(await inventory())
         case .nodeStatus:
             try federation.authorizeRead(in: call.context())
-            return try encode(await status(in: call.context()))
+            let request: Claviger_V1_NodeStatusRequest = try decode(call)
+            return try encode(await status(under: request.jurisdictions, in: call.context()))
         case .transferLeadership:
             let request: Claviger_V1_TransferLeadershipRequest = try decode(call)
             try await federation.transferLeadership(of: request.group, to: request.targetNode, in: call.context())
@@ -201,7 +206,9 @@ package struct FederationHandler: NativeHandler {
         return reply
     }
 
-    private func status(in context: RequestContext) async -> Claviger_V1_NodeStatusResponse {
+    private func status(under jurisdictions: [String], in context: RequestContext) async
+        -> Claviger_V1_NodeStatusResponse
+    {
         var reply = Claviger_V1_NodeStatusResponse()
         reply.node = federation.core.node
         reply.region = federation.core.region.name
@@ -220,7 +227,7 @@ package struct FederationHandler: NativeHandler {
             if let generation = federation.generation(of: group) { message.generation = generation }
             return message
         }
-        if let report = health(context, groups) { reply.health = report.message }
+        if let report = health(context, jurisdictions, groups) { reply.health = report.message }
         return reply
     }
 
