@@ -26,7 +26,7 @@ def create_keys(federation: Federation, names: list[str], *options: str) -> None
 def call_as_operator(federation: Federation, method: str, **fields: Any) -> Any:
     """Makes one gRPC call at the leader of `eu`, and returns its reply."""
     identity = federation.directory / "identities/admin"
-    protos = (*PROTOS, "kubernetes_service.proto", "mount_service.proto")
+    protos = (*PROTOS, "kubernetes_service.proto", "mount_service.proto", "federation_service.proto")
     with closing(Connection(federation, federation.leader("eu") or "eu-west", identity, protos)) as connection:
         answer = connection.call(method, secrets.token_hex(8), fields)
     assert answer.outcome == "ok", answer

@@ -5,6 +5,7 @@ import json
 
 import pytest
 from conftest import start
+from console_pages import call_as_operator
 from console_people import (
     MARKUP,
     PEOPLE,
@@ -130,3 +131,13 @@ def test_another_jurisdiction_gets_nothing_of_a_placements_contents(site, anns, 
 
     assert {"backup", "export"} <= checks_of_placements(anns)
     assert checks_of_placements(abroad) - {"node"} == {"serving"}
+
+
+def test_a_node_leaves_the_contents_of_closed_placements_out_of_its_status(site):
+    def checks(*jurisdictions):
+        findings = call_as_operator(site, "NodeStatus", jurisdictions=jurisdictions).health.findings
+        assert any(not finding.placement for finding in findings)
+        return {finding.check for finding in findings if finding.placement} - {"node"}
+
+    assert checks() == checks("EU") >= {"backup", "export", "restore", "serving"}
+    assert checks("US") == checks("EU", "US") == {"serving"}

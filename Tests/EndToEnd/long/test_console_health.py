@@ -48,7 +48,7 @@ def test_what_is_away_is_shown_as_unknown_with_the_next_step(federation, start_c
     browser.click("Seals", ".tabs a")
     browser.find("[aria-label='Seals of placements']", "Not known of")
     browser.click("Turnover", ".tabs a")
-    assert "Not known" in browser.find("[data-placement=eu]", "no holder answered in time").text
+    assert "change" not in browser.find("[data-placement=eu]", "Not known").text
 
     federation.kill("eu-north")
     browser.click("Findings", ".tabs a")

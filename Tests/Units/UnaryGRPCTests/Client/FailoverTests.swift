@@ -20,6 +20,17 @@ import UnaryGRPC
         #expect(federation.keyCalls == [0, 50, 0, 0])
     }
 
+    @Test func `every question about a node's status names the jurisdictions, also a probe`() async throws {
+        let client = try await federation.patientClient { $0.jurisdictions = ["US"] }
+        _ = try await client.nodeStatus(node: "eu-1", timeout: .minutes(1))
+        federation.set(0, .unavailable)
+        _ = try? await client.probeStatus(node: "eu-1", timeout: .minutes(1))
+
+        let named = { federation.nodes[0].statusJurisdictions.withLock { $0 } }
+        try await eventually("the client probes the node that has failed") { named().count > 2 }
+        #expect(named().allSatisfy { $0 == ["US"] })
+    }
+
     @Test func `a second node is asked beside each slow one, not only beside the first`() async throws {
         let client = try await federation.patientClient { $0.hedgeDelay = .milliseconds(20) }
         // The first answers at once that another one should be asked, the second not at all.

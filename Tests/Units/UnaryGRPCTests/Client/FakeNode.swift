@@ -20,6 +20,8 @@ final class FakeNode: UnaryService {
     let idempotencyKeys = Mutex<[[UInt8]]>([])
     /// Of the key calls that arrived, in their order.
     let requestIDs = Mutex<[String?]>([])
+    /// What each `NodeStatus` call has named, in their order.
+    let statusJurisdictions = Mutex<[[String]]>([])
 
     init(name: String, region: String) {
         self.name = name
@@ -36,6 +38,11 @@ final class FakeNode: UnaryService {
             let request = try? Claviger_V1_CreateKeyRequest(serializedBytes: Array(call.message.readableBytesView))
         {
             idempotencyKeys.withLock { $0.append(Array(request.idempotencyKey)) }
+        }
+        if call.method == FederationMethod.nodeStatus,
+            let request = try? Claviger_V1_NodeStatusRequest(serializedBytes: Array(call.message.readableBytesView))
+        {
+            statusJurisdictions.withLock { $0.append(request.jurisdictions) }
         }
         switch mood.withLock({ $0 }) {
         case .silent: return

@@ -17,16 +17,6 @@ import { card, emptyState, mark, withCommands } from "../lib/ui.js";
 const PARALLEL_CALLS = 4;
 const REFUSED = ["permissionDenied", "sovereigntyViolation"];
 
-/**
- * The client sends these questions as it sends changes, and words their timeout for a change.
- * @param {Refusal} error
- * @returns {Refusal}
- */
-function asQuestion(error) {
-  const message = "no holder answered in time; the findings show whether the placement has a quorum";
-  return error.code === "outcomeUnknown" ? { code: "deadlineExceeded", message } : error;
-}
-
 /** @param {Refusal} error */
 function absence({ code, message }) {
   const isRefused = REFUSED.includes(code);
@@ -83,7 +73,7 @@ export async function eachPlacement({ signal }, view, label, columns, otherwise 
         columns.map(({ cell, kind }) => h("td", { class: kind }, cell(value, placement))),
       );
     const isRefused = REFUSED.includes(error?.code ?? "");
-    show(placement, across([error && absence(asQuestion(error)), !isRefused && otherwise(placement)]));
+    show(placement, across([error && absence(error), !isRefused && otherwise(placement)]));
   };
   for (const name of names) show(name, across(h("span", { class: "muted" }, "Asking its holders…")));
   for (let start = 0; start < Math.min(PARALLEL_CALLS, names.length); start++) {
@@ -109,6 +99,6 @@ export async function onePlacement(view, placement, signal) {
   /** @type {Answer<Value>[]} */
   const [{ value, error }] = await call(`health/${view}`, { placements: [placement] }, signal);
   if (value) return value;
-  const { code, message } = asQuestion(error ?? { code: "failed", message: "the console gave no answer" });
+  const { code, message } = error ?? { code: "failed", message: "the console gave no answer" };
   throw new CallError(code, message);
 }
