@@ -138,6 +138,16 @@ def test_a_link_logs_in_once_and_the_login_survives_a_reload_but_not_a_logout(co
     assert browser.script("return sessionStorage.length") == 0
 
 
+def test_a_narrow_window_shows_the_trust_domain_and_the_links_to_all_pages(console, browser):
+    browser.set_window(width=360)
+    browser.log_in(console, "/keys?key=junk")
+
+    assert "Try again" not in browser.find(".error", "placement/tenant/key").text
+    assert "claviger.local" in browser.text(".brand")
+    assert browser.driver.title == "Keys · claviger.local · Claviger"
+    assert all(link.rect["x"] + link.rect["width"] <= 360 for link in browser.all(".top nav a"))
+
+
 def test_text_stays_text_and_control_characters_are_spelled_out(console, browser):
     browser.log_in(console)
     source = """return import("/lib/dom.js").then(({ h }) => {

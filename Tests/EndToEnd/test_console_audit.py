@@ -45,6 +45,16 @@ def test_conditions_find_a_record_whose_markup_stays_text(shared_federation, ten
     assert_no_markup(browser)
 
 
+def test_a_change_that_failed_is_not_shown_as_made(shared_federation, tenant, console, browser):
+    result(console, "keys/create", key=f"{tenant}/k")
+    shared_federation.claviger("key", "rotate", f"{tenant}/k", "--generation=99", check=False)
+
+    browser.log_in(console, f"/audit?placement=eu&action=rotateKey&tenant={tenant.removeprefix('eu/')}")
+
+    assert set(column(browser, 5, "Audit records")) == {"generationConflict"}
+    assert set(column(browser, 6, "Audit records")) == {"Did not succeed: new version added"}
+
+
 def test_records_of_no_placement_are_found_at_their_nodes(shared_federation, console):
     shared_federation.claviger("federation", "policy", "get")
     fields = {"nodes": list(shared_federation.states()), "conditions": ["--action=getPolicy"]}

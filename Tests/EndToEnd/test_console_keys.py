@@ -17,6 +17,10 @@ def test_pages_and_searches_show_each_key_once(shared_federation, tenant, consol
     browser.click("Next", "button")
     assert column(browser, 1, "Keys") == names[50:]
     assert not browser.find("button", "Next").is_enabled()
+    browser.click(names[50], "td a")
+    browser.find("h1", names[50])
+    browser.driver.back()
+    assert column(browser, 1, "Keys") == names[50:]
     search(browser, begins=f"{tenant}/key-09")
     assert column(browser, 1, "Keys") == names[90:]
     search(browser, begins=short, contains="TEAM=shop")
@@ -48,6 +52,7 @@ def test_a_key_is_created_rotated_once_disabled_with_a_warning_and_enabled(share
     browser.script("const form = document.querySelector('dialog form'); form.requestSubmit(); form.requestSubmit()")
     browser.wait_for("version 2 is primary", lambda: "2 primary" in browser.text("[aria-label=Versions]"))
     assert column(browser, 2, "Kubernetes clusters") == ["1 and later"]
+    assert browser.driver.switch_to.active_element.tag_name == "main"
 
     browser.click("Disable")
     browser.find("dialog .notice", "Kubernetes needs this key: prod")

@@ -47,6 +47,21 @@ def test_the_map_shows_where_a_placement_is_and_may_not_be(page):
     assert len(page.all("td.forbidden")) == 1
 
 
+def test_neither_the_map_nor_its_data_has_a_tenants_names(site, own_console, page):
+    site.allow(placement="eu", tenant="hushed-tenant", actions=["manage", "secrets"])
+    site.claviger("key", "create", "eu/hushed-tenant/hushed-key", "hushed-tag=hushed-value")
+    site.claviger("secret", "put", "eu/hushed-tenant/secret/hushed-path", "hushed-field=hushed-value")
+    watch(own_console, frames=3)
+
+    frame = json.dumps(own_console.call("map")["result"])
+    page.driver.refresh()
+    wait_until_well(page)
+
+    for shown in (frame, page.driver.page_source):
+        assert "eu-west" in shown
+        assert "hushed" not in shown
+
+
 def test_the_pointer_and_the_keyboard_show_what_a_loss_would_do(page):
     ActionChains(page.driver).move_to_element(page.find("button[data-region=us-east]")).perform()
     page.find(".effect", "If us-east failed now, every placement would keep its quorum")
@@ -105,6 +120,9 @@ def test_a_console_in_another_jurisdiction_sends_no_call_about_the_placement(sit
     # Audit records are asked of one named node, and not of any holder.
     assert abroad.call("audit/search", placement="eu")["error"]["message"] in refusal
     assert [placement["isOpen"] for placement in abroad.call("placements")["result"]] == [False]
+    browser.click("Health", "nav a")
+    browser.find(".notice", "Not allowed in this jurisdiction: eu")
+    assert browser.all(".notice.good") == []
 
 
 def test_a_drill_asks_first_and_shows_its_progress_and_result(site, own_console, page):

@@ -1,5 +1,6 @@
 """The console's pages about secrets."""
 
+import json
 import secrets
 from urllib.parse import urlencode
 
@@ -53,6 +54,27 @@ def test_a_value_is_read_only_on_a_click(shared_federation, name, console, brows
     assert value not in everything()
     browser.find("[aria-label=History] tr:last-child button").click()
     assert old in column(browser, 2, "Fields")
+
+
+def test_a_value_says_what_cannot_be_seen_in_it(shared_federation, name, console, browser):
+    cases = [
+        ("true", []),
+        (True, ["JSON, not a string"]),
+        ("", ["empty"]),
+        (" a ", ["begins with white space", "ends with white space"]),
+        ("a\r\n", ["ends with a line break", "has CRLF line ends"]),
+        ("a\u200bb", ["control characters are shown as escapes"]),
+    ]
+    secret = f"eu/{name}/secret/odd"
+    fields = {f"f{number}": value for number, (value, _) in enumerate(cases)}
+    shared_federation.claviger("secret", "put", secret, "--file", "-", stdin=json.dumps(fields).encode())
+
+    browser.log_in(console, f"/secrets?secret={secret}")
+    browser.click("Show the value")
+
+    assert column(browser, 1, "Fields") == list(fields)
+    for row, (_, remarks) in enumerate(cases, start=1):
+        assert browser.text(f".value tr:nth-child({row}) .badge").splitlines() == remarks
 
 
 def test_a_search_crosses_folders_and_mounts(shared_federation, name, console, browser):

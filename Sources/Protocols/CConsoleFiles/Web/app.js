@@ -2,7 +2,7 @@ import { call, forgetToken, hasToken, logIn, onLogout } from "./lib/api.js";
 import { byId, fill, h } from "./lib/dom.js";
 import { messageOf } from "./lib/format.js";
 import { startRouter, stopRouter } from "./lib/router.js";
-import { loadSession } from "./lib/session.js";
+import { loadSession, trustDomain } from "./lib/session.js";
 import { badge, button, icon } from "./lib/ui.js";
 
 /** @param {string} [reason] */
@@ -10,6 +10,7 @@ function showLogin(reason) {
   stopRouter();
   for (const dialog of document.querySelectorAll("dialog")) dialog.remove();
   document.title = "Log in · Claviger";
+  fill(byId("domain"));
   fill(byId("account"));
   fill(
     byId("page"),
@@ -47,6 +48,7 @@ async function start(code) {
     if (code) await logIn(code);
     if (!hasToken()) return showLogin();
     const { principal, jurisdictions } = await loadSession();
+    fill(byId("domain"), trustDomain());
     fill(
       byId("account"),
       jurisdictions.length > 0 && badge("lock", `Under ${jurisdictions.join(" + ")}`),

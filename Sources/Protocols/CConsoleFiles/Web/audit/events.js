@@ -32,6 +32,15 @@ const timeOf = ({ time }) => time.replace("T", " ").replace("Z", "");
 /** @param {Event} event */
 const resourceOf = ({ placement, tenant, keyName }) => [placement, tenant, keyName].filter(Boolean).join("/");
 
+/**
+ * The record of a change that failed says what the change would have done.
+ * @param {Event} event
+ */
+function effectOf({ effect, outcome }) {
+  if (outcome === "ok") return effect;
+  return [h("strong", {}, outcome === "outcomeUnknown" ? "Not confirmed: " : "Did not succeed: "), effect];
+}
+
 /** @param {Event} event */
 function outcomeOf({ outcome, decision }) {
   if (outcome === "ok") return mark("good", outcome);
@@ -46,7 +55,7 @@ export const COLUMNS = [
   { title: "Resource", kind: "name", cell: (event) => resourceOf(event) || absent() },
   { title: "Principal", kind: "name", cell: ({ principal }) => caller(principal) },
   { title: "Outcome", kind: "nowrap", cell: outcomeOf },
-  { title: "Effect", cell: ({ effect }) => (effect ? h("span", { class: "effect" }, effect) : absent()) },
+  { title: "Effect", cell: (event) => (event.effect ? h("span", { class: "effect" }, effectOf(event)) : absent()) },
 ];
 
 /** @param {Event} event */
@@ -58,7 +67,7 @@ function showDetails(event) {
     h("h2", { id: "record-title", tabindex: -1, autofocus: true }, `${event.action} at ${timeOf(event)} UTC`),
     facts([
       ["Outcome", outcomeOf(event)],
-      ["Effect", event.effect && h("span", { class: "lines" }, event.effect)],
+      ["Effect", event.effect && h("span", { class: "lines" }, effectOf(event))],
       ["Resource", fixed(resourceOf(event))],
       ["Version", event.keyVersion || null],
       ["Key ID", fixed(event.keyID)],

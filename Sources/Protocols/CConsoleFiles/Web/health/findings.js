@@ -68,7 +68,7 @@ export async function findings({ signal }) {
 }
 
 /** @param {Report} report */
-function summary({ findings: all, nodes }) {
+function summary({ findings: all, nodes, closed }) {
   /** @param {string} tone */
   const number = (tone) => all.filter((finding) => grade(finding).tone === tone).length;
   if (nodes.length === 0)
@@ -81,7 +81,9 @@ function summary({ findings: all, nodes }) {
     number("warning") > 0 && count(number("warning"), "warning"),
   ].filter(Boolean);
   if (problems.length > 0) return notice(number("bad") > 0 ? "bad" : "warning", problems.join(" and "), detail);
-  if (number("unknown") > 0) return notice("unknown", "No failures or warnings in what could be checked", detail);
+  if (number("unknown") > 0 || closed.length > 0) {
+    return notice("unknown", "No failures or warnings in what could be checked", detail);
+  }
   return notice("good", "No failures or warnings", detail);
 }
 

@@ -67,7 +67,7 @@ export async function showList(page) {
         field("Name begins with", input("begins", { type: "search", value: begins, placeholder: "tenant/key" })),
         field("Name or tag contains", input("contains", { type: "search", value: contains })),
       ),
-      pagedTable({ label: "Keys", columns: COLUMNS, fetchPage, empty }),
+      pagedTable({ label: "Keys", columns: COLUMNS, fetchPage, empty, keepsPlace: true }),
     ),
   );
 }

@@ -3,14 +3,14 @@
 import { CallError } from "./api.js";
 import { h } from "./dom.js";
 import { messageOf } from "./format.js";
-import { session } from "./session.js";
+import { trustDomain } from "./session.js";
 import { load, notice, withCommands } from "./ui.js";
 
 /** @typedef {import("./dom.js").Content} Content */
 
 /** The beginning of every SPIFFE ID of the user's trust domain. */
 export function ownDomain() {
-  return session.principal.replace(/^(spiffe:\/\/[^/]*\/).*/, "$1");
+  return `spiffe://${trustDomain()}/`;
 }
 
 /**

@@ -4,6 +4,7 @@ import { pages } from "../navigation.js";
 import { onNotice } from "./api.js";
 import { byId, fill, h } from "./dom.js";
 import { sentence } from "./format.js";
+import { trustDomain } from "./session.js";
 import { errorState, notice } from "./ui.js";
 
 /**
@@ -45,12 +46,14 @@ export function navigate(target) {
 export function rememberQuery(changes) {
   const query = { ...Object.fromEntries(new URLSearchParams(location.search)), ...changes };
   shownURL = url(location.pathname.slice(1), query);
-  history.replaceState(null, "", shownURL);
+  history.replaceState(history.state, "", shownURL);
 }
 
 /** Shows the page anew, as after a change. */
 export function refresh() {
   void show(false);
+  // The element that had the focus is gone.
+  byId("page").focus({ preventScroll: true });
 }
 
 export function startRouter() {
@@ -77,7 +80,7 @@ async function show(movesFocus) {
     if (!given.has(text)) notices.append(notice("info", sentence(text)));
     given.add(text);
   });
-  document.title = `${page.title} · Claviger`;
+  document.title = `${page.title} · ${trustDomain()} · Claviger`;
   fill(
     byId("navigation"),
     pages.map(({ name, title }) => h("a", { href: url(name), "aria-current": name === page.name && "page" }, title)),

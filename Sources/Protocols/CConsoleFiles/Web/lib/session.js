@@ -11,6 +11,11 @@ import { call } from "./api.js";
 /** @type {Session} */
 export const session = { principal: "", jurisdictions: [], connectionArguments: [] };
 
+/** It tells the consoles of two federations apart, and needs no answer of a node. */
+export function trustDomain() {
+  return session.principal.split("/")[2] ?? "";
+}
+
 export async function loadSession() {
   /** @type {Session} */
   const loaded = await call("session");

@@ -40,8 +40,9 @@ export function table(label, columns, rows) {
  * @param {Column<Row>[]} options.columns
  * @param {FetchPage<Row, Cursor>} options.fetchPage
  * @param {Content} options.empty stands in place of a page without rows
+ * @param {boolean} [options.keepsPlace] whether Back and a reload return to the same rows; for one table of a page
  */
-export function pagedTable({ label, columns, fetchPage, empty }) {
+export function pagedTable({ label, columns, fetchPage, empty, keepsPlace = false }) {
   const element = h("div", { class: "paged" });
   /**
    * @param {Row[]} rows
@@ -57,6 +58,7 @@ export function pagedTable({ label, columns, fetchPage, empty }) {
    */
   const show = (cursors, pressed) =>
     load(element, async () => {
+      if (keepsPlace && pressed) history.replaceState({ cursors }, "");
       const { rows, next, unfinished } = await fetchPage(cursors.at(-1), showSoFar);
       const back = button("Previous", () => show(cursors.slice(0, -1), "back"));
       const forward = button("Next", () => show([...cursors, next], "forward"));
@@ -69,7 +71,7 @@ export function pagedTable({ label, columns, fetchPage, empty }) {
       const none = unfinished ? emptyState("Nothing found so far", "Next goes on with the search.") : empty;
       return [rows.length > 0 ? table(label, columns, rows) : none, focused && h("footer", {}, place, back, forward)];
     });
-  return show([undefined]);
+  return show((keepsPlace && history.state?.cursors) || [undefined]);
 }
 
 /**

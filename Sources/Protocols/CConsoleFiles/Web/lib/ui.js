@@ -165,7 +165,8 @@ export function errorState(error, retry) {
   const [, placement, request] = /claviger approval approve (\S+) ([0-9a-f]+)/.exec(messageOf(error)) ?? [];
   const approvals = `/approvals?${new URLSearchParams({ placement, request })}`;
   const link = request && h("a", { href: approvals }, "Open the request");
-  const again = retry && tone !== "lock" && button("Try again", retry);
+  const isFinal = tone === "lock" || (error instanceof CallError && error.code === "invalidRequest");
+  const again = retry && !isFinal && button("Try again", retry);
   return h("div", { class: "error", role: "alert" }, notice(tone, title, message, link, again));
 }
 

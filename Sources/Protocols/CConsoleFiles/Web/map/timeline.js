@@ -1,6 +1,7 @@
 /** The changes that the console has seen: the last minute as bars, and all of them as a list. */
 
 import { fill, h, refill } from "../lib/dom.js";
+import { timestamp } from "../lib/format.js";
 import { card, emptyState, icon, mark } from "../lib/ui.js";
 
 /** @import { Condition, MapEvent } from "./types.js" */
@@ -80,10 +81,13 @@ export class Timeline {
     const more = all.length > MOST_LANES ? `+ ${all.length - MOST_LANES} more` : "";
     const ticks = [4, 3, 2, 1, 0].map((part) => h("small", {}, part ? `−${(part * length) / 4000} s` : "now"));
     fill(this.#chart, rows, rows.length > 0 && [h("small", {}, more), h("div", { class: "axis" }, ticks)]);
-    refill(this.#list, [events.at(-1)?.number, events.at(-1)?.time], () =>
+    refill(this.#list, [since, events.at(-1)?.number, events.at(-1)?.time], () =>
       events.length > 0
         ? h("ol", {}, events.map(line).reverse())
-        : emptyState("Nothing has changed", "A lost node, an election and a new leader appear here as they happen."),
+        : emptyState(
+            `No change since ${timestamp(since)}`,
+            "A lost node, an election and a new leader appear here as they happen.",
+          ),
     );
   }
 }

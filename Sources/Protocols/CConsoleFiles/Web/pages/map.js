@@ -16,7 +16,7 @@ class MapView {
   #liveness = h("span", { class: "liveness" });
   #summary = h("div", { class: "summary stack", role: "status" }, loadingState());
   #effect = h("p", { class: "effect", "aria-live": "polite" });
-  #drillButton = button("Start a drill…", () => this.#askForDrill());
+  #drillButton = button("Choose a region to drill", () => this.#askForDrill());
   #grid = new Grid({ point: (region) => this.#point(region), pin: (region) => this.#pin(region) });
   #mapCard = card({}, h("header", {}, this.#effect, this.#drillButton), this.#grid.element, legend());
   #timeline = new Timeline();
@@ -104,7 +104,7 @@ class MapView {
     const column = picture.regions.findIndex(({ name }) => name === this.#chosen);
     const effect = column < 0 ? undefined : lossOfRegion(picture, column);
     const hint = "Point at a region to see what its loss would do. Click it to keep it chosen.";
-    const label = effect ? `Drill ${this.#chosen}…` : "Start a drill…";
+    const label = effect ? `Drill ${this.#chosen}…` : "Choose a region to drill";
     refill(this.#effect, effect ?? hint, () => (effect ? mark(effect.tone, effect.text) : hint));
     refill(this.#drillButton, label, () => label);
     this.#drillButton.disabled = !effect || forbidsDrill || picture.isLimited;

@@ -1,7 +1,7 @@
 /** The page of one secret. A value is in the page only between a click that asks for it and the next that hides it. */
 
 import { call } from "../lib/api.js";
-import { fill, h } from "../lib/dom.js";
+import { fill, h, visible } from "../lib/dom.js";
 import { count } from "../lib/format.js";
 import { url } from "../lib/router.js";
 import { pagedTable, pagesOf, table } from "../lib/table.js";
@@ -19,7 +19,8 @@ import { folderTrail } from "./trail.js";
  * @property {Record<string, string>} metadata
  * @property {Version[]} versions
  */
-/** @typedef {{version: number, fields: {name: string, text: string}[]}} Value */
+/** @typedef {{name: string, text: string, isString: boolean}} Field */
+/** @typedef {{version: number, fields: Field[]}} Value */
 
 /** @type {Record<string, import("../lib/ui.js").Tone>} */
 const TONES = { readable: "good", deleted: "warning", destroyed: "bad" };
@@ -90,6 +91,23 @@ function valueCard(secret, signal) {
   return { element: card({ title: "Value", actions: toggle }, content), show };
 }
 
+/**
+ * What a reader cannot see in the text of a field.
+ * @param {Field} field
+ */
+function traits({ text, isString }) {
+  const found = [
+    !isString && "JSON, not a string",
+    text === "" && "empty",
+    /^\s/.test(text) && "begins with white space",
+    /\s$/.test(text) && (text.endsWith("\n") ? "ends with a line break" : "ends with white space"),
+    text.includes("\r\n") && "has CRLF line ends",
+    visible(text) !== text && "control characters are shown as escapes",
+  ].filter(Boolean);
+  const badges = found.map((trait) => badge("info", trait));
+  return found.length > 0 && h("div", { class: "traits" }, badges);
+}
+
 /** @param {Value} value */
 function fieldTable({ version, fields }) {
   if (fields.length === 0) return emptyState(`Version ${version} has no fields`);
@@ -100,7 +118,7 @@ function fieldTable({ version, fields }) {
       {
         title: `Value in version ${version}`,
         kind: "name",
-        cell: ({ text }) => h("span", { class: "lines", translate: "no" }, text),
+        cell: (field) => [h("span", { class: "lines", translate: "no" }, field.text), traits(field)],
       },
       { title: "Clipboard", kind: "number", cell: ({ name, text }) => copyButton(text, name) },
     ],

@@ -66,6 +66,7 @@ async function knownTenants(placement, signal) {
 function tenantTable(placement, tenants) {
   const list = pagedTable({
     label: "Tenants",
+    keepsPlace: true,
     columns: [
       {
         title: "Tenant",
@@ -126,6 +127,7 @@ async function results({ placement, tenant, folder, contains }, signal) {
     : "Secrets that policies do not let you list are left out.";
   const list = pagedTable({
     label: "Secrets",
+    keepsPlace: true,
     columns: [
       { title: "Path", kind: "name", cell: (path) => h("a", { href: target(path) }, path) },
       { title: "Kind", cell: (path) => (path.endsWith("/") ? "Folder" : "Secret") },
