@@ -46,8 +46,11 @@ def test_conditions_find_a_record_whose_markup_stays_text(shared_federation, ten
 
 
 def test_a_change_that_failed_is_not_shown_as_made(shared_federation, tenant, console, browser):
-    result(console, "keys/create", key=f"{tenant}/k")
-    shared_federation.claviger("key", "rotate", f"{tenant}/k", "--generation=99", check=False)
+    key = f"{tenant}/k"
+    shared_federation.claviger("key", "create", key)
+    generation = shared_federation.json("key", "show", key)["generation"]
+    shared_federation.claviger("key", "tag", key, "changed=meanwhile")
+    shared_federation.claviger("key", "rotate", key, f"--generation={generation}", check=False)
 
     browser.log_in(console, f"/audit?placement=eu&action=rotateKey&tenant={tenant.removeprefix('eu/')}")
 

@@ -9,7 +9,6 @@ READS = (
     "kubernetes list --placement eu",
     f"key usage {KEY}",
     f"key receipt {KEY}",
-    f"key auto-rotate {KEY}",
     f"key floor {KEY} --version 1 --dry-run",
 )
 
