@@ -62,6 +62,10 @@ import YAMLGuard
             ("transit", "key: k, credentials: certificate", "'address' is missing"),
             ("transit", "key: k, address: 'http://localhost', credentials: certificate", "plain HTTP"),
             ("transit", "key: k, address: 'http://127.0.0.1', credentials: certificate", "begins with https://"),
+            (
+                "transit", "key: k, address: 'http://127.0.0.1', credentials: tokenFile, tokenFile: /t, caFile: /c",
+                "no address of this seal uses TLS"
+            ),
             ("transit", "key: k, address: 'https://b/v1', credentials: certificate", "without a path"),
             ("transit", "\(transit), credentials: certificate, mount: a/../sys", "may contain only"),
             ("transit", "\(transit), credentials: jwt, role: r, tokenFile: t", "not an absolute path"),

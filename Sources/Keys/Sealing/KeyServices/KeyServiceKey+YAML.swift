@@ -128,6 +128,10 @@ extension KeyServiceKey {
         let jurisdictions = try list.texts()
         guard (1...Jurisdictions.most).contains(jurisdictions.count), jurisdictions.allSatisfy(NameRules.isJurisdiction)
         else { throw list.error("expected 1 to \(Jurisdictions.most) jurisdictions in capitals, such as [EU, DE]") }
+        let usesTLS = endpoint.usesTLS || credentialsEndpoint?.usesTLS == true
+        if let idle = entry.fields.optional("caFile"), !usesTLS {
+            throw idle.error("no address of this seal uses TLS; use https://, or remove this field")
+        }
         self.init(
             service: service, name: name, endpoint: endpoint, credentialsEndpoint: credentialsEndpoint,
             authorities: try entry.path("caFile"), tokenFile: try entry.path("tokenFile"),
