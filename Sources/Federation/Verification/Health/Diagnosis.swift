@@ -186,8 +186,8 @@ package struct Diagnosis: Equatable, Sendable {
 
 extension Diagnosis.Finding {
     /// Whether it may reach a machine that can open only these placements. Nil stands for all.
-    package func isShown(ifOpen open: Set<String>?) -> Bool {
-        guard let open, let placement else { return true }
-        return open.contains(placement) || check.isAboutReplicas
+    package func isShown(ifOpen placements: Set<String>?) -> Bool {
+        guard let placements, let placement else { return true }
+        return placements.contains(placement) || check.isAboutReplicas
     }
 }
