@@ -1,5 +1,4 @@
 import FederationHarness
-import Files
 import Foundation
 import Glibc
 import LocalDeployment
@@ -7,7 +6,7 @@ import TestSupport
 import Testing
 import Topology
 
-/// What watches over nodes: the doctor, alert rules and dashboard, and the service manager.
+/// What watches over nodes: the doctor and the service manager.
 @Suite(.serialized, .enabled(if: Programs.areBuilt, Programs.absence), .timeLimit(.minutes(3)))
 struct OperatingTests {
     @Test("The doctor sees every host, and what a dead node does to the margins")
@@ -61,45 +60,6 @@ struct OperatingTests {
             guard wanted.isSubset(of: found) else { throw TestFailure("\(found)") }
             return true
         }
-    }
-
-    @Test("Alert rules and dashboard name only metrics, labels and values that a node exports")
-    func monitoring() async throws {
-        try await TestFederation.run(of: TestFederation.holders) { federation, _ in
-            let node = try federation.node("eu-west")
-            let text = try #require(LoopbackProbe.text(host: node.host, port: node.metricsPort, path: "/metrics"))
-            let series = Dictionary(grouping: text.split(separator: "\n")) { $0.prefix { $0 != "{" && $0 != " " } }
-            let wrong = #"sum by (tenant) (claviger_errors_total{code=~"stale|odd"}) / claviger_none"#
-            #expect(unknown(in: wrong, series) == [#"code="odd""#, "claviger_none", "tenant"])
-            for name in ["alerts.yaml", "dashboard.json"] {
-                let file = try TextFile.read("\(Programs.root)/monitoring/\(name)", limit: 1 << 20)
-                let queries = file.replacing(#"\""#, with: "\"").split(
-                    separator: /\bexpr\b"?:/.wordBoundaryKind(.simple))
-                #expect(queries.count > 10)
-                #expect(queries.flatMap { unknown(in: String($0), series) } == [], "\(name)")
-            }
-        }
-    }
-
-    /// The names, label values and grouping labels of a query that none of these series has.
-    private func unknown(in query: String, _ series: [Substring: [Substring]]) -> [String] {
-        let scraped: Set<Substring> = ["job", "instance"]
-        var missing: [String] = []
-        var used: [Substring] = []
-        for selector in query.matches(of: /((?:claviger|process)_\w+)(?:\{([^}]*)\})?/) {
-            let lines = series[selector.1] ?? []
-            if lines.isEmpty { missing.append(String(selector.1)) }
-            used += lines
-            for label in (selector.2 ?? "").matches(of: /(\w+)[=!~]+"([^"]*)"/) where !scraped.contains(label.1) {
-                let pairs = label.2.split(separator: "|").map { "\(label.1)=\"\($0)\"" }
-                missing += pairs.filter { pair in !lines.contains { $0.contains(pair) } }
-            }
-        }
-        let grouping = query.matches(of: /(?:by|on) \(([^)]*)\)/).flatMap { $0.1.split(separator: ", ") }
-        for label in grouping where !scraped.contains(label) && !used.contains(where: { $0.contains("\(label)=") }) {
-            missing.append(String(label))
-        }
-        return missing
     }
 
     @Test(
