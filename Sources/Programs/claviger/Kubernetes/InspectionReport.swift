@@ -115,12 +115,18 @@ struct InspectionReport: Encodable {
         repeat {
             guard ContinuousClock.now < deadline else { throw CommandFailure("listing the keys outlasted --timeout") }
             let page = try await client.listKeys(prefix: "\(placement)/", pageSize: 1000, pageToken: token)
-            let names = Dictionary(page.keys.map { (Hexadecimal.encode($0.id), $0.name) }) { first, _ in first }
-            for index in counts.indices where counts[index].placement == placement && counts[index].lacksName {
-                counts[index].key = counts[index].keyID.flatMap { names[$0] }
-            }
+            takeNames(from: page.keys, of: placement)
             token = page.nextPageToken
         } while !token.isEmpty && counts.contains { $0.placement == placement && $0.lacksName }
+    }
+
+    // Inlined into an async function this crashes the optimizer (Swift 6.3).
+    @inline(never)
+    private mutating func takeNames(from keys: [Claviger_V1_Key], of placement: String) {
+        let names = Dictionary(keys.map { (Hexadecimal.encode($0.id), $0.name) }) { first, _ in first }
+        for index in counts.indices where counts[index].placement == placement && counts[index].lacksName {
+            counts[index].key = counts[index].keyID.flatMap { names[$0] }
+        }
     }
 
     /// The report for people. The cluster's users have chosen the names, so none of them may begin a line.
