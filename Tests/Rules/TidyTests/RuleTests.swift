@@ -147,6 +147,7 @@ struct RuleTests {
         arguments: [
             ("public struct A {}", 1), ("  public func a()", 1), ("package struct A {}", 0),
             ("open class A {}", 1), ("let open = 1", 0), ("open(path)", 0), ("case public", 0),
+            ("@testable import Raft", 1),
         ]) func access(text: String, count: Int)
     { #expect(lines(WordRules.access, text).count == count) }
 

@@ -1,6 +1,5 @@
+import ConsoleServer
 import Testing
-
-@testable import ConsoleServer
 
 @Suite("Logins of the console")
 struct LoginsTests {

@@ -1,8 +1,7 @@
 import ClientAPI
+import ConsoleServer
 import SwiftProtobuf
 import Testing
-
-@testable import ConsoleServer
 
 /// The placement `eu` on the nodes a, b and c, of which a and b share a cloud. The node d is outside the EU.
 private struct Site {
@@ -87,7 +86,9 @@ struct MapModelTests {
         #expect(replicas.map(\.role) == [.leader, .voter, .voter])
         #expect(replicas.map(\.lag) == [0, 0, 3])
         #expect(replicas.map(\.freshness) == [50, 50, 900])
-        #expect(site.row.survives == .init(anyNode: true, fatalRegions: [], fatalClouds: ["aws"]))
+        #expect(site.row.survives?.anyNode == true)
+        #expect(site.row.survives?.fatalRegions == [])
+        #expect(site.row.survives?.fatalClouds == ["aws"])
         #expect(site.row.cells.map(\.loss) == [.election, .fewerVoters, .fewerVoters, .nothing])
     }
 

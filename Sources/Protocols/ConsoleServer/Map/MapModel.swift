@@ -1,9 +1,9 @@
 import Administration
-import ClientAPI
+package import ClientAPI
 import Verification
 
 /// The latest answers of the nodes, and the map that follows from them. It has no clock, and makes no calls.
-struct MapModel {
+package struct MapModel {
     /// What was last heard of one node.
     struct Report {
         var status: (message: Claviger_V1_NodeStatusResponse, time: Int64)?
@@ -13,9 +13,9 @@ struct MapModel {
     }
 
     /// An older answer says nothing about the present.
-    static let maximumAge: Int64 = 3000
+    package static let maximumAge: Int64 = 3000
     /// Nodes record each denial in their audit logs, so a denied question is repeated only after so long.
-    static let pauseAfterDenial: Int64 = 600_000
+    package static let pauseAfterDenial: Int64 = 600_000
 
     /// Those of this machine.
     let jurisdictions: [String]
@@ -24,42 +24,48 @@ struct MapModel {
     private var reports: [String: Report] = [:]
     private var deniedUntil: [String: Int64] = [:]
 
-    init(jurisdictions: [String]) { self.jurisdictions = jurisdictions }
+    package init(jurisdictions: [String]) { self.jurisdictions = jurisdictions }
 
-    mutating func record(_ message: Claviger_V1_DescribeFederationResponse, at now: Int64) {
+    /// Takes a node's description of the federation.
+    package mutating func record(_ message: Claviger_V1_DescribeFederationResponse, at now: Int64) {
         description = (message, now)
         problem = nil
         let names = Set(message.nodes.map(\.name))
         reports = reports.filter { names.contains($0.key) }
     }
 
-    mutating func recordMissingDescription(_ error: ClientError, at now: Int64) {
+    /// Notes why no node has described the federation.
+    package mutating func recordMissingDescription(_ error: ClientError, at now: Int64) {
         let isRecent = description.map { now - $0.time <= Self.maximumAge } ?? false
         if !isRecent { problem = error.message }
     }
 
-    mutating func record(_ status: Claviger_V1_NodeStatusResponse, of node: String, at now: Int64) {
+    /// Takes a node's report on its replicas.
+    package mutating func record(_ status: Claviger_V1_NodeStatusResponse, of node: String, at now: Int64) {
         reports[node, default: Report()].status = (status, now)
         reports[node]?.failure = nil
     }
 
-    mutating func record(_ inventory: Claviger_V1_InventoryResponse, of node: String, at now: Int64) {
+    /// Takes a node's report on what it holds.
+    package mutating func record(_ inventory: Claviger_V1_InventoryResponse, of node: String, at now: Int64) {
         reports[node, default: Report()].inventory = (inventory, now)
     }
 
-    mutating func record(_ error: ClientError, of node: String, at now: Int64) {
+    /// Notes that a node has not answered, or has refused.
+    package mutating func record(_ error: ClientError, of node: String, at now: Int64) {
         let since = reports[node]?.failure?.since ?? now
         reports[node, default: Report()].failure = (error, since)
         if error.code == .permissionDenied { deniedUntil[node] = now + Self.pauseAfterDenial }
     }
 
     /// A description has no groups if the caller may not ask nodes for their state.
-    func nodesToAsk(at now: Int64) -> [String] {
+    package func nodesToAsk(at now: Int64) -> [String] {
         guard let federation = description?.message, !federation.groups.isEmpty else { return [] }
         return federation.nodes.map(\.name).filter { (deniedUntil[$0] ?? now) <= now }
     }
 
-    func picture(at now: Int64) -> MapPicture {
+    /// What the map shows at this moment.
+    package func picture(at now: Int64) -> MapPicture {
         var picture = MapPicture(time: now, problem: problem)
         guard let (federation, time) = description else { return picture }
         let survey = FederationSurvey(federation: federation, answers: answers(at: now))

@@ -1,42 +1,44 @@
-import Administration
+package import Administration
 
 /// What the map shows at one moment. Times and ages are milliseconds.
-struct MapPicture: Encodable, Sendable {
-    struct Node: Encodable, Sendable {
-        let name: String
-        let health: NodeHealth
+package struct MapPicture: Encodable, Sendable {
+    /// A node of a region.
+    package struct Node: Encodable, Sendable {
+        package let name: String
+        package let health: NodeHealth
         /// Since its last answer; nil if it has given none.
-        let age: Int64?
-        let problem: String?
+        package let age: Int64?
+        package let problem: String?
     }
 
     /// A column.
-    struct Region: Encodable, Sendable {
-        let name: String
-        let cloud: String
-        let jurisdictions: [String]
-        let nodes: [Node]
+    package struct Region: Encodable, Sendable {
+        package let name: String
+        package let cloud: String
+        package let jurisdictions: [String]
+        package let nodes: [Node]
     }
 
-    struct Replica: Encodable, Sendable {
+    /// A replica of a group at one node.
+    package struct Replica: Encodable, Sendable {
         /// `holder` stands where no replica has said who votes.
-        enum Role: String, Encodable { case leader, voter, learner, holder }
+        package enum Role: String, Encodable { case leader, voter, learner, holder }
 
-        let node: String
-        let role: Role
+        package let node: String
+        package let role: Role
         /// Whether its node answers now. Otherwise the role is what others say, and there are no figures.
-        var isCurrent = false
+        package var isCurrent = false
         /// Since its node's last answer, if that is not current.
-        var age: Int64?
+        package var age: Int64?
         /// The committed entries that it has still to apply.
-        var lag: UInt64?
+        package var lag: UInt64?
         /// Since a quorum confirmed its state; nil for never.
-        var freshness: UInt64?
-        var problem: String?
+        package var freshness: UInt64?
+        package var problem: String?
     }
 
     /// What the loss of a region would do to a group now.
-    enum Loss: String, Encodable {
+    package enum Loss: String, Encodable {
         /// No working voter is there.
         case nothing
         case fewerVoters, election, noQuorum
@@ -44,56 +46,58 @@ struct MapPicture: Encodable, Sendable {
         case unknown
     }
 
-    struct Cell: Encodable, Sendable {
-        let isAllowed: Bool
-        var replicas: [Replica] = []
+    /// What one region has of one group.
+    package struct Cell: Encodable, Sendable {
+        package let isAllowed: Bool
+        package var replicas: [Replica] = []
         /// Where the placement may not be: the oldest of the reports of the region's nodes that they hold nothing of
         /// it. Nil unless all of them have reported that.
-        var emptyAge: Int64?
+        package var emptyAge: Int64?
         /// Where the placement may not be: the nodes that report something of it.
-        var violators: [String] = []
-        var loss = Loss.unknown
+        package var violators: [String] = []
+        package var loss = Loss.unknown
         /// The working voters that the loss would leave.
-        var remaining = 0
+        package var remaining = 0
     }
 
     /// Which single losses leave a group its majority now.
-    struct Survival: Encodable, Sendable, Equatable {
-        let anyNode: Bool
-        let fatalRegions: [String]
-        let fatalClouds: [String]
+    package struct Survival: Encodable, Sendable {
+        package let anyNode: Bool
+        package let fatalRegions: [String]
+        package let fatalClouds: [String]
     }
 
     /// The directory or a placement.
-    struct Row: Encodable, Sendable {
-        enum State: String, Encodable { case healthy, degraded, noLeader, noQuorum, unknown }
+    package struct Row: Encodable, Sendable {
+        /// Whether the group can accept writes, and has all its voters.
+        package enum State: String, Encodable { case healthy, degraded, noLeader, noQuorum, unknown }
 
-        let name: String
-        let isDirectory: Bool
-        let jurisdictions: [String]
+        package let name: String
+        package let isDirectory: Bool
+        package let jurisdictions: [String]
         /// False if `--jurisdiction` closes it.
-        let isOpen: Bool
+        package let isOpen: Bool
         /// The topology's `survive`.
-        let goal: String?
-        let state: State
-        let leader: String?
-        let voters: Int
-        let working: Int
+        package let goal: String?
+        package let state: State
+        package let leader: String?
+        package let voters: Int
+        package let working: Int
         /// Nil unless the group has a leader and a majority.
-        let survives: Survival?
+        package let survives: Survival?
         /// The next step for a group without a quorum.
-        var advice: String?
+        package var advice: String?
         /// One for each region.
-        let cells: [Cell]
+        package let cells: [Cell]
     }
 
-    let time: Int64
+    package let time: Int64
     /// Why no node describes the federation now.
-    var problem: String?
-    var describedBy: String?
-    var describedAge: Int64?
+    package var problem: String?
+    package var describedBy: String?
+    package var describedAge: Int64?
     /// Whether the user lacks the right to ask the nodes for their state.
-    var isLimited = false
-    var regions: [Region] = []
-    var rows: [Row] = []
+    package var isLimited = false
+    package var regions: [Region] = []
+    package var rows: [Row] = []
 }

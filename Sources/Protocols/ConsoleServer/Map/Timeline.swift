@@ -1,37 +1,44 @@
 import Administration
 
 /// What has changed from one map to the next: the health of nodes, and the leaders of groups.
-struct Timeline {
-    enum Kind: String, Encodable { case node, placement, directory }
-    enum Tone: String, Encodable { case good, warning, bad, unknown }
+package struct Timeline {
+    /// What an event is about.
+    package enum Kind: String, Encodable { case node, placement, directory }
+    /// How good a condition is.
+    package enum Tone: String, Encodable { case good, warning, bad, unknown }
 
-    struct Condition: Encodable, Equatable, Sendable {
-        let tone: Tone
+    /// The state of a node or a group, in words.
+    package struct Condition: Encodable, Equatable, Sendable {
+        package let tone: Tone
         /// A word or two for a bar of the chart.
-        let label: String
+        package let label: String
         /// What follows the subject in a sentence.
-        let text: String
+        package let text: String
     }
 
-    struct Event: Encodable, Sendable {
-        let number: Int
-        let time: Int64
-        let kind: Kind
-        let subject: String
+    /// One change of a condition.
+    package struct Event: Encodable, Sendable {
+        package let number: Int
+        package let time: Int64
+        package let kind: Kind
+        package let subject: String
         /// Nil if the subject was already so when the console first saw it.
-        let before: Condition?
-        let after: Condition
+        package let before: Condition?
+        package let after: Condition
     }
 
     /// The oldest events make room for newer ones.
-    static let capacity = 200
+    package static let capacity = 200
 
-    private(set) var events: [Event] = []
+    package private(set) var events: [Event] = []
     /// From when on the events are complete. Nil before the first map.
-    private(set) var since: Int64?
+    package private(set) var since: Int64?
     private var conditions: [Kind: [String: Condition]] = [:]
 
-    mutating func observe(_ picture: MapPicture) {
+    package init() {}
+
+    /// Adds an event for each difference from the map before.
+    package mutating func observe(_ picture: MapPicture) {
         guard !picture.isLimited else { return }
         since = since ?? picture.time
         for node in picture.regions.flatMap(\.nodes) {

@@ -93,13 +93,14 @@ enum WordRules {
             "static", "final", "typealias", "subscript",
         ]
         return each(file) { _, line in
-            guard line.has("public") || line.has("open") || line.has("XCTest") else {
+            guard line.has("public") || line.has("open") || line.has("XCTest") || line.has("@testable") else {
                 return nil
             }
             let words = line.split { !$0.isLetter }
             for (word, next) in zip(words, words.dropFirst()) where word == "public" || word == "open" {
                 if declarations.contains(next) { return "package is our public" }
             }
+            if line.has("@testable") { return "the optimized build has no testable modules; make it package" }
             return line.has("import XCTest") ? "tests use Swift Testing" : nil
         }.map { file.finding(.access, at: $0, $1) }
     }
