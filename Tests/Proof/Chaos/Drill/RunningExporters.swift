@@ -8,12 +8,6 @@ import Topology
 
 /// The audit exporters of a run, and when each record reached their files.
 final class RunningExporters: Sendable {
-    private struct Line: Decodable {
-        let log: String
-        let node: String
-        let timeNanoseconds: String
-    }
-
     /// How often a file is read. Arrivals are late by up to this time.
     private static let interval = Duration.milliseconds(20)
 
@@ -49,12 +43,8 @@ final class RunningExporters: Sendable {
             offset += end + 1
             let now = clock.now
             let origin = Int64(Date().timeIntervalSince1970 * 1e9) - now
-            let found = buffer[..<end].split(separator: 0x0A).compactMap { bytes -> RunRecord.ExportedRow? in
-                // Other holders have copies of the records of changes, so those are not at risk.
-                guard let line = try? JSONDecoder().decode(Line.self, from: Data(bytes)), line.node == line.log,
-                    let time = Int64(line.timeNanoseconds)
-                else { return nil }
-                return RunRecord.ExportedRow(node: line.log, written: time - origin, arrived: now)
+            let found = buffer[..<end].split(separator: 0x0A).compactMap {
+                RunRecord.ExportedRow(line: $0, origin: origin, arrived: now)
             }
             arrivals.withLock { $0 += found }
         }

@@ -24,6 +24,17 @@ import Testing
         #expect(run.figure(.auditLag) == 2)
     }
 
+    @Test func theTimeThatACallWaitsIsNoLagOfTheExport() {
+        let line = #"{"log":"n1","node":"n1","timeNanoseconds":"5000","latencyNanoseconds":800}"#
+        let row = RunRecord.ExportedRow(line: line.utf8, origin: 4000, arrived: 2000)
+        #expect(row == RunRecord.ExportedRow(node: "n1", written: 1800, arrived: 2000))
+    }
+
+    @Test func aCopyOfAnotherNodesRecordIsNotAtRisk() {
+        let line = #"{"log":"n2","node":"n1","timeNanoseconds":"5000","latencyNanoseconds":800}"#
+        #expect(RunRecord.ExportedRow(line: line.utf8, origin: 4000, arrived: 2000) == nil)
+    }
+
     @Test func anExportThatNeverResumesHasNoFigure() {
         #expect(history([("n1", 3, 3.1)]).figure(.auditLoss) == nil)
     }

@@ -1,0 +1,22 @@
+package import FederationHarness
+import FoundationEssentials
+
+extension RunRecord.ExportedRow {
+    private struct Line: Decodable {
+        let log: String
+        let node: String
+        let timeNanoseconds: String
+        let latencyNanoseconds: Int64
+    }
+
+    /// Reads a line of the exporter's file. Copies of another node's records are not at risk, so they give nil.
+    ///
+    /// - Parameter origin: when the load began, in nanoseconds since 1970.
+    package init?(line bytes: some Sequence<UInt8>, origin: Int64, arrived: Int64) {
+        guard let line = try? JSONDecoder().decode(Line.self, from: Data(bytes)), line.node == line.log,
+            let began = Int64(line.timeNanoseconds)
+        else { return nil }
+        // A record has the time at which its call began, but it exists only once the call has ended.
+        self.init(node: line.log, written: began + line.latencyNanoseconds - origin, arrived: arrived)
+    }
+}
