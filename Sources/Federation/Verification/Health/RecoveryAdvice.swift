@@ -23,7 +23,10 @@ struct RecoveryAdvice {
     }
 
     func advice(forSilent node: FederationHealth.Node) -> String {
-        let start = "start the node or repair the network; if it is running, its /readyz shows whether it is sealed"
+        // A node in a hard drill answers no call that tells its state, so it looks like one that is down.
+        let start =
+            "first rule out a drill with 'claviger drill end'; then start the node or repair the network; if it is "
+            + "running, its /readyz shows whether it is sealed"
         if let names = groupsInNeed(of: node) { return "\(start). Keep its disk: \(names) may need it" }
         let hasLostItsVote = groups.contains { $0.group.holders.contains(node.name) && !$0.voters.contains(node.name) }
         let disk =
