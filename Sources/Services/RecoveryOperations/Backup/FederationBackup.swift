@@ -31,6 +31,8 @@ package struct FederationBackup: Sendable {
         return (starts.map { Array(bytes[$0...].prefix(Self.chunkBytes)) }, isConfirmed)
     }
 
+    /// The text has no initial policies. Those of the node's file may have been refused or withdrawn, and
+    /// `topology apply` would store them again.
     private func topology(of state: DirectoryState, voters: [UInt16]) -> String {
         do {
             let named = state.cluster.flatMap { $0.voters.isEmpty ? nil : $0.voters } ?? voters
@@ -45,8 +47,21 @@ package struct FederationBackup: Sendable {
         } catch {
             // In the midst of a change the directory's rows may break a rule of topology files.
             return "# This is the file of node \(federation.core.node), and may be older than the backup.\n"
-                + file.text
+                + ((try? fileWithoutPolicies()) ?? file).text
         }
+    }
+
+    private func fileWithoutPolicies() throws -> FederationTopology {
+        let placements = file.placements.map {
+            FederationTopology.Placement(
+                name: $0.name, jurisdictions: $0.jurisdictions, replicas: $0.replicas, regions: $0.regions,
+                leaderPreference: $0.leaderPreference, survive: $0.survive, maxStaleness: $0.maxStaleness,
+                servePlaintextAt: $0.servePlaintextAt)
+        }
+        return try FederationTopology(
+            clusterName: file.clusterName, clusterID: file.clusterID, trustDomain: file.trustDomain,
+            operators: file.operators, regions: file.regions, nodes: file.nodes, directoryVoters: file.directoryVoters,
+            placements: placements, timing: file.timing)
     }
 
     private func nodes(of state: DirectoryState) throws -> [FederationTopology.Node] {
@@ -71,6 +86,6 @@ package struct FederationBackup: Sendable {
             name: rule.name.rawValue, jurisdictions: rule.allowedJurisdictions, replicas: rule.replicas,
             regions: rule.regions, leaderPreference: rule.leaderPreference,
             survive: rule.survive, maxStaleness: .milliseconds(rule.maxStaleness),
-            servePlaintextAt: rule.servePlaintextAt, policy: file.placement(named: rule.name.rawValue)?.policy)
+            servePlaintextAt: rule.servePlaintextAt)
     }
 }
