@@ -20,9 +20,15 @@ extension TopologySteps {
             add(.prepare, "change region \(region.name)", .propose(.putRegion(region)))
             expected.regions = expected.regions.map { $0.name == region.name ? region : $0 }
         }
+        var result = expected
+        result.regions = expected.regions.map { region in changes.first { $0.name == region.name } ?? region }
+        let isResultSound = changes.allSatisfy { result.problem(changingCloudOf: $0) == nil }
+        let advice =
+            ". The file's clouds meet the goal, but regions change one at a time: apply the file with "
+            + "`survive: region`, then again with `survive: cloud`"
         for region in changes {
             guard let problem = expected.problem(changingCloudOf: region) else { continue }
-            refuse(difference(to: region), because: problem.message)
+            refuse(difference(to: region), because: problem.message + (isResultSound ? advice : ""))
         }
     }
 
