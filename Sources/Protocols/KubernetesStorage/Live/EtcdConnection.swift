@@ -68,7 +68,7 @@ final class EtcdConnection {
                     return try await call(current, request)
                 } catch let status as GRPCStatus {
                     if let obstacle = Self.obstacle(status) { throw obstacle }
-                    causes.append("\(name): \(status.message)")
+                    causes.append("\(name): \(cause(of: status))")
                     current = (current + 1) % members.count
                 }
             }
@@ -86,6 +86,13 @@ final class EtcdConnection {
         guard let response = try? Etcdserverpb_RangeResponse(serializedBytes: bytes), response.header.revision > 0
         else { throw GRPCStatus(.internal, "the answer is not that of etcd") }
         return response
+    }
+
+    /// An etcd without TLS answers the first message of a handshake by closing the connection.
+    private func cause(of status: GRPCStatus) -> String {
+        guard name.hasPrefix("https://"), status.message.contains(ConnectionFailure.Cause.closed.description)
+        else { return status.message }
+        return "\(status.message), as an etcd without TLS does; such an etcd needs http://"
     }
 
     private static func obstacle(_ status: GRPCStatus) -> Obstacle? {
