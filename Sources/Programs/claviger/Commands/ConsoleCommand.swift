@@ -1,9 +1,12 @@
 import Administration
 import ArgumentParser
+import AuditFormats
+import ClientAPI
 import ConsoleServer
 import Dispatch
 import Glibc
 import Identity
+import NIOCore
 import ProgramSupport
 import Sovereignty
 import Topology
@@ -45,11 +48,13 @@ struct ConsoleCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let console = try await WebConsole(try await settings(), port: port ?? 0)
+        let (settings, client) = try await settings()
+        let console = try await WebConsole(settings, port: port ?? 0)
         do {
             try await Interruption.guarding {
                 try printLink(of: console)
                 Console.complain("Open the link within a minute. Enter prints another, and Ctrl-C stops the console.")
+                await warnOfUnknownJurisdictions(client)
                 for await _ in Self.typedLines() { try printLink(of: console) }
                 // The console also serves without a terminal.
                 while true { try await Task.sleep(for: .seconds(3600)) }
@@ -60,7 +65,7 @@ struct ConsoleCommand: AsyncParsableCommand {
         }
     }
 
-    private func settings() async throws -> ConsoleSettings {
+    private func settings() async throws -> (ConsoleSettings, FailoverClient) {
         let approver = try key.map { ConsoleSettings.Approver(key: try ApproverKey(path: $0), path: $0) }
         let connect: ConsoleSettings.Connect = { [federation, jurisdiction] regions in
             try await federation.client(preferredRegions: regions, jurisdictions: jurisdiction)
@@ -68,10 +73,25 @@ struct ConsoleCommand: AsyncParsableCommand {
         // The client comes first, because it explains a missing federation or identity best.
         let client = try await connect([])
         let identity = try federation.identity()
-        return ConsoleSettings(
+        let settings = ConsoleSettings(
             client: client, connect: connect, identity: identity,
             principal: try identity.summary().identity?.description ?? "", jurisdictions: jurisdiction,
             approver: approver, connectionArguments: try federation.connectionArguments())
+        return (settings, client)
+    }
+
+    /// Such a name is probably a slip. It is not refused, because the machine may really be there, and its user would
+    /// then have to leave the option out.
+    private func warnOfUnknownJurisdictions(_ client: FailoverClient) async {
+        guard !jurisdiction.isEmpty, let described = try? await client.describeFederation(timeout: .seconds(5))
+        else { return }
+        let known = Set(described.regions.flatMap(\.jurisdictions) + described.placements.flatMap(\.jurisdictions))
+        let names = PrintableText.escaped(known.sorted().joined(separator: ", "))
+        for name in jurisdiction where !known.isEmpty && !known.contains(name) {
+            Console.complain(
+                "warning: no region has the jurisdiction \(name), so all placements are closed; the topology has "
+                    + names)
+        }
     }
 
     private func printLink(of console: WebConsole) throws {

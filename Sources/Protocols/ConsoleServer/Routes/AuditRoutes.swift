@@ -6,6 +6,12 @@ import ClientAPI
 /// The calls of the audit page. `conditions` are options of `audit search`, each as `--name=value`.
 enum AuditRoutes {
     private static let scope = ["placement", "nodes"]
+    /// The labels of the form's fields, by the options that they stand for.
+    private static let labels = [
+        "--since": "Since", "--until": "Until", "--action": "Action", "--outcome": "Outcome",
+        "--principal": "Principal", "--tenant": "Tenant", "--key": "Key", "--secret": "Secret",
+        "--request-id": "Request ID",
+    ]
 
     static let all = [
         Route("audit/words") { _ in ["actions": AuditVocabulary.actions, "outcomes": AuditVocabulary.outcomes] },
@@ -53,12 +59,23 @@ enum AuditRoutes {
         }
     }
 
-    /// Gives an error of the options the words that the command prints.
+    /// Gives an error of the options the words that the command prints, with the form's fields for options.
     private static func worded<Value>(_ body: () throws -> Value) throws(ClientError) -> Value {
         do {
             return try body()
         } catch {
-            throw ClientError(.invalidRequest, AuditConditions.message(for: error))
+            throw ClientError(.invalidRequest, namingFields(in: AuditConditions.message(for: error)))
         }
+    }
+
+    /// Replaces whole words only, so that a quoted value stays as the user typed it.
+    private static func namingFields(in message: String) -> String {
+        let text = message.replacing("'--since <time>'", with: "--since").replacing("'--until <time>'", with: "--until")
+            .replacing("specify --node instead of a placement", with: "fill in Node, and choose all its records")
+        let words = text.split(separator: " ", omittingEmptySubsequences: false).map { word -> String in
+            let option = word.prefix { $0 != ":" }
+            return (labels[String(option)] ?? String(option)) + String(word.dropFirst(option.count))
+        }
+        return words.joined(separator: " ")
     }
 }
