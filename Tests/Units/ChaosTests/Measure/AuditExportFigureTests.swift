@@ -25,13 +25,13 @@ import Testing
     }
 
     @Test func theTimeThatACallWaitsIsNoLagOfTheExport() {
-        let line = #"{"log":"n1","node":"n1","timeNanoseconds":"5000","latencyNanoseconds":800}"#
+        let line = #"{"log":"n1","timeNanoseconds":"5000","latencyNanoseconds":800}"#
         let row = RunRecord.ExportedRow(line: line.utf8, origin: 4000, arrived: 2000)
         #expect(row == RunRecord.ExportedRow(node: "n1", written: 1800, arrived: 2000))
     }
 
-    @Test func aCopyOfAnotherNodesRecordIsNotAtRisk() {
-        let line = #"{"log":"n2","node":"n1","timeNanoseconds":"5000","latencyNanoseconds":800}"#
+    @Test func theRecordOfAChangeIsNotAtRisk() {
+        let line = #"{"log":"n1","timeNanoseconds":"5000","latencyNanoseconds":800,"change":{"index":50}}"#
         #expect(RunRecord.ExportedRow(line: line.utf8, origin: 4000, arrived: 2000) == nil)
     }
 
