@@ -116,6 +116,6 @@ def test_the_script_calls_every_method_of_the_descriptor_set():
     pytest.importorskip("grpc", reason="SKIPPED: there is no grpcio; make deps-interop")
     from recorded_calls import api, faults, samples, sweeps
 
-    assert set(samples.SAMPLES) == set(api.methods()), "each method needs one entry in tools/recorded_calls/samples.py"
+    assert set(samples.SAMPLES) == set(api.methods()), "each method needs one entry in tools/recorded_calls/samples"
     for fault in (faults.NO_RIGHTS, faults.AT_OUTSIDER, faults.UNDECODABLE):
         assert all(sweeps.fits(fault, method) for method in api.methods())

@@ -8,7 +8,7 @@ from typing import Any
 from recorded_calls import audit, volatile
 from recorded_calls.audit import Record
 from recorded_calls.recorder import REQUEST_ID, Call, Recorder
-from recorded_calls.samples import DAY
+from recorded_calls.samples.sample import DAY
 from recorded_calls.site import MESSAGE
 from recorded_calls.volatile import VARIES
 

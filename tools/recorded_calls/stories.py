@@ -11,7 +11,7 @@ from recorded_calls.api import Fields
 from recorded_calls.callers import TENANT, Caller
 from recorded_calls.cryptography_of_callers import vote
 from recorded_calls.recorder import OUTSIDER, Call, Recorder, milliseconds
-from recorded_calls.samples import DAY, DOCUMENT, YEAR_2999
+from recorded_calls.samples.sample import DAY, DOCUMENT, YEAR_2999
 from recorded_calls.site import CONTEXT, MESSAGE, PLACEMENTS, Site, State
 from recorded_calls.sweeps import sweep
 

@@ -10,7 +10,8 @@ from recorded_calls.api import Fields, field_path, merged
 from recorded_calls.callers import TENANT, Caller
 from recorded_calls.faults import Body, Fault, Subject
 from recorded_calls.recorder import REQUEST_ID, Call
-from recorded_calls.samples import SAMPLES, Names, Sample
+from recorded_calls.samples import SAMPLES
+from recorded_calls.samples.sample import Names, Sample
 from recorded_calls.scene import Scene
 from recorded_calls.site import PLACEMENTS, Site
 
