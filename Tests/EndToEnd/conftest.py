@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from aws_site import three_nodes
+from console_people import govern, two_placements
 from vault_site import Caller, VaultSite
 
 from local_console import Browser, Console
@@ -106,6 +107,19 @@ def shared_browser() -> Iterator[Browser]:
 def console(shared_federation) -> Iterator[Console]:
     """The operator's console of the shared federation."""
     with Console(shared_federation) as running:
+        yield running
+
+
+@pytest.fixture(scope="module")
+def governed(programs, request, tmp_path_factory) -> Federation:
+    """A federation with policies and approvers, for the tests of one file."""
+    return govern(start(programs, two_placements(tmp_path_factory.mktemp("governance")), request))
+
+
+@pytest.fixture(scope="module")
+def anns(governed) -> Iterator[Console]:
+    """The console of the governed federation that signs with Ann's key."""
+    with Console(governed, "--key", "ann.key") as running:
         yield running
 
 

@@ -3,8 +3,6 @@
 import hashlib
 import json
 
-import pytest
-from conftest import start
 from console_pages import call_as_operator
 from console_people import (
     MARKUP,
@@ -12,26 +10,11 @@ from console_people import (
     RIGHT_TO_LEFT_OVERRIDE,
     SHOP,
     SHOP_POLICY,
-    govern,
     issue_identity,
     open_request,
     policy_put,
-    two_placements,
 )
 from selenium.webdriver import Keys
-
-from local_console import Console
-
-
-@pytest.fixture(scope="module")
-def site(programs, request, tmp_path_factory):
-    return govern(start(programs, two_placements(tmp_path_factory.mktemp("governance")), request))
-
-
-@pytest.fixture(scope="module")
-def anns(site):
-    with Console(site, "--key", "ann.key") as console:
-        yield console
 
 
 def shown_text(browser, scope="main"):
@@ -55,9 +38,9 @@ def test_why_names_the_deciding_statement_and_leads_to_its_policy_as_text(anns, 
     assert browser.all("main :is(img, b)") == []
 
 
-def test_an_approver_signs_the_text_that_is_shown_and_the_used_request_is_listed_as_ended(site, anns, browser):
-    command = policy_put(site, "bank", "marked", MARKUP)
-    request = open_request(site, *command)
+def test_an_approver_signs_the_text_that_is_shown_and_the_used_request_is_listed_as_ended(governed, anns, browser):
+    command = policy_put(governed, "bank", "marked", MARKUP)
+    request = open_request(governed, *command)
 
     browser.log_in(anns, "/approvals?placement=bank")
     browser.click("marked", "td a")
@@ -69,13 +52,13 @@ def test_an_approver_signs_the_text_that_is_shown_and_the_used_request_is_listed
     assert shown_text(browser, "dialog") == text
     assert browser.text("dialog .command pre") == f"claviger approval approve bank {request} --key ann.key"
     assert browser.all(":is(main, dialog) :is(img, b)") == []
-    assert site.json("approval", "show", "bank", request)["approvedBy"] == []
+    assert governed.json("approval", "show", "bank", request)["approvedBy"] == []
     browser.click("Sign the approval")
     browser.find("main", "1 more approval is needed")
-    assert site.json("approval", "show", "bank", request)["approvedBy"] == [f"{PEOPLE}/ann"]
+    assert governed.json("approval", "show", "bank", request)["approvedBy"] == [f"{PEOPLE}/ann"]
 
-    site.claviger("approval", "approve", "bank", request, "--key", "bob.key", "--yes")
-    site.claviger(*command)
+    governed.claviger("approval", "approve", "bank", request, "--key", "bob.key", "--yes")
+    governed.claviger(*command)
     browser.wait_for(
         "the use is on record",
         lambda: f"approved in request {request}" in json.dumps(anns.call("approvals/history", placement="bank")),
@@ -85,8 +68,8 @@ def test_an_approver_signs_the_text_that_is_shown_and_the_used_request_is_listed
     assert all(words in row for words in ("Carried out", "approved by operator/ann", "approved by operator/bob"))
 
 
-def test_a_user_with_rights_in_one_tenant_is_told_so_and_sees_no_other_tenant(site, start_console, browser):
-    shops = start_console(site, "--identity", issue_identity(site, SHOP))
+def test_a_user_with_rights_in_one_tenant_is_told_so_and_sees_no_other_tenant(governed, start_console, browser):
+    shops = start_console(governed, "--identity", issue_identity(governed, SHOP))
     browser.log_in(shops, "/access?view=why&target=eu/acme/orders&action=encrypt")
     browser.find(".notice.good", "Allowed by shop/till")
     assert "rival" not in browser.text("body")
@@ -107,8 +90,8 @@ def test_a_user_with_rights_in_one_tenant_is_told_so_and_sees_no_other_tenant(si
     assert shops.call("approvals/history", placement="bank")["error"]["code"] == "permissionDenied"
 
 
-def test_another_jurisdiction_gets_nothing_of_a_placements_contents(site, anns, start_console):
-    abroad = start_console(site, "--jurisdiction", "US", "--key", "ann.key")
+def test_another_jurisdiction_gets_nothing_of_a_placements_contents(governed, anns, start_console):
+    abroad = start_console(governed, "--jurisdiction", "US", "--key", "ann.key")
 
     for route, fields in {
         "access/policies": {"placement": "eu"},
@@ -133,9 +116,9 @@ def test_another_jurisdiction_gets_nothing_of_a_placements_contents(site, anns, 
     assert checks_of_placements(abroad) - {"node"} == {"serving"}
 
 
-def test_a_node_leaves_the_contents_of_closed_placements_out_of_its_status(site):
+def test_a_node_leaves_the_contents_of_closed_placements_out_of_its_status(governed):
     def checks(*jurisdictions):
-        findings = call_as_operator(site, "NodeStatus", jurisdictions=jurisdictions).health.findings
+        findings = call_as_operator(governed, "NodeStatus", jurisdictions=jurisdictions).health.findings
         assert any(not finding.placement for finding in findings)
         return {finding.check for finding in findings if finding.placement} - {"node"}
 

@@ -2,41 +2,25 @@
 
 import json
 
-import pytest
-from conftest import start
 from console_people import (
     APPROLE,
     MARKUP,
     PEOPLE,
     SHOP,
-    govern,
     issue_identity,
     open_request,
     policy_put,
-    two_placements,
     write,
 )
 from selenium.webdriver import Keys
 
-from local_console import Console
 from local_federation import wait_for
 
 
-@pytest.fixture(scope="module")
-def site(programs, request, tmp_path_factory):
-    return govern(start(programs, two_placements(tmp_path_factory.mktemp("governance")), request))
-
-
-@pytest.fixture(scope="module")
-def anns(site):
-    with Console(site, "--key", "ann.key") as console:
-        yield console
-
-
-def test_credentials_and_login_methods_are_shown_without_secrets(site, anns, browser):
-    key = site.json("credential", "create", "eu/acme", "shop")
-    token = site.json("credential", "create", "eu/rival", "batch", "--vault")
-    site.claviger("login", "put", "eu/acme", "apps", write(site, "approle.yaml", APPROLE))
+def test_credentials_and_login_methods_are_shown_without_secrets(governed, anns, browser):
+    key = governed.json("credential", "create", "eu/acme", "shop")
+    token = governed.json("credential", "create", "eu/rival", "batch", "--vault")
+    governed.claviger("login", "put", "eu/acme", "apps", write(governed, "approle.yaml", APPROLE))
 
     browser.log_in(anns, "/access?view=credentials&placement=eu")
     browser.find("tr", key["accessKeyID"])
@@ -53,8 +37,8 @@ def test_credentials_and_login_methods_are_shown_without_secrets(site, anns, bro
     assert browser.all("main :is(img, b)") == []
 
 
-def test_a_text_that_differs_from_the_request_is_not_signed(site, anns, browser):
-    request = open_request(site, *policy_put(site, "bank", "altered", "plain"))
+def test_a_text_that_differs_from_the_request_is_not_signed(governed, anns, browser):
+    request = open_request(governed, *policy_put(governed, "bank", "altered", "plain"))
     browser.log_in(anns, f"/approvals?placement=bank&request={request}")
     browser.click("Reject…")
 
@@ -70,18 +54,18 @@ def test_a_text_that_differs_from_the_request_is_not_signed(site, anns, browser)
         "64 hexadecimal digits"
         in anns.call("approvals/vote", placement="bank", digest="ab", verdict="reject")["error"]["message"]
     )
-    assert site.json("approval", "show", "bank", request)["state"] == "pending"
+    assert governed.json("approval", "show", "bank", request)["state"] == "pending"
 
     browser.click("Cancel")
     browser.click("Reject…")
     browser.click("Sign the rejection")
     browser.find("main .badge", "Rejected")
-    assert site.json("approval", "show", "bank", request)["rejectedBy"] == [f"{PEOPLE}/ann"]
+    assert governed.json("approval", "show", "bank", request)["rejectedBy"] == [f"{PEOPLE}/ann"]
 
 
-def test_a_console_without_a_key_signs_nothing_and_says_how(site, start_console, browser):
-    request = open_request(site, *policy_put(site, "bank", "unsigned", "plain"))
-    keyless = start_console(site)
+def test_a_console_without_a_key_signs_nothing_and_says_how(governed, start_console, browser):
+    request = open_request(governed, *policy_put(governed, "bank", "unsigned", "plain"))
+    keyless = start_console(governed)
 
     browser.log_in(keyless, f"/approvals?placement=bank&request={request}")
 
@@ -109,11 +93,11 @@ def test_health_shows_the_doctors_next_steps_and_fits_a_narrow_window(anns, brow
         assert browser.script("return document.documentElement.scrollWidth <= innerWidth"), view
 
 
-def test_a_user_who_may_not_ask_nodes_is_told_so_and_sees_no_failure(site, start_console, browser):
+def test_a_user_who_may_not_ask_nodes_is_told_so_and_sees_no_failure(governed, start_console, browser):
     statement = {"id": "blind", "effect": "forbid", "principals": [SHOP], "actions": ["readCluster"]}
-    file = write(site, "blind.json", json.dumps({"statements": [statement]}))
-    site.claviger("federation", "policy", "put", "blind", file)
-    shops = start_console(site, "--identity", issue_identity(site, SHOP))
+    file = write(governed, "blind.json", json.dumps({"statements": [statement]}))
+    governed.claviger("federation", "policy", "put", "blind", file)
+    shops = start_console(governed, "--identity", issue_identity(governed, SHOP))
     wait_for("every node has the policy", lambda: shops.call("health/doctor")["result"]["nodes"] == [])
 
     browser.log_in(shops, "/health")
@@ -122,10 +106,10 @@ def test_a_user_who_may_not_ask_nodes_is_told_so_and_sees_no_failure(site, start
     assert browser.all("main .bad") == []
 
 
-def test_an_action_of_the_federation_leads_to_the_federations_policy(site, anns, browser):
+def test_an_action_of_the_federation_leads_to_the_federations_policy(governed, anns, browser):
     statement = {"id": "moves", "effect": "allow", "principals": [SHOP], "actions": ["transferLeadership"]}
-    file = write(site, "deputy.json", json.dumps({"statements": [statement]}))
-    site.claviger("federation", "policy", "put", "deputy", file)
+    file = write(governed, "deputy.json", json.dumps({"statements": [statement]}))
+    governed.claviger("federation", "policy", "put", "deputy", file)
 
     browser.log_in(anns, f"/access?view=why&principal={SHOP}&action=transferLeadership&target=eu")
     browser.click("deputy/moves", ".notice a")
