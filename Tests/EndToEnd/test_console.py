@@ -112,6 +112,18 @@ def test_a_console_that_cannot_start_says_why(shared_federation, console, argume
     assert cause in result.stderr
 
 
+def test_a_jurisdiction_that_no_region_has_gets_a_warning(shared_federation, start_console):
+    earlier = set(shared_federation.folder.glob("console-*.log"))
+
+    # The console reads Enter only after it has compared the names.
+    start_console(shared_federation, "--jurisdiction", "EU", "--jurisdiction", "XX").new_code()
+
+    (log,) = set(shared_federation.folder.glob("console-*.log")) - earlier
+    assert [line for line in log.read_text().splitlines() if "warning" in line] == [
+        "warning: no region has the jurisdiction XX, so all placements are closed; the topology has EU"
+    ]
+
+
 def test_a_link_logs_in_once_and_the_login_survives_a_reload_but_not_a_logout(console, browser):
     link = f"{console.origin}/map#code={console.new_code()}"
     browser.driver.get(f"{console.origin}/")

@@ -35,7 +35,7 @@ def test_conditions_find_a_record_whose_markup_stays_text(shared_federation, ten
     shared_federation.claviger("key", "deactivate", key, f"--reason={MARKUP}")
 
     browser.log_in(console, "/audit?placement=eu&action=deactivate")
-    assert "deactivateKey" in browser.find(".error", "--action").text
+    assert "deactivateKey" in browser.find(".error", "Action: ").text
     search(browser, action="createKey, deactivateKey", tenant=tenant.removeprefix("eu/"), since="1h")
     assert column(browser, 2, "Audit records") == ["deactivateKey", "createKey"]
     assert MARKUP in column(browser, 6, "Audit records")[0]
@@ -69,3 +69,14 @@ def test_records_of_no_placement_are_found_at_their_nodes(shared_federation, con
         found = events(step)
 
     assert (found[0]["action"], found[0]["placement"]) == ("getPolicy", "")
+
+
+def test_errors_name_the_fields_of_the_form_and_keep_what_was_typed(console):
+    def refusal(*conditions: str) -> str:
+        return str(console.call("audit/search", placement="eu", conditions=conditions)["error"]["message"])
+
+    assert "'junk' is invalid for Since: " in refusal("--since=junk")
+    assert "'--key' is invalid for Until: " in refusal("--until=--key")
+    assert refusal("--request-id=a/b").startswith("Request ID: ")
+    assert refusal("--since=2026-02-28", "--until=2026-02-28").startswith("Since and Until are the same time")
+    assert refusal("--key=acme/k").startswith("Tenant and Key each")

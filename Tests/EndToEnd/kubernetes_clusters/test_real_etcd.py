@@ -161,6 +161,13 @@ def test_several_members_and_several_clusters_are_told_apart(site, start_etcd):
         assert result.code == 1 and cause in result.stderr
 
 
+def test_https_at_an_etcd_without_tls_names_the_scheme(site, start_etcd):
+    refused = inspect(site, "--etcd", start_etcd().url.replace("http://", "https://"))
+
+    assert refused.code == 1
+    assert "as an etcd without TLS does; such an etcd needs http://" in refused.stderr
+
+
 def test_mutual_tls_works_as_kubeadm_sets_it_up(site, start_etcd):
     def certify(name, *options):
         key = ["-newkey", "rsa:2048", "-nodes", "-keyout", f"{name}.key"]

@@ -71,6 +71,7 @@ def test_a_goal_rises_with_a_move_guards_the_clouds_and_falls(start_federation, 
     refused = apply(federation, cloud, *swap)
     assert refused.code == 1
     assert "aws would hold 2 of its 3 replicas" in refused.text + refused.stderr
+    assert "one at a time" not in refused.text + refused.stderr
     replaced = federation.claviger("node", "replace", "eu-north", "--with", "eu-south", check=False)
     assert replaced.code == 1
     assert "survives the loss of a cloud" in replaced.text + replaced.stderr
@@ -91,6 +92,20 @@ def test_a_goal_rises_with_a_move_guards_the_clouds_and_falls(start_federation, 
     lowered = apply(federation, in_cloud("eu-north", "azure", "aws"))
     assert lowered.code == 0, lowered.stderr
     assert goal_and_holders(federation)[0] == "region"
+
+
+def test_two_holders_swap_their_clouds_as_the_refusal_says(federation):
+    cloud = ("survive: region", "survive: cloud")
+    swap = [in_cloud("eu-central", "gcp", "azure"), in_cloud("eu-north", "azure", "gcp")]
+    assert apply(federation, cloud).code == 0
+
+    refused = apply(federation, cloud, *swap)
+
+    assert refused.code == 1
+    assert "apply the file with `survive: region`, then again with `survive: cloud`" in refused.text + refused.stderr
+    assert apply(federation, *swap).code == 0
+    assert apply(federation, cloud, *swap).code == 0
+    assert goal_and_holders(federation) == ("cloud", SPREAD)
 
 
 def recover_at_west(federation: Federation) -> None:

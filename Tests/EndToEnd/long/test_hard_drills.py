@@ -15,7 +15,7 @@ from aws_site import three_nodes
 from conftest import start
 from disasters import CENTRAL, NORTH, WEST, at, log_of
 from drills import LENIENT, allow_drills, await_health, await_silence, gauge, hard, is_silent, objectives, running
-from health_probes import probe
+from health_probes import await_finding, probe
 from raw_grpc import HEALTH, PING, Connection, Reply, frame, proto_field
 
 from local_federation import ROOT, Federation, Programs, wait_for
@@ -118,6 +118,18 @@ def test_a_silent_node_answers_nobody_but_livez_and_the_end(site: Federation) ->
     await_health(site)
     records = site.claviger("audit", "search", "--node", NORTH, "--action", "manageNodes").text
     assert re.search("prepared to be silent.*silent for at most 60000 ms.*silence ended", records, re.DOTALL)
+
+
+def test_the_doctor_names_the_end_of_a_drill_before_it_gives_a_silent_node_up(site: Federation) -> None:
+    drill = secrets.token_bytes(16)
+    with Connection(site, NORTH) as control:
+        assert prepare(control, NORTH, drill, 60_000).status == "0"
+        assert control.call(f"{SERVICE}/BeginSilence", proto_field(1, drill)).status == "0"
+
+    advice = await_finding(site, "failure", "node", NORTH)["advice"]
+
+    assert advice.startswith("first rule out a drill with 'claviger drill end'")
+    assert "silence ended" in site.claviger("drill", "end").text
 
 
 def test_the_nodes_themselves_refuse_what_takes_too_much(site: Federation) -> None:

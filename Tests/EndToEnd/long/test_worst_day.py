@@ -14,6 +14,7 @@ from disasters import (
     await_fence,
     await_refusal,
     await_voters,
+    back_up,
     create_key,
     insist,
     issue,
@@ -122,6 +123,22 @@ def test_a_total_loss_brings_back_keys_revocations_and_the_federations_policies(
     (federation.folder / "old-disk").rename(west)
     launch(federation, WEST)
     await_fence(federation, WEST)
+
+
+def test_the_topology_of_a_backup_does_not_bring_a_withdrawn_policy_back(start_federation, tmp_path):
+    policy = f"statements: [{{id: all, effect: allow, principals: [{THIEF}], actions: [use]}}]"
+    three = (ROOT / "topology/three.yaml").read_text(encoding="utf-8")
+    (tmp_path / "first.yaml").write_text(three.replace("survive: region", f'survive: region, policy: "{policy}"'))
+    federation = start_federation(tmp_path / "first.yaml")
+    federation.claviger("policy", "delete", "eu", "topology")
+    name_custodians(federation)
+    back_up(federation)
+
+    federation.claviger(*release(federation, WEST), "--dry-run", "--topology-out", "restored.yaml")
+
+    assert THIEF not in (federation.folder / "restored.yaml").read_text(encoding="utf-8")
+    federation.claviger("topology", "apply", "restored.yaml")
+    assert federation.claviger("policy", "get", "eu", "topology", check=False).code != 0
 
 
 def test_a_recovery_repeats_what_its_survivor_missed(federation, ciphertext):
