@@ -93,11 +93,12 @@ extension KubernetesCommand {
                 throw CommandFailure(InspectionReport.lackOfNamespaces(below: inventory.prefix))
             }
             var report = InspectionReport(of: inventory, from: sources, expecting: resource)
-            await report.nameKeys(in: federation)
+            await report.lookUpKeys(of: inventory, in: federation)
             if report.complete {
                 report.record = try await recorder?.finish(report.recordedCounts, of: inventory.origin)
             }
             try federation.output.item(report, text: report.text(showingAll: all))
+            for warning in report.warnings { Console.complain("WARNING: \(warning)") }
             try report.record?.conclude()
             guard let gap = report.gap else { return }
             throw CommandFailure((recorder == nil ? "the inspection is incomplete: " : "nothing was recorded: ") + gap)

@@ -3,7 +3,6 @@ import ArgumentParser
 import CPlatform
 import ClientAPI
 import FoundationEssentials
-import KubernetesKMS
 import KubernetesRewrite
 import ProgramSupport
 
@@ -97,17 +96,11 @@ extension KubernetesCommand {
         }
 
         private func targets(by client: FailoverClient) async throws -> [TargetKey] {
-            let federationID = Array(try await client.describeFederation().clusterID.utf8)
+            let clusterID = try await client.describeFederation().clusterID
             var targets: [TargetKey] = []
             for name in keys {
                 let key = try await client.describeKey(name, confirmed: true)
-                var keyIDs: [UInt32: String] = [:]
-                for version in key.versions where version.state != .pending {
-                    keyIDs[version.number] = KeyIdentifier.make(
-                        UpstreamKey(
-                            cluster: federationID, key: Array(key.id), version: version.number,
-                            activatedAt: version.activated, isEnabled: key.enabled))
-                }
+                let keyIDs = key.pluginKeyIDs(inFederation: clusterID)
                 let pending = key.versions.last { $0.state == .pending }?.number
                 targets.append(
                     TargetKey(name: key.name, version: key.primaryVersion, pendingVersion: pending, keyIDs: keyIDs))

@@ -28,6 +28,8 @@ struct InspectionReport: Encodable {
     let objects: Int
     private(set) var counts: [Row]
     private(set) var notes: [String] = []
+    /// Which objects the keys may be unable to decrypt.
+    private(set) var warnings: [String] = []
     /// Why the cluster may need versions that the counts do not show.
     @Nullable private(set) var gap: String?
     let complete: Bool
@@ -86,17 +88,20 @@ struct InspectionReport: Encodable {
         }
     }
 
-    /// Looks the keys up by their IDs. The counts hold without the names, so a failure is only noted.
-    mutating func nameKeys(in federation: FederationOptions) async {
+    /// Looks the keys up by their IDs, names them, and compares their versions with those that the objects were written
+    /// with. The counts hold without that, so a failure is only noted.
+    mutating func lookUpKeys(of inventory: Inventory, in federation: FederationOptions) async {
         let placements = Set(counts.compactMap(\.placement)).sorted()
         guard !placements.isEmpty else { return }
         let deadline = ContinuousClock.now + .seconds(federation.timeout)
         var cause = "the federation does not list them for this identity"
         do {
             try await federation.use { client in
+                let clusterID = try await client.describeFederation().clusterID
+                let check = VersionCheck(found: inventory.pluginKeyIDs, clusterID: clusterID)
                 for placement in placements {
                     do {
-                        try await nameKeys(of: placement, by: client, until: deadline)
+                        try await lookUpKeys(of: placement, for: check, by: client, until: deadline)
                     } catch {
                         cause = "\(error)"
                     }
@@ -108,14 +113,16 @@ struct InspectionReport: Encodable {
         if counts.contains(where: \.lacksName) { notes.append("Keys without a name are shown by their IDs: \(cause)") }
     }
 
-    private mutating func nameKeys(
-        of placement: String, by client: FailoverClient, until deadline: ContinuousClock.Instant
+    private mutating func lookUpKeys(
+        of placement: String, for check: VersionCheck, by client: FailoverClient,
+        until deadline: ContinuousClock.Instant
     ) async throws {
         var token = ""
         repeat {
             guard ContinuousClock.now < deadline else { throw CommandFailure("listing the keys outlasted --timeout") }
             let page = try await client.listKeys(prefix: "\(placement)/", pageSize: 1000, pageToken: token)
             takeNames(from: page.keys, of: placement)
+            warnings += check.warnings(about: page.keys, of: placement)
             token = page.nextPageToken
         } while !token.isEmpty && counts.contains { $0.placement == placement && $0.lacksName }
     }

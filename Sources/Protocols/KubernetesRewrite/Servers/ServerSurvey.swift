@@ -118,7 +118,7 @@ struct ServerSurvey {
         let behind: [String] = keys.compactMap { key in
             guard let oldest = reported.compactMap({ key.versions[$0] }).min() else {
                 return "\(subject) has no KMS provider that reports \(key.name); check its EncryptionConfiguration, "
-                    + "and the key and the log of its plugin"
+                    + "and the key and the log of its plugin. After a restore of the key, restart a plugin of 0.2"
             }
             guard oldest != key.version else { return nil }
             return "\(subject) still uses version \(oldest) of \(key.name), and not \(key.version); if that lasts "

@@ -22,6 +22,8 @@ package struct Inventory: Sendable {
     package private(set) var objectCount = 0
     /// How many replaced or deleted values in plaintext a snapshot still contains, by resource.
     package private(set) var earlierPlaintexts: [String: Int] = [:]
+    /// The `key_id`s of each version's objects. Two are enough to show that one of them is not the version's own.
+    package private(set) var pluginKeyIDs: [Protection.KeyVersion: Set<String>] = [:]
     /// The ID of the live etcd cluster that has the namespaces. Nil for snapshots.
     var mainEtcdID: UInt64?
     private var clusterUID: String?
@@ -60,7 +62,13 @@ package struct Inventory: Sendable {
     package mutating func add(key: Data, value: Data) throws(InspectionFailure) {
         let object = prefix.object(at: key)
         if object == ("namespaces", "kube-system") { clusterUID = InventoryOrigin.uid(ofNamespace: value) }
-        let id = GroupID(resource: object.resource, protection: Protection(of: value))
+        var protection = Protection(of: value)
+        if let keyID = protection.pluginKeyID.take(), let version = protection.key,
+            pluginKeyIDs[version, default: []].count < 2
+        {
+            pluginKeyIDs[version, default: []].insert(keyID)
+        }
+        let id = GroupID(resource: object.resource, protection: protection)
         var group = counted.removeValue(forKey: id) ?? Group(resource: id.resource, protection: id.protection)
         group.count += 1
         group.names.append(object.name)

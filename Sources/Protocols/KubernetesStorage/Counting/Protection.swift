@@ -29,12 +29,16 @@ package struct Protection: Hashable, Sendable {
     /// An API server encodes objects as protobuf, JSON or CBOR.
     private static let encodings: [[UInt8]] = [Array("k8s\0".utf8), Array("{".utf8), [0xD9, 0xD9, 0xF7]]
     private static let longestName = 256
+    /// `clv1-` and 40 hexadecimal digits.
+    private static let pluginKeyIDLength = 45
 
     package let provider: Provider
     /// The name of the KMS provider or of the static key in the EncryptionConfiguration.
     package private(set) var name: String?
     /// Set exactly if the provider is `claviger`.
     package private(set) var key: KeyVersion?
+    /// The `key_id` that Claviger's plugin reported when the seed was wrapped.
+    var pluginKeyID: String?
 
     /// Whether the value is known to be encrypted, by any provider.
     package var isEncrypted: Bool { provider != .identity && provider != .unparsable }
@@ -77,6 +81,8 @@ package struct Protection: Hashable, Sendable {
             return nil
         }
         let key = KeyVersion(placement: header.placement, keyID: header.keyID, version: header.version)
-        return Protection(.claviger, name: providerName, key: key)
+        var protection = Protection(.claviger, name: providerName, key: key)
+        protection.pluginKeyID = object.keyID.utf8.count == pluginKeyIDLength ? object.keyID : nil
+        return protection
     }
 }
