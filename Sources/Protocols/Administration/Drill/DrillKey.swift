@@ -18,7 +18,8 @@ enum DrillKey {
         } catch {
             guard error.code == .permissionDenied else { throw CommandFailure("\(name): \(error)") }
             throw CommandFailure(
-                "\(name): this caller may not create and use the drill's key; put this policy into the placement with "
+                "\(name): this caller may not create and use the drill's key. A drill requires the action "
+                    + "manageNodes, which operators have, and also this policy; put it into the placement with "
                     + "'claviger policy put \(placement) drill FILE':\n\(policy)")
         }
     }

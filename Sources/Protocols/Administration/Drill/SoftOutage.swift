@@ -15,6 +15,8 @@ final class SoftOutage: Outage {
     private let log: DrillLog
     /// Nodes that were told to leave service and have not confirmed that they are back.
     private let isolated = Mutex<Set<String>>([])
+    /// What the nodes answered that do not let this caller take them out of service.
+    private let denials = Mutex<[String: String]>([:])
 
     init(of nodes: [String], for length: Duration, control: FailoverClient, log: DrillLog) {
         self.nodes = nodes
@@ -39,13 +41,22 @@ final class SoftOutage: Outage {
                         _ = try await self.control.isolateNode(node, seconds: time, timeout: Self.timeout)
                     } catch {
                         self.log.fail("\(node) did not leave service: \(error)")
+                        guard error.code == .permissionDenied else { return }
+                        _ = self.isolated.withLock { $0.remove(node) }
+                        self.denials.withLock { $0[node] = error.message }
                     }
                 }
             }
         }
     }
 
-    func hold() async throws { try await Task.sleep(for: length) }
+    func hold() async throws {
+        let denied = denials.withLock { $0 }
+        if denied.count == nodes.count, let node = nodes.first, let cause = denied[node] {
+            throw DrillRefusal(description: "the drill is refused by \(node): \(cause)")
+        }
+        try await Task.sleep(for: length)
+    }
 
     func end() async {
         log.announce("\(nodes.joined(separator: ", ")) come back")
