@@ -142,6 +142,11 @@ struct SealOptions: ParsableArguments {
     func call(
         _ method: SealMethod, _ names: [String] = [], rootKey: [UInt8] = []
     ) async throws -> Claviger_V1_SealResponse {
+        if !global.endpoint.isEmpty {
+            Invocation.notify(
+                "--endpoint has no effect: this command acts on the node of this machine whose data is in \(data)",
+                once: true)
+        }
         let client = SealClient(data: data)
         guard access(client.socketPath, W_OK) == 0 else {
             let code = errno
