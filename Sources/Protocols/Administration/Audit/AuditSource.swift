@@ -46,8 +46,11 @@ package struct AuditSource: Hashable, Sendable, CustomStringConvertible {
     }
 
     private static func unknown(_ kind: String, _ name: String, among known: [String]) -> CommandFailure {
-        CommandFailure(
-            "there is no \(kind) \(PrintableText.escaped(name)); \(KnownWords.help(for: name, among: known))")
+        let help =
+            known.isEmpty
+            ? "the federation has none yet, so try again when its topology is applied"
+            : KnownWords.help(for: name, among: known)
+        return CommandFailure("there is no \(kind) \(PrintableText.escaped(name)); \(help)")
     }
 
     /// One page, and its records.

@@ -19,7 +19,7 @@ struct Route: Sendable {
         let message: String
 
         init(_ error: any Error) {
-            let known = error as? ClientError
+            let known = (error as? ClientError)?.explainingAbsence(of: "this function")
             code = known?.code.rawValue ?? "failed"
             message = known?.message ?? "\(error)"
         }

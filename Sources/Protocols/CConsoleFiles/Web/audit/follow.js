@@ -29,6 +29,8 @@ export function followedResults({ scope, values, gaps, signal }) {
   const shown = [];
   let isPaused = false;
   let behind = 0;
+  /** @type {Missing[]} */
+  let missing = [];
   const showStatus = () =>
     refill(status, [isPaused, behind], () => {
       if (isPaused) return mark("unknown", "Paused");
@@ -50,7 +52,7 @@ export function followedResults({ scope, values, gaps, signal }) {
       refill(rest, shown.length > 0, () => shown.length === 0 && emptyState("Waiting for records"));
       // A log that was away at the start is followed from its return, so that gap stays.
       const late = first.missing.filter(({ node }) => !news.missing.some((log) => log.node === node));
-      const missing = [
+      missing = [
         ...news.missing,
         ...late.map((log) => ({ ...log, message: "it is followed only since its return" })),
       ];
@@ -67,6 +69,7 @@ export function followedResults({ scope, values, gaps, signal }) {
     pause.disabled = true;
     fill(status, mark("bad", "Stopped"));
     frame.before(errorState(error, refresh));
+    refill(gaps, [missing, "stopped"], () => gapNotice(missing, "The console has stopped asking."));
     fill(rest);
   });
   const limit = h("span", { class: "muted" }, `The newest ${KEPT} events are kept.`);
