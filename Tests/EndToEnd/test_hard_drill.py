@@ -3,6 +3,7 @@
 import json
 
 import pytest
+from console_people import issue_identity
 from drills import allow_drills, hard, is_silent, objectives
 
 from local_federation import Federation
@@ -29,6 +30,19 @@ def test_a_wrong_drill_does_not_begin(shared_federation: Federation, options: li
     assert result.code != 0
     assert problem in result.stderr
     assert "probes run" not in result.stderr
+
+
+def test_a_caller_without_manage_nodes_is_told_so(shared_federation: Federation) -> None:
+    principal = "spiffe://claviger.local/tenant/acme/user/driller"
+    identity = issue_identity(shared_federation, principal)
+    drill = ["drill", "region-loss", "--region", "eu-west", "--hold", "10m", "--around", "1s", "--identity", identity]
+
+    assert "requires the action manageNodes" in shared_federation.claviger(*drill, check=False).stderr
+    shared_federation.allow(placement="eu", tenant="drill", actions=["use", "manage", "read"], principal=principal)
+    result = shared_federation.claviger(*drill, check=False)
+
+    assert (result.code, result.text) == (1, "")
+    assert f"the drill is refused by eu-west: {principal} lacks the right manageNodes" in result.stderr
 
 
 def test_the_report_has_the_figures_and_a_signature_that_covers_them(federation: Federation) -> None:

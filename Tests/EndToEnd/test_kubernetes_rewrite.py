@@ -99,6 +99,7 @@ def test_the_encrypted_resources_are_found_and_rewritten_at_the_rate(site, clust
     [
         ({"key_id": 0}, "two still uses version 1"),
         ({"key_id": "another"}, "two has no KMS provider that reports"),
+        ({"key_id": "lost"}, "After a restore of the key, restart a plugin of 0.2"),
         ({"is_healthy": False}, "two fails its check kms-providers"),
         ({"is_reachable": False}, "two was not reached; name each API server with --api-server"),
         ({"is_reachable": False, "renewed": "2031-05-01T11:58:00Z"}, "add --stopped-api-server two"),

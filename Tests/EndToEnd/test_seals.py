@@ -55,6 +55,15 @@ def test_an_escrow_is_not_up_until_its_key_has_proved_it(node: SealedNode, share
     assert node.up("safe") == "1"
 
 
+def test_an_endpoint_is_not_ignored_in_silence(shared_federation: Federation) -> None:
+    command = ["seal", "list", "--data", str(shared_federation.folder / "no-node")]
+    endpoint = shared_federation.endpoints()["eu-north"]
+
+    assert "--endpoint" not in shared_federation.claviger(*command, check=False).stderr
+    result = shared_federation.claviger(*command, "--endpoint", endpoint, check=False)
+    assert "--endpoint has no effect" in result.stderr
+
+
 def test_a_new_node_that_waits_proves_nothing(node: SealedNode) -> None:
     node.configure(words={"passphraseFile": str(node.folder / "missing")})
     node.start(sealed=True)
