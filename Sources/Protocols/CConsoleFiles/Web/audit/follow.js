@@ -52,10 +52,7 @@ export function followedResults({ scope, values, gaps, signal }) {
       refill(rest, shown.length > 0, () => shown.length === 0 && emptyState("Waiting for records"));
       // A log that was away at the start is followed from its return, so that gap stays.
       const late = first.missing.filter(({ node }) => !news.missing.some((log) => log.node === node));
-      missing = [
-        ...news.missing,
-        ...late.map((log) => ({ ...log, message: "it is followed only since its return" })),
-      ];
+      missing = [...news.missing, ...late.map((log) => ({ ...log, message: "it is followed only since its return" }))];
       refill(gaps, missing, () => gapNotice(missing, "The console keeps asking."));
       behind = news.behind;
       showStatus();
