@@ -106,9 +106,14 @@ def test_a_silent_node_answers_nobody_but_livez_and_the_end(site: Federation) ->
         wait_for("the peers give the node up", lambda: gauge(site, WEST, "claviger_peer_connected") == 1)
         assert "reset" not in log_of(site, WEST).rpartition("Peer disconnected")[2].splitlines()[0]
 
-        before = gauge(site, NORTH, "claviger_silence_remaining_seconds")
+        def remaining() -> float | None:
+            return gauge(site, NORTH, "claviger_silence_remaining_seconds")
+
+        before = remaining()
         assert control.call(f"{SERVICE}/BeginSilence", proto_field(1, drill)).status == "0"
-        after = gauge(site, NORTH, "claviger_silence_remaining_seconds")
+        # Scrapes in quick succession get the same page.
+        wait_for("the node renders its metrics again", lambda: remaining() != before)
+        after = remaining()
         assert before
         assert after
         assert after < before
