@@ -70,6 +70,7 @@ let package = Package(
         .target(name: "Addressing"),
         .target(name: "Files"),
         .target(name: "TimeFormats"),
+        .target(name: "TTLV"),
         .target(name: "StrictJSON", dependencies: ["Bytes"]),
         .target(name: "RequestSigning", dependencies: ["Bytes", "TimeFormats", crypto]),
         .target(name: "HTTPClient", dependencies: ["Addressing", "Transport", nio, nioHTTP1, nioPosix, nioSSL]),
@@ -592,7 +593,7 @@ let rooms: KeyValuePairs = [
     "Sources/Support": [
         "Addressing", "Bytes", "CPlatform", "CSQLite", "CYAML", "Files", "HTTPClient", "HTTPServer", "ObjectStorage",
         "ProgramSupport", "RequestSigning", "SQLite", "StrictJSON", "Telemetry", "TimeFormats", "Transport",
-        "UnaryGRPC", "YAMLGuard", "MetricsPort",
+        "UnaryGRPC", "YAMLGuard", "MetricsPort", "TTLV",
     ],
     "Sources/Federation": ["Authority", "Identity", "LocalDeployment", "Sovereignty", "Topology", "Verification"],
     "Sources/Consensus": ["CRocksDB", "Cluster", "Peering", "Raft", "Storage", "Wire"],
