@@ -283,6 +283,11 @@ let package = Package(
                 nio, nioHTTP1,
             ]),
         .target(
+            name: "KMIP",
+            dependencies: [
+                "KeyModel", "ServiceCore", "Serving", nio,
+            ]),
+        .target(
             name: "FailoverProxy",
             dependencies: [
                 "Addressing", "Bytes", "HTTPClient", "HTTPFormats", "HTTPServer", "RequestSigning", "Telemetry",
@@ -613,6 +618,7 @@ let rooms: KeyValuePairs = [
         "ClavigerClient", "ClientAPI", "Enrollment", "KubernetesKMS", "NodeEndpoints", "SealControl", "Signer",
         "ClientSigning", "Serving", "AWSKMS", "FailoverProxy", "HTTPEndpoints", "HTTPFormats", "VaultAPI",
         "VaultMigration",
+        "KMIP",
     ],
     "Sources/Programs": ["claviger", "claviger-kms-plugin", "clavigerd"],
     "Tests/Harness": ["EtcdClient", "FederationHarness", "InMemoryTables", "TestSupport"],

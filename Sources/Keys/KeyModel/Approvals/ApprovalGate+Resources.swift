@@ -18,7 +18,8 @@ extension ApprovalGate {
             let owner = change.id.tenant.map { " of tenant \($0)" } ?? ""
             switch change {
             case .put(let resource, let expected):
-                return ["\(expected == 0 ? "create" : "replace") \(subject)\(owner)"]
+                let binding = resource.id.kind == .kmipBinding ? KMIPBinding(body: resource.body) : nil
+                return ["\(expected == 0 ? "create" : "replace") \(subject)\(owner)"] + (binding?.facts ?? [])
                     + resource.facts(digest: verifier.digest)
             case .delete: return ["delete \(subject)\(owner)"]
             case .require, .putPart: return []

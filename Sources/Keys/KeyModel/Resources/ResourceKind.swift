@@ -28,6 +28,8 @@ package struct ResourceKind: Hashable, Sendable {
         ResourceKind(16, "token", level: 5, [.inMemory, .deletedAtExpiry]),
         ResourceKind(17, "token-tenant", level: 5, [.inMemory, .deletedAtExpiry]),
         ResourceKind(18, "wrapped-answer", level: 5, [.deletedAtExpiry]),
+        ResourceKind(35, "kmip-binding", level: 5, [.needsApproval, .backedUp, .inMemory]),
+        ResourceKind(36, "kmip-caller", level: 5, [.backedUp, .inMemory]),
         ResourceKind(20, "kv-secret", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .blocksRemoval]),
         ResourceKind(21, "kv-value", level: 5, [.backedUp, .restoredWithTenant, .blocksRemoval, .erasedWithNextEpoch]),
         ResourceKind(22, "kv-metadata", level: 5, [.backedUp, .restoredWithTenant, .inMemory]),

@@ -57,6 +57,7 @@ private enum RecordedMethod {
         "ListCredentials": .manageCredentials, "RevokeCredentials": .manageCredentials,
         "PutLoginMethod": .manageCredentials, "GetLoginMethod": .manageCredentials, "SetLoginKeys": .manageCredentials,
         "ListLoginMethods": .manageCredentials, "RemoveLoginMethod": .manageCredentials,
+        "BindKmipCaller": .putPolicy, "UnbindKmipCaller": .putPolicy, "ListKmipBindings": .getPolicy,
         "RecordCluster": .cancelDestruction, "ListClusterRecords": .getKeyUsage, "ForgetCluster": .scheduleDestruction,
     ]
 

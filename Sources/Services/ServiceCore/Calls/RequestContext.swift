@@ -69,6 +69,8 @@ package enum Authentication: Hashable, Sendable {
     indirect case token(accessor: String, placement: PlacementName)
     /// A login, which counts in the placement of its method only.
     indirect case login(method: String, placement: PlacementName)
+    /// A certificate at a KMIP port, which counts in the placement of its binding only.
+    indirect case binding(name: String, placement: PlacementName)
     /// The node acts without a caller.
     case ownStep
 
@@ -79,6 +81,7 @@ package enum Authentication: Hashable, Sendable {
         case .accessKey(let id, _): "sigv4:\(id)"
         case .token(let accessor, _): "token:\(accessor)"
         case .login(let method, _): "login:\(method)"
+        case .binding(let name, _): "binding:\(name)"
         case .ownStep: ""
         }
     }
@@ -87,6 +90,7 @@ package enum Authentication: Hashable, Sendable {
     var placement: PlacementName? {
         switch self {
         case .accessKey(_, let placement), .token(_, let placement), .login(_, let placement): placement
+        case .binding(_, let placement): placement
         case .clientCertificate, .ownStep: nil
         }
     }

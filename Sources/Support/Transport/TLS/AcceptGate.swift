@@ -1,27 +1,27 @@
 import NIOCore
 import NIOTLS
 
-/// Waits for the TLS handshake of an accepted connection, identifies the caller, installs the protocol's handlers, and
-/// then removes itself from the pipeline.
+/// Waits for the TLS handshake of an accepted connection, lets the acceptor install the protocol's handlers, and then
+/// removes itself from the pipeline.
 final class AcceptGate: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
+    /// Gets the secured channel and the protocol that ALPN has chosen. If it throws, the connection is closed.
+    typealias Install = (any Channel, _ negotiated: String?) throws -> Void
 
-    /// How long a caller whose certificate is not admitted has to send a request and read the reason.
-    private static let refusedConnectionLifetime = TimeAmount.seconds(1)
-
-    private let tls: TLSContext
-    private let applicationProtocol: TLSAcceptor.ApplicationProtocol
+    private let diagnosis: HandshakeDiagnosis
     private let handshake: HandshakeLimit.Pending
-    private let install: TLSAcceptor.Install
+    private let install: Install
     private let onRefusal: (ConnectionFailure) -> Void
     private var hasReportedFailure = false
 
+    /// Counts and times the channel's handshake from now on.
     init(
-        tls: TLSContext, applicationProtocol: TLSAcceptor.ApplicationProtocol, handshake: HandshakeLimit.Pending,
-        install: @escaping TLSAcceptor.Install, onRefusal: @escaping (ConnectionFailure) -> Void
+        on channel: any Channel, diagnosis: HandshakeDiagnosis, handshakes: HandshakeLimit,
+        onRefusal: @escaping (ConnectionFailure) -> Void, install: @escaping Install
     ) {
-        self.tls = tls
-        self.applicationProtocol = applicationProtocol
+        let handshake = handshakes.beginInbound(on: channel.eventLoop) { _ in channel.close(promise: nil) }
+        channel.closeFuture.whenComplete { _ in handshake.finish() }
+        self.diagnosis = diagnosis
         self.handshake = handshake
         self.install = install
         self.onRefusal = onRefusal
@@ -32,12 +32,8 @@ final class AcceptGate: ChannelInboundHandler, RemovableChannelHandler {
             return context.fireUserInboundEventTriggered(event)
         }
         do {
-            guard applicationProtocol.accepts(negotiated: negotiated) else {
-                throw ConnectionFailure.Cause.otherProtocol
-            }
-            let caller = try identifyCaller(on: context.channel)
+            try install(context.channel, negotiated)
             handshake.finish()
-            try install(context.channel, caller)
             context.pipeline.syncOperations.removeHandler(self, promise: nil)
         } catch {
             fail(context, with: error)
@@ -46,29 +42,12 @@ final class AcceptGate: ChannelInboundHandler, RemovableChannelHandler {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) { fail(context, with: error) }
 
-    private func identifyCaller(on channel: any Channel) throws(ConnectionFailure.Cause) -> TLSCaller {
-        let connection: SecuredConnection
-        do throws(ConnectionFailure.Cause) {
-            connection = try SecuredConnection(channel)
-        } catch {
-            guard error == .certificateMissing, tls.admitsAnonymous else { throw error }
-            return .anonymous
-        }
-        do throws(AdmissionRefusal) {
-            return .admitted(connection, jurisdiction: try tls.admission?.admit(connection))
-        } catch {
-            onRefusal(ConnectionFailure(from: channel.remoteAddress, cause: .notAdmitted(reason: error.reason)))
-            channel.eventLoop.scheduleTask(in: Self.refusedConnectionLifetime) { connection.abort() }
-            return .refused(connection, error)
-        }
-    }
-
     /// Closes the connection. A caller that only disconnects, such as a TCP health check, is not reported.
     private func fail(_ context: ChannelHandlerContext, with error: any Error) {
         let hasKnownCause = error is ConnectionFailure.Cause || !TLSErrorCodes(error).all.isEmpty
         if hasKnownCause, !hasReportedFailure {
             hasReportedFailure = true
-            let cause = tls.diagnosis.cause(of: error, in: context.pipeline)
+            let cause = diagnosis.cause(of: error, in: context.pipeline)
             onRefusal(ConnectionFailure(from: context.remoteAddress, cause: cause))
         }
         context.close(promise: nil)

@@ -37,6 +37,9 @@ package final class TLSAcceptor: Sendable {
         }
     }
 
+    /// How long a caller whose certificate is not admitted has to send a request and read the reason.
+    private static let refusedConnectionLifetime = TimeAmount.seconds(1)
+
     private let applicationProtocol: ApplicationProtocol
     private let handshakes: HandshakeLimit
     private let onRefusal: @Sendable (ConnectionFailure) -> Void
@@ -62,11 +65,32 @@ package final class TLSAcceptor: Sendable {
     /// Starts the handshake on an accepted channel. Call it from a listener's `Accept`.
     package func accept(_ channel: any Channel, install: @escaping Install) throws {
         guard let context = currentContext.withLock({ $0 }) else { throw TransportError("no credentials") }
-        let handshake = handshakes.beginInbound(on: channel.eventLoop) { _ in channel.close(promise: nil) }
-        channel.closeFuture.whenComplete { _ in handshake.finish() }
-        let gate = AcceptGate(
-            tls: context, applicationProtocol: applicationProtocol, handshake: handshake, install: install,
-            onRefusal: onRefusal)
+        let gate = AcceptGate(on: channel, diagnosis: context.diagnosis, handshakes: handshakes, onRefusal: onRefusal) {
+            [self] channel, negotiated in
+            guard applicationProtocol.accepts(negotiated: negotiated) else {
+                throw ConnectionFailure.Cause.otherProtocol
+            }
+            try install(channel, identifyCaller(on: channel, under: context))
+        }
         try channel.pipeline.syncOperations.addHandlers(NIOSSLServerHandler(context: context.ssl), gate)
+    }
+
+    private func identifyCaller(
+        on channel: any Channel, under tls: TLSContext
+    ) throws(ConnectionFailure.Cause) -> TLSCaller {
+        let connection: SecuredConnection
+        do throws(ConnectionFailure.Cause) {
+            connection = try SecuredConnection(channel)
+        } catch {
+            guard error == .certificateMissing, tls.admitsAnonymous else { throw error }
+            return .anonymous
+        }
+        do throws(AdmissionRefusal) {
+            return .admitted(connection, jurisdiction: try tls.admission?.admit(connection))
+        } catch {
+            onRefusal(ConnectionFailure(from: channel.remoteAddress, cause: .notAdmitted(reason: error.reason)))
+            channel.eventLoop.scheduleTask(in: Self.refusedConnectionLifetime) { connection.abort() }
+            return .refused(connection, error)
+        }
     }
 }

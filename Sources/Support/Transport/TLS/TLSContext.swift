@@ -13,6 +13,11 @@ package struct TLSContext: Sendable {
         self.init(credentials, ssl: try credentials.serverContext(protocols: protocols))
     }
 
+    /// Prepares credentials for accepted connections of callers that are not part of a federation.
+    init(foreignServer credentials: TLSCredentials) throws(TransportError) {
+        self.init(credentials, ssl: try credentials.foreignServerContext())
+    }
+
     /// Prepares credentials for connections that this process makes. `protocols` are offered by ALPN.
     package init(client credentials: TLSCredentials, protocols: [String]) throws(TransportError) {
         self.init(credentials, ssl: try credentials.clientContext(protocols: protocols))

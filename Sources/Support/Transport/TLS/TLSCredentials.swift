@@ -105,6 +105,17 @@ package struct TLSCredentials: Sendable {
         return try makeContext(&configuration, protocols: protocols)
     }
 
+    /// Makes the settings for a server whose callers are not part of a federation. Appliances offer nothing newer than
+    /// TLS 1.2, which is accepted with forward secrecy and authenticated encryption. A caller must show a certificate.
+    func foreignServerContext() throws(TransportError) -> NIOSSLContext {
+        guard let privateKey else { throw TransportError("a server needs a certificate") }
+        var configuration = TLSConfiguration.makeServerConfiguration(
+            certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(privateKey))
+        configuration.certificateVerification = .noHostnameVerification
+        configuration.cipherSuites = "ECDHE+AESGCM:ECDHE+CHACHA20"
+        return try makeContext(&configuration, protocols: [], minimumVersion: .tlsv12)
+    }
+
     /// Makes the settings for connections that this process makes. `protocols` are offered by ALPN.
     package func clientContext(protocols: [String] = ["h2"]) throws(TransportError) -> NIOSSLContext {
         var configuration = TLSConfiguration.makeClientConfiguration()
@@ -121,7 +132,7 @@ package struct TLSCredentials: Sendable {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.certificateChain = chain.map { .certificate($0) }
         configuration.privateKey = privateKey.map { .privateKey($0) }
-        return try makeContext(&configuration, protocols: protocols, isForeign: true)
+        return try makeContext(&configuration, protocols: protocols, minimumVersion: .tlsv12, mayTrustSystem: true)
     }
 
     /// The algorithms for every kind of key that authorities certify. The library omits the last two by default.
@@ -131,13 +142,14 @@ package struct TLSCredentials: Sendable {
     ]
 
     private func makeContext(
-        _ configuration: inout TLSConfiguration, protocols: [String], isForeign: Bool = false
+        _ configuration: inout TLSConfiguration, protocols: [String], minimumVersion: TLSVersion = .tlsv13,
+        mayTrustSystem: Bool = false
     ) throws(TransportError) -> NIOSSLContext {
-        configuration.minimumTLSVersion = isForeign ? .tlsv12 : .tlsv13
+        configuration.minimumTLSVersion = minimumVersion
         configuration.verifySignatureAlgorithms = Self.signatureAlgorithms
         configuration.applicationProtocols = protocols
         do {
-            let trustsSystem = isForeign && trustRoots.isEmpty
+            let trustsSystem = mayTrustSystem && trustRoots.isEmpty
             configuration.trustRoots = trustsSystem ? .default : .certificates(try trustRoots.map(TrustAnchor.make))
             return try NIOSSLContext(configuration: configuration)
         } catch NIOSSLError.failedToLoadCertificate {

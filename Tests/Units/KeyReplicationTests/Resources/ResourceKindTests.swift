@@ -176,6 +176,8 @@ struct ResourceKindTests {
             "16 token level 5 traits 40",
             "17 token-tenant level 5 traits 40",
             "18 wrapped-answer level 5 traits 32",
+            "35 kmip-binding level 5 traits 11",
+            "36 kmip-caller level 5 traits 10",
             "20 kv-secret level 5 traits 30",
             "21 kv-value level 5 traits 150",
             "22 kv-metadata level 5 traits 14",
