@@ -338,6 +338,7 @@ let package = Package(
             dependencies: [
                 "AuditFormats", "Backup", "Bytes", "ClientAPI", "Compliance", "Files", "Identity", "KeyModel",
                 "ProgramSupport", "Sovereignty", "TimeFormats", "Topology", "Verification", "YAMLGuard", arguments, nio,
+                "KeyFormats", asn1, crypto, x509,
             ]),
         .target(name: "CConsoleFiles", exclude: ["Web"]),
         .target(

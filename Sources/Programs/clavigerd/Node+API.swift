@@ -34,6 +34,7 @@ extension Node {
             OperationsHandler(service: keys.crypto, imports: keys.imports, exports: keys.exports),
             LifecycleHandler(service: keys.lifecycle, turnover: TurnoverService(core: core)),
             AliasHandler(service: keys.aliases),
+            KeyPairHandler(service: keys.pairs),
             KubernetesHandler(service: keys.clusters),
             TransitHandler(service: TransitService(core: core, keys: keys)),
             MountHandler(service: MountService(core: core)),

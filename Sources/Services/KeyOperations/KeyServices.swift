@@ -10,6 +10,7 @@ package struct KeyServices: Sendable {
     package let exports: ExportService
     package let aliases: AliasService
     package let clusters: ClusterRecordService
+    package let pairs: KeyPairService
     package let finder: KeyFinder
     /// For services that use keys in ways of their own.
     package let uses: KeyUses
@@ -24,6 +25,7 @@ package struct KeyServices: Sendable {
         exports = ExportService(uses: uses)
         aliases = AliasService(core: core)
         clusters = ClusterRecordService(core: core)
+        pairs = KeyPairService(core: core)
         finder = KeyFinder(core: core)
     }
 }

@@ -14,6 +14,19 @@ extension ResourceID {
     package init(kind: ResourceKindNumber, attachedTo key: KeyID, of tenant: TenantName) {
         self.init(kind: kind, tenant: tenant, name: key.description)
     }
+
+    /// The name of what is attached to one version of a key.
+    package static func name(attachedTo version: KeyVersionNumber, of key: KeyID) -> String { "\(key)/\(version)" }
+
+    /// The key, and the version if any, that the name of an attached resource stands for.
+    var attachment: (key: KeyID, version: KeyVersionNumber?)? {
+        if let key = KeyID(hexadecimal: name) { return (key, nil) }
+        let parts = name.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
+        guard parts.count == 2, let key = KeyID(hexadecimal: parts[0]), let number = UInt32(parts[1]) else {
+            return nil
+        }
+        return (key, KeyVersionNumber(number))
+    }
 }
 
 extension KeyCommand.CreateKey {

@@ -36,6 +36,8 @@ package struct ResourceKind: Hashable, Sendable {
         ResourceKind(23, "kv-config", level: 5, [.backedUp, .restoredWithTenant, .inMemory]),
         ResourceKind(24, "kv-receipt", level: 5, [.backedUp, .inMemory, .deletedAtExpiry]),
         ResourceKind(30, "cluster-records", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .attachedToKey]),
+        ResourceKind(37, "object-id", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .attachedToKey]),
+        ResourceKind(38, "key-certificate", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .attachedToKey]),
     ]
 
     /// How replication treats the resources of a kind.
@@ -62,7 +64,8 @@ package struct ResourceKind: Hashable, Sendable {
         /// key version does.
         package static let erasedWithNextEpoch = Traits(rawValue: 1 << 7)
         /// A resource is named by the id of a key. The entry that creates the key can create it too, and the
-        /// destruction of the key's last version deletes it.
+        /// destruction of the key's last version deletes it. A resource that is named `ID/VERSION` belongs to one
+        /// version, and goes with that version.
         package static let attachedToKey = Traits(rawValue: 1 << 8)
     }
 

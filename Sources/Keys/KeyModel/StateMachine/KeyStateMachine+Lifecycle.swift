@@ -192,7 +192,7 @@ extension KeyStateMachine {
             key.versions[place].wrapped = nil
         }
         let outcome = try update(&key, in: &table)
-        if key.isDestroyed { removeAttachments(of: key, in: &table) }
+        removeAttachments(of: numbers, in: key, &table)
         for place in tenant.keys.indices { tenant.keys[place].isOutgoing = true }
         table.put(tenant)
         record.outgoingEpoch = max(record.outgoingEpoch, epoch)

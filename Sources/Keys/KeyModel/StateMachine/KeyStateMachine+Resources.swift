@@ -58,15 +58,23 @@ extension KeyStateMachine {
 
     /// Such a resource must not be written, because nothing would delete it any more.
     static func isAttachedToDestroyedKey<Table: KeyTable>(_ id: ResourceID, in table: inout Table) -> Bool {
-        guard table.resourceCatalog.kind(id.kind)?.has(.attachedToKey) == true, let key = KeyID(hexadecimal: id.name)
+        guard table.resourceCatalog.kind(id.kind)?.has(.attachedToKey) == true, let owner = id.attachment,
+            let key = table.key(owner.key)
         else { return false }
-        return table.key(key)?.isDestroyed == true
+        guard let number = owner.version else { return key.isDestroyed }
+        return key.version(number)?.state ?? .destroyed == .destroyed
     }
 
-    static func removeAttachments<Table: KeyTable>(of key: Key, in table: inout Table) {
+    /// Removes what belongs to versions that have just been destroyed, and with the last one what belongs to the key.
+    static func removeAttachments<Table: KeyTable>(of numbers: [KeyVersionNumber], in key: Key, _ table: inout Table) {
+        guard table.featureLevel() >= FeatureLevel.resources else { return }
+        var names = numbers.map { ResourceID.name(attachedTo: $0, of: key.id) }
+        if key.isDestroyed { names.append(key.id.description) }
         for kind in table.resourceCatalog.kinds where kind.has(.attachedToKey) {
-            let id = ResourceID(kind: kind.number, attachedTo: key.id, of: key.tenant)
-            replace(table.resource(id), with: nil, of: kind, in: &table)
+            for name in names {
+                let id = ResourceID(kind: kind.number, tenant: key.tenant, name: name)
+                replace(table.resource(id), with: nil, of: kind, in: &table)
+            }
         }
     }
 

@@ -10,6 +10,7 @@ struct RestoredResourceRow: Encodable, Hashable {
         "key-policy": ("key policy", "key policies"), "mount": ("mount", "mounts"), "kv-secret": ("secret", "secrets"),
         "kv-config": ("set of mount defaults", "sets of mount defaults"),
         "cluster-records": ("set of cluster records", "sets of cluster records"),
+        "object-id": ("object id", "object ids"), "key-certificate": ("certificate", "certificates"),
     ]
 
     let kind: String

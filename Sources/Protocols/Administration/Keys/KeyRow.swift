@@ -51,6 +51,8 @@ package struct KeyRow: Encodable {
     package var arn: String?
     package var description: String?
     package var clusters: [ClusterRecordRow]?
+    package var objectId: String?
+    package var certificates: [KeyCertificateRow]?
 
     package init(_ key: Claviger_V1_Key) {
         name = key.name
@@ -85,6 +87,8 @@ package struct KeyRow: Encodable {
         arn = answer.arn.unlessEmpty
         description = answer.keyDescription.unlessEmpty
         clusters = answer.clusterRecords.isEmpty ? nil : answer.clusterRecords.map(ClusterRecordRow.init)
+        objectId = Hexadecimal.encode(answer.objectID).unlessEmpty
+        certificates = answer.certificates.isEmpty ? nil : answer.certificates.map(KeyCertificateRow.init)
     }
 
     private static func text(_ state: Claviger_V1_KeyState) -> String {
@@ -119,8 +123,10 @@ package struct KeyRow: Encodable {
             "rotation    \(rotation?.text ?? (algorithm == "aes-256" && !imported ? "the tenant's default" : "never"))",
             "created     \(created ?? "-")",
             "tags        \(tags.isEmpty ? "-" : tagText)", arn.map { "arn         \($0)" },
+            objectId.map { "object id   \($0)" },
             description.map { "description \(TerminalText.line($0))" }, "",
             Output.table(Self.versionColumns, of: versions),
+            certificates.map { "\n" + Output.table(KeyCertificateRow.columns, of: $0) },
         ]
         return lines.compactMap(\.self).joined(separator: "\n")
     }

@@ -45,6 +45,12 @@ package nonisolated struct Claviger_V1_KeyReference: Sendable {
 
   package var consistencyToken: Data = Data()
 
+  /// A name can pass to another key, and after a restore a number to another version. If these are set, the call is
+  /// refused unless the key has this id and the named version was created then. Nodes before 0.3 ignore them.
+  package var expectedKeyID: Data = Data()
+
+  package var expectedVersionCreated: Int64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -551,7 +557,7 @@ fileprivate nonisolated let _protobuf_package = "claviger.v1"
 
 nonisolated extension Claviger_V1_KeyReference: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyReference"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}version\0\u{3}allow_compromised\0\u{1}context\0\u{3}consistency_token\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}version\0\u{3}allow_compromised\0\u{1}context\0\u{3}consistency_token\0\u{4}\u{f}expected_key_id\0\u{3}expected_version_created\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -564,6 +570,8 @@ nonisolated extension Claviger_V1_KeyReference: SwiftProtobuf.Message, SwiftProt
       case 3: try { try decoder.decodeSingularBoolField(value: &self.allowCompromised) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.context) }()
       case 5: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
+      case 20: try { try decoder.decodeSingularBytesField(value: &self.expectedKeyID) }()
+      case 21: try { try decoder.decodeSingularInt64Field(value: &self.expectedVersionCreated) }()
       default: break
       }
     }
@@ -585,6 +593,12 @@ nonisolated extension Claviger_V1_KeyReference: SwiftProtobuf.Message, SwiftProt
     if !self.consistencyToken.isEmpty {
       try visitor.visitSingularBytesField(value: self.consistencyToken, fieldNumber: 5)
     }
+    if !self.expectedKeyID.isEmpty {
+      try visitor.visitSingularBytesField(value: self.expectedKeyID, fieldNumber: 20)
+    }
+    if self.expectedVersionCreated != 0 {
+      try visitor.visitSingularInt64Field(value: self.expectedVersionCreated, fieldNumber: 21)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -594,6 +608,8 @@ nonisolated extension Claviger_V1_KeyReference: SwiftProtobuf.Message, SwiftProt
     if lhs.allowCompromised != rhs.allowCompromised {return false}
     if lhs.context != rhs.context {return false}
     if lhs.consistencyToken != rhs.consistencyToken {return false}
+    if lhs.expectedKeyID != rhs.expectedKeyID {return false}
+    if lhs.expectedVersionCreated != rhs.expectedVersionCreated {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

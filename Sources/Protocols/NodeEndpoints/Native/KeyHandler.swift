@@ -97,7 +97,7 @@ package struct KeyHandler: NativeHandler {
         let context = try call.context(token: request.consistencyToken)
         let details = try await keys.details(of: request.name, confirmed: request.confirmed, in: context)
         let records = keys.clusterRecords(of: details.key, in: context)
-        return try response(details.key, description: details.description).adding(records)
+        return try response(details.key, description: details.description).adding(records).addingPair(of: details)
     }
 
     /// No record stops an emergency, so the answer names the clusters that it hits.

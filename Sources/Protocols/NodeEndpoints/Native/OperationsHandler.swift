@@ -80,8 +80,10 @@ package struct OperationsHandler: NativeHandler {
     ) async throws(KMSError) -> any Message {
         let request: Request = try decode(call)
         let named = reference(request)
-        let key = KeyReference(
+        var key = KeyReference(
             named.name, version: named.version, allowsCompromised: named.allowCompromised, context: named.context.pairs)
+        key.expectedKeyID = Array(named.expectedKeyID)
+        key.expectedVersionCreatedAt = named.expectedVersionCreated
         return try await work(request, (key, call.context(token: named.consistencyToken)))
     }
 

@@ -33,6 +33,7 @@ private enum RecordedMethod {
         "ListSecrets": .listSecrets, "ChangeSecretVersions": .deleteSecret, "ConfigureSecret": .configureSecret,
         "ImportSecret": .updateSecret, "GetSecretDefaults": .describeSecret, "SetSecretDefaults": .configureSecret,
         "ListSecretReceipts": .describeSecret, "SignSecretReceipt": .describeSecret,
+        "ListKeyPairs": .listKeys, "SetKeyCertificate": .tagKey, "RemoveKeyCertificate": .tagKey,
         "AddMount": .manageMounts, "ListMounts": .manageMounts,
         "Encrypt": .encrypt, "CreateKey": .createKey, "DescribeKey": .describeKey, "ListKeys": .listKeys,
         "RotateKey": .rotateKey, "DisableKey": .disableKey, "EnableKey": .enableKey, "SetKeyTags": .tagKey,
@@ -67,7 +68,7 @@ private enum RecordedMethod {
         "GenerateMac": .generateMac, "VerifyMac": .verifyMac, "AsymmetricEncrypt": .asymmetricEncrypt,
         "AsymmetricDecrypt": .asymmetricDecrypt, "DeriveSharedSecret": .deriveSharedSecret, "Decapsulate": .decapsulate,
         "GenerateDataKey": .generateDataKey, "GenerateDataKeyPair": .generateDataKeyPair, "ReEncrypt": .reEncryptTo,
-        "ImportKey": .importKey, "ExportKey": .exportKey,
+        "ImportKey": .importKey, "ExportKey": .exportKey, "CreateKeyPair": .createKey,
     ]
 
     private static let unnamed: [String: Action] = [

@@ -1,3 +1,4 @@
+import KeyCrypto
 package import KeyModel
 import KeyReplication
 package import ServiceCore
@@ -10,9 +11,15 @@ package struct KeyDetails: Sendable {
     package let policyText: String?
     /// The policy in force, which may be the tenant's default.
     package let rotation: RotationPolicy
+    /// Empty unless the key got one at its creation.
+    package let objectID: [UInt8]
+    /// Those of the newest versions that have one, newest first.
+    package let certificates: [(version: KeyVersionNumber, der: [UInt8])]
 }
 
 extension KeyService {
+    private static let certificatesInDetails = 16
+
     /// As `describeKey`, with the key's annotations.
     package func details(of text: String, confirmed: Bool, in context: RequestContext) async throws(KMSError)
         -> KeyDetails
@@ -22,9 +29,12 @@ extension KeyService {
             let table = ResourceTable(of: runtime, at: core)
             let description = try table.read(KeyDescription.self, tenant: key.tenant, name: key.id.description)
             let policy = try table.read(KeyPolicyText.self, tenant: key.tenant, name: key.id.description)
+            let isPair = !key.algorithm.keyType.isSymmetric
             return KeyDetails(
                 key: key, description: description?.value.text ?? "", policyText: policy?.value.text,
-                rotation: RotationPolicy(of: key, tenant: runtime.view.tenant(key.tenant)))
+                rotation: RotationPolicy(of: key, tenant: runtime.view.tenant(key.tenant)),
+                objectID: isPair ? try table.objectID(of: key) : [],
+                certificates: isPair ? try table.certificates(of: key, limit: Self.certificatesInDetails) : [])
         }
     }
 

@@ -56,6 +56,10 @@ package struct KeyReference: Sendable {
     package var version: UInt32
     package var allowsCompromised: Bool
     package var context: [(key: String, value: String)]
+    /// The id that the key must have; empty for any.
+    package var expectedKeyID: [UInt8] = []
+    /// When the version must have been created, in milliseconds since 1970; zero for any date.
+    package var expectedVersionCreatedAt: Int64 = 0
 
     package init(
         _ name: String, version: UInt32 = 0, allowsCompromised: Bool = false,
@@ -65,6 +69,18 @@ package struct KeyReference: Sendable {
         self.version = version
         self.allowsCompromised = allowsCompromised
         self.context = context
+    }
+
+    /// Throws if the name or the number stands for other material than the caller expects.
+    func checkIsMeant(_ key: Key) throws(KMSError) {
+        guard expectedKeyID.isEmpty || expectedKeyID == key.id.bytes else {
+            throw KMSError(reason: .notFound(.key), "the name \(name) belongs to another key than the expected one")
+        }
+        let number = version == 0 ? key.primary : KeyVersionNumber(version)
+        guard expectedVersionCreatedAt != 0, let found = key.version(number) else { return }
+        guard found.createdAt == expectedVersionCreatedAt else {
+            throw KMSError(reason: .versionUnknown, "version \(number) of the key is not the expected one")
+        }
     }
 }
 

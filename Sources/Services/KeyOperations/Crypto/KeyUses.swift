@@ -69,9 +69,11 @@ package final class KeyUses: Sendable {
     {
         let address = KeyAddress.name(try KeyName(parsing: key.name))
         let runtime = try await core.enter(.key(address), reading: .withinMaximumStaleness, call: &call)
-        return try lanes.withLane { lane throws(KMSError) in
+        let admitted = try lanes.withLane { lane throws(KMSError) in
             try check(address, context: key.context, requirement: requirement, at: runtime, on: lane, call: &call)
         }
+        try key.checkIsMeant(admitted.key)
+        return admitted
     }
 
     /// As `admit`, for a caller that has waited for the consistency token already.

@@ -66,18 +66,28 @@ package struct KeyService: Sendable {
         try await core.serve(.listKeys, in: context) { call in
             let scope = try KeyListScope(parsing: prefix)
             let runtime = try await core.enter(.placement(scope.placement), call: &call)
-            try core.requireOpen(in: runtime.view.rules.stage, call: &call)
-            try core.requireJurisdiction(in: runtime.name, call: &call)
-            let visibility = core.access.visibility(of: runtime, by: .listKeys, in: context)
-            let page = try KeyPage(
-                of: runtime.view, prefix: scope.prefix, after: after, limit: min(max(limit, 1), Self.maximumPageSize),
-                isVisible: { isWanted($0.key) && visibility.shows($0.target) })
-            // Each key is decided by itself. A caller who may see none is refused, whether or not any exist.
-            let showsNothing = page.keys.isEmpty && page.next == nil && after == nil
-            if showsNothing { try core.authorize(scope.target, call: &call) }
-            call.record.decision = .allow
-            return page
+            return try visibleKeys(
+                in: scope, at: runtime, after: after, limit: min(max(limit, 1), Self.maximumPageSize), call: &call,
+                where: isWanted)
         }
+    }
+
+    /// Authorizes a list, and reads its page.
+    func visibleKeys(
+        in scope: KeyListScope, at runtime: PlacementRuntime, after: String?, limit: Int, call: inout Call,
+        where isWanted: (Key) -> Bool
+    ) throws(KMSError) -> KeyPage {
+        try core.requireOpen(in: runtime.view.rules.stage, call: &call)
+        try core.requireJurisdiction(in: runtime.name, call: &call)
+        let visibility = core.access.visibility(of: runtime, by: .listKeys, in: call.context)
+        let page = try KeyPage(
+            of: runtime.view, prefix: scope.prefix, after: after, limit: limit,
+            isVisible: { isWanted($0.key) && visibility.shows($0.target) })
+        // Each key is decided by itself. A caller who may see none is refused, whether or not any exist.
+        let showsNothing = page.keys.isEmpty && page.next == nil && after == nil
+        if showsNothing { try core.authorize(scope.target, call: &call) }
+        call.record.decision = .allow
+        return page
     }
 
     /// Stops all use of a key, or allows it again.

@@ -35,8 +35,9 @@ struct ResourceHistory {
         found.append(ResourceKind(1000 + shipped.number.rawValue, "like-\(shipped.name)", level: 5, shipped.traits))
     }
     static let catalog = ResourceCatalog(ResourceKind.shipped + kinds + kindsOfShippedTraits)
-    /// The shipped kinds `description` and `key-policy`.
-    static let attachedKinds = [ResourceKindNumber(2), ResourceKindNumber(3)]
+    /// The shipped kinds `description`, `key-policy` and `object-id`.
+    static let attachedKinds = [ResourceKindNumber(2), ResourceKindNumber(3), ResourceKindNumber(37)]
+    static let certificate = ResourceKindNumber(38)
     static let credential = ResourceKindNumber(4)
     static let accessKey = ResourceKindNumber(5)
     /// Stands for the generation of a new key's attachment until rows show it, because the outcome does not.

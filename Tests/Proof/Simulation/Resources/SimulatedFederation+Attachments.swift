@@ -3,7 +3,7 @@ import KeyModel
 import KeyReplication
 import Raft
 
-/// Descriptions and key policies, creations that come again, and I46.
+/// Descriptions, key policies and certificates, creations that come again, I46 and I62.
 extension SimulatedFederation {
     // MARK: Asking
 
@@ -15,7 +15,12 @@ extension SimulatedFederation {
 
     func nextAnnotation(of key: Key, in view: KeyView) -> KeyCommand.Body {
         let kind = ResourceHistory.attachedKinds[random.draw(below: ResourceHistory.attachedKinds.count)]
-        let id = ResourceID(kind: kind, attachedTo: key.id, of: key.tenant)
+        var id = ResourceID(kind: kind, attachedTo: key.id, of: key.tenant)
+        if random.draw(below: 2) == 0 {
+            // The version may be destroyed, or may not exist yet.
+            let version = 1 + random.draw(below: key.versions.count + 1)
+            id = ResourceID(kind: ResourceHistory.certificate, tenant: key.tenant, name: "\(key.id)/\(version)")
+        }
         let expected = view.resource(id)?.generation ?? 0
         if expected != 0, random.draw(below: 4) == 0 { return .resources([.delete(id, expectedGeneration: expected)]) }
         return .resources([.put(Resource(id, body: [UInt8](bigEndian: random.next())), expectedGeneration: expected)])
@@ -47,11 +52,13 @@ extension SimulatedFederation {
         }
     }
 
-    /// I46: an attachment is there as long as its key has a version, and no longer.
+    /// I46: an attachment is there as long as its key has a version, and no longer. I62 says the same of a certificate
+    /// and its one version.
     func checkAttachments(in wraps: WrapHistory) {
         for id in wraps.resources.known.keys.filter(\.isAttachment).sorted() {
+            let invariant = id.kind == ResourceHistory.certificate ? "I62" : "I46"
             guard let row = wraps.view.resource(id) else {
-                checker.require(wraps.view.mayHaveDetached(id), "I46", "a living key lacks its attachment \(id.path)")
+                checker.require(wraps.view.mayHaveDetached(id), invariant, "the attachment \(id.path) has gone early")
                 events.note(.attachmentRemoved)
                 wraps.resources.known[id] = nil
                 continue
@@ -60,8 +67,8 @@ extension SimulatedFederation {
                 wraps.resources.known[id]?.resource.generation = row.generation
                 wraps.resources.highestGeneration = max(wraps.resources.highestGeneration, row.generation)
             }
-            let hasKey = wraps.view.owner(of: id)?.versions.contains { $0.state != .destroyed } == true
-            checker.require(hasKey, "I46", "the attachment \(id.path) has outlived its key")
+            let hasOwner = wraps.view.owners(of: id)?.contains { $0.state != .destroyed } == true
+            checker.require(hasOwner, invariant, "the attachment \(id.path) has outlived what it belongs to")
         }
     }
 }
@@ -71,12 +78,15 @@ extension ResourceID {
 }
 
 extension KeyView {
-    fileprivate func owner(of id: ResourceID) -> Key? {
-        id.isAttachment ? KeyID(hexadecimal: id.name).flatMap { key($0)?.key } : nil
+    /// The versions that an attachment belongs to: one for a certificate, and otherwise all of its key.
+    fileprivate func owners(of id: ResourceID) -> [KeyVersion]? {
+        let parts = id.name.split(separator: "/").map(String.init)
+        guard id.isAttachment, let owner = parts.first.flatMap(KeyID.init(hexadecimal:)) else { return nil }
+        return key(owner)?.key.versions.filter { parts.count == 1 || "\($0.number)" == parts[1] }
     }
 
-    /// Whether this is an attachment whose key has had each version destroyed. Outcomes do not tell by which entry.
+    /// Whether this is an attachment whose versions have all been destroyed. Outcomes do not tell by which entry.
     func mayHaveDetached(_ id: ResourceID) -> Bool {
-        owner(of: id)?.versions.allSatisfy { $0.state == .destroyed || $0.returned != nil } == true
+        owners(of: id)?.allSatisfy { $0.state == .destroyed || $0.returned != nil } == true
     }
 }

@@ -32,6 +32,24 @@ struct PartialKeyChangeTests {
         #expect(try group.refusal(of: .resources([.put(late, expectedGeneration: 0)])) == .versionInState)
     }
 
+    @Test func `a certificate goes with its version, and requires one`() throws {
+        let group = try RestoreFixture.withTenant()
+        let kind = ResourceKindNumber(38)
+        let ids = (1...3).map { ResourceID(kind: kind, tenant: name.tenant, name: "\(id)/\($0)") }
+        let puts = ids.map { KeyCommand.Body.resources([.put(Resource($0, body: [1]), expectedGeneration: 0)]) }
+        try group.accept([
+            creation(attaching: [37]), .rotateKey(name, expected: 1, wrapped: wrapped),
+            .activateVersion(name, KeyVersionNumber(2)), puts[0], puts[1],
+            .lifecycle(.changeState(name, version: .first, .scheduleDestruction(wait: 1, evenIfUsed: true))),
+        ])
+        #expect(group.view.resourceCount(of: kind) == 2)
+        try group.accept([.lifecycle(.changeState(name, version: .first, .destroy(evenIfUsed: true)))])
+        #expect(ids.map { group.view.resource($0) != nil } == [false, true, false])
+        #expect(group.view.resourceCount(of: ResourceKindNumber(37)) == 1)
+        #expect(try group.refusal(of: puts[0]) == .versionInState)
+        #expect(try group.refusal(of: puts[2]) == .versionInState)
+    }
+
     @Test func `cancelling does not disable a key that has a version in use`() throws {
         let group = try RestoreFixture.withTenant()
         try group.accept([

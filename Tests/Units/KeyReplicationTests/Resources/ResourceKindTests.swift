@@ -184,6 +184,8 @@ struct ResourceKindTests {
             "23 kv-config level 5 traits 14",
             "24 kv-receipt level 5 traits 42",
             "30 cluster-records level 5 traits 270",
+            "37 object-id level 5 traits 270",
+            "38 key-certificate level 5 traits 270",
         ]
         let declared = ResourceKind.shipped.map {
             "\($0.number) \($0.name) level \($0.featureLevel) traits \($0.traits.rawValue)"
