@@ -74,6 +74,7 @@ let package = Package(
         .target(name: "StrictJSON", dependencies: ["Bytes"]),
         .target(name: "RequestSigning", dependencies: ["Bytes", "TimeFormats", crypto]),
         .target(name: "HTTPClient", dependencies: ["Addressing", "Transport", nio, nioHTTP1, nioPosix, nioSSL]),
+        .target(name: "KMIPClient", dependencies: ["Addressing", "TTLV", "Transport", nio, nioPosix, nioSSL]),
         .target(name: "SQLite", dependencies: ["CSQLite"]),
         .target(
             name: "Transport", dependencies: ["Addressing", "Files", "TimeFormats", nio, nioPosix, nioSSL, nioTLS]),
@@ -142,7 +143,7 @@ let package = Package(
             dependencies: [
                 "CPKCS11", "CPlatform", "Bytes", "Sovereignty", "Files", "YAMLGuard", "KeyCrypto", "KeyFormats", asn1,
                 "Addressing", "HTTPClient", "RequestSigning", "StrictJSON", "TimeFormats", "Transport", nio, nioHTTP1,
-                nioSSL,
+                nioSSL, "KMIPClient", "TTLV", nioPosix,
             ]),
         .target(name: "Storage", dependencies: ["CRocksDB", "CPlatform", "Bytes", "Raft", "Telemetry", crypto]),
         .target(
@@ -382,6 +383,7 @@ let package = Package(
                 "StrictJSON", "AWSKMS", "HTTPFormats", "Serving", "KeyOperations", nioHTTP1, "HTTPServer", "VaultAPI",
                 "LoginOperations", "MountOperations", "SecretOperations", "TransitOperations", "Sovereignty",
                 "VaultMigration", nioEmbedded, "KubernetesRewrite", "KubernetesStorage",
+                "KMIPClient", "TTLV",
             ]),
 
         .target(
@@ -442,6 +444,7 @@ let package = Package(
                 "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "EtcdClient", "ProgramSupport",
                 "Topology", "Identity", "LocalDeployment", "FederationHarness", "Adversary", "TestSupport", nio,
                 nioPosix, protobuf, arguments, histogram, nioHPACK, nioHTTP2, nioSSL, "StrictJSON", "EtcdAPI",
+                "KMIPClient", "TTLV",
             ]),
 
         // Tests, one target per module
@@ -458,6 +461,7 @@ let package = Package(
             ]),
         .testTarget(name: "BytesTests", dependencies: ["Bytes"]),
         .testTarget(name: "TimeFormatsTests", dependencies: ["TimeFormats"]),
+        .testTarget(name: "TTLVTests", dependencies: ["Adversary", "Bytes", "TTLV", "TestSupport"]),
         .testTarget(name: "FilesTests", dependencies: ["Files", "TestSupport"]),
         .testTarget(name: "SQLiteTests", dependencies: ["SQLite", "TestSupport"]),
         .testTarget(
@@ -599,7 +603,7 @@ let rooms: KeyValuePairs = [
     "Sources/Support": [
         "Addressing", "Bytes", "CPlatform", "CSQLite", "CYAML", "Files", "HTTPClient", "HTTPServer", "ObjectStorage",
         "ProgramSupport", "RequestSigning", "SQLite", "StrictJSON", "Telemetry", "TimeFormats", "Transport",
-        "UnaryGRPC", "YAMLGuard", "MetricsPort", "TTLV",
+        "UnaryGRPC", "YAMLGuard", "MetricsPort", "TTLV", "KMIPClient",
     ],
     "Sources/Federation": ["Authority", "Identity", "LocalDeployment", "Sovereignty", "Topology", "Verification"],
     "Sources/Consensus": ["CRocksDB", "Cluster", "Peering", "Raft", "Storage", "Wire"],

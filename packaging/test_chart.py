@@ -147,6 +147,15 @@ class KeyServices(unittest.TestCase):
         seals = FULL["seals"] | {"passphrase": False, "definitions": {"aws": FULL["seals"]["definitions"]["aws"]}}
         self.assertEqual(helm(nodes(1) | {"seals": seals}).stderr, "")
 
+    def test_a_kmip_server_can_be_the_only_seal_and_needs_its_endpoint(self) -> None:
+        files = {"certificateFile": "/etc/claviger/secret/kmip.pem", "keyFile": "/etc/claviger/secret/kmip.key"}
+        seal = {"key": "1", "credentials": "keyFile", "jurisdictions": ["EU"]} | files
+        values = nodes(1) | {"seals": {"passphrase": False, "definitions": {"a": {"kmip": seal}}}}
+        self.assertIn("endpoint", helm(values).stderr)
+        seal["endpoint"] = "kmip.example:5696"
+        written = render("ConfigMap", values)["claviger-n0-seals"]["data"]["seals.yaml"]
+        self.assertEqual(yaml.safe_load(written), {"seals": {"a": {"kmip": seal}}})
+
     def test_seals_that_cannot_work_are_refused(self) -> None:
         key = FULL["seals"]["definitions"]["aws"]["awsKMS"]
         cases: list[tuple[dict[str, Any], str]] = [

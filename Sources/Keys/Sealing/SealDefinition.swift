@@ -8,7 +8,7 @@ package struct SealDefinition: Hashable, Sendable {
     /// What protects the root key. The numbers are those of the keyring.
     package enum Kind: UInt8, Sendable {
         case passphrase = 1
-        case pkcs11, escrow, transit, awsKMS, googleKMS, azureKeyVault
+        case pkcs11, escrow, transit, awsKMS, googleKMS, azureKeyVault, kmip
 
         /// Whether the seal is a key that a service keeps.
         package var isKeyService: Bool { ![.passphrase, .pkcs11, .escrow].contains(self) }
@@ -107,7 +107,7 @@ extension SealDefinition {
     }
 
     private static func source(_ value: YAMLValue) throws(DocumentError) -> Source {
-        let kinds = ["pkcs11", "passphraseFile", "escrow", "transit", "awsKMS", "googleKMS", "azureKeyVault"]
+        let kinds = ["pkcs11", "passphraseFile", "escrow", "transit", "awsKMS", "googleKMS", "azureKeyVault", "kmip"]
         let fields = try value.fields(known: kinds)
         guard fields.members.count == 1 else {
             throw value.error("a seal must have exactly one of the fields \(kinds.joined(separator: ", "))")
@@ -116,6 +116,7 @@ extension SealDefinition {
         if let entry = fields.optional("awsKMS") { return .keyService(try KeyServiceKey(aws: entry)) }
         if let entry = fields.optional("googleKMS") { return .keyService(try KeyServiceKey(google: entry)) }
         if let entry = fields.optional("azureKeyVault") { return .keyService(try KeyServiceKey(azure: entry)) }
+        if let entry = fields.optional("kmip") { return .keyService(try KeyServiceKey(kmip: entry)) }
         if let file = fields.optional("passphraseFile") { return .passphrase(file: try path(file)) }
         if let file = fields.optional("escrow") { return .escrow(publicKeyFile: try path(file)) }
         let key = try fields.required("pkcs11").fields("module", "token", "key", "id", "pinFile", "environment")

@@ -132,6 +132,6 @@ extension ReportedSeal {
     fileprivate init(_ status: SealStatus) {
         self.init(
             name: status.name, kind: status.kindName, key: status.key?.name ?? "",
-            endpoint: status.key?.endpoint.origin ?? "", jurisdictions: status.key?.jurisdictions ?? [])
+            endpoint: status.key?.endpoint ?? "", jurisdictions: status.key?.jurisdictions ?? [])
     }
 }

@@ -94,7 +94,7 @@ extension FuzzedDecoder {
     package static let all: [FuzzedDecoder] =
         ConsensusDecoders.all + DiskDecoders.all + KeyDecoders.all + CryptoDecoders.all + CertificateDecoders.all
         + DocumentDecoders.all + NetworkDecoders.all + RequestDecoders.all + BackupDecoders.all + KeyFormatDecoders.all
-        + StreamDecoders.all + AWSDecoders.all + VaultDecoders.all + KubernetesDecoders.all
+        + StreamDecoders.all + AWSDecoders.all + VaultDecoders.all + KubernetesDecoders.all + TTLVDecoders.all
 
     /// The decoder of this name, those that are wrong on purpose among them.
     package static func named(_ name: String) -> FuzzedDecoder? { (all + mistaken).first { $0.name == name } }

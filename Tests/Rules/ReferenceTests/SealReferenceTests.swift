@@ -19,7 +19,7 @@ struct SealReferenceTests {
         #expect(Self.refusal(of: example) == nil)
         let known = KeyProbe.keys(in: example, refusal: Self.refusal).compactMap { $0.split(separator: ".").last }
         let listed = page.keys.compactMap { $0.split(separator: ".").last }
-        #expect(Set(known).count == 14 && Set(known).subtracting(listed) == ["seals"])
+        #expect(Set(known).count == 15 && Set(known).subtracting(listed) == ["seals"])
     }
 
     @Test("The example of key services is valid, and its page has exactly their fields")

@@ -9,6 +9,7 @@ import YAMLGuard
     private static let google = "key: projects/p/locations/l/keyRings/r/cryptoKeys/k"
     private static let azure = "key: 'https://v.vault.azure.net/keys/k'"
     private static let transit = "key: k, address: 'https://bao.example'"
+    private static let kmip = "key: 1, credentials: certificate"
 
     private func key(_ kind: String, _ fields: String) throws -> KeyServiceKey? {
         try SealDefinition.parse("seals: {a: {\(kind): {\(fields), jurisdictions: [CH]}}}", source: "f")[0].keyService
@@ -37,10 +38,13 @@ import YAMLGuard
                 "https://v.vault.azure.net https://login.microsoftonline.com"
             ),
             ("transit", "\(transit), credentials: certificate", "https://bao.example"),
+            ("kmip", "\(kmip), endpoint: KMIP.example", "kmip://kmip.example:5696"),
+            ("kmip", "\(kmip), endpoint: '[::1]'", "kmip://[::1]:5696"),
+            ("kmip", "\(kmip), endpoint: 'kmip://127.0.0.1:1', caFile: /c", "kmip://127.0.0.1:1"),
         ])
     func defaults(kind: String, fields: String, addresses: String) throws {
         let key = try key(kind, fields)
-        let found = [key?.endpoint, key?.credentialsEndpoint].compactMap { $0?.origin }
+        let found = [key?.endpoint, key?.credentialsEndpoint?.origin].compactMap(\.self)
         #expect(found.joined(separator: " ") == addresses)
     }
 
@@ -69,6 +73,13 @@ import YAMLGuard
             ("transit", "key: k, address: 'https://b/v1', credentials: certificate", "without a path"),
             ("transit", "\(transit), credentials: certificate, mount: a/../sys", "may contain only"),
             ("transit", "\(transit), credentials: jwt, role: r, tokenFile: t", "not an absolute path"),
+            ("kmip", kmip, "'endpoint' is missing"),
+            ("kmip", "\(kmip), endpoint: 'https://kmip.example:5696'", "as HOST:PORT"),
+            ("kmip", "\(kmip), endpoint: 'kmip.example:5696/kmip'", "as HOST:PORT"),
+            ("kmip", "\(kmip), endpoint: 'a:1,b:1'", "as HOST:PORT"),
+            ("kmip", "\(kmip), endpoint: k, keyFile: /k", "does not use this field"),
+            ("kmip", "\(kmip), endpoint: k, tokenFile: /t", "unknown field"),
+            ("kmip", "key: 1, endpoint: k, credentials: keyFile, keyFile: /k", "requires the field 'certificateFile'"),
         ])
     func mistakes(kind: String, fields: String, cause: String) {
         let error = #expect(throws: DocumentError.self) { try key(kind, fields) }

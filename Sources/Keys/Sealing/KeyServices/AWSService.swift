@@ -13,12 +13,14 @@ struct AWSService: KeyService {
     ]
 
     private let key: KeyServiceKey
+    private let endpoint: WebURL
     private let owner: SealOwner
     private let issuer: AWSIssuer
     private let signatures = CredentialCache<SignatureV4>()
 
     init(_ key: KeyServiceKey, _ aws: AWSKey, owner: SealOwner) {
         self.key = key
+        endpoint = aws.endpoint
         self.owner = owner
         issuer = AWSIssuer(key: key, aws: aws, node: owner.node)
     }
@@ -43,10 +45,10 @@ struct AWSService: KeyService {
         let context = JSON(["claviger:cluster": .string(owner.cluster), "claviger:node": .string(owner.node)])
         let body = JSON(["KeyId": .string(key.name), field: .base64(bytes), "EncryptionContext": context]).bytes
         let headers = [
-            "host": key.endpoint.authority, "content-type": "application/x-amz-json-1.1",
+            "host": endpoint.authority, "content-type": "application/x-amz-json-1.1",
             "x-amz-target": "TrentService.\(operation)",
         ]
-        let request = ServiceRequest(party: "AWS KMS", url: key.endpoint, authorities: key.authorities)
+        let request = ServiceRequest(party: "AWS KMS", url: endpoint, authorities: key.authorities)
         let isRefusal = { (answer: ServiceAnswer) in Self.refusalsOfCredentials.contains(answer.awsCode ?? "") }
         let answer = try signatures.call(fetch: issuer.fetch, isRefusal: isRefusal) { (signature) throws(SealError) in
             let signed = signature.sign("POST", path: "/", headers: headers, body: body, at: time(nil))

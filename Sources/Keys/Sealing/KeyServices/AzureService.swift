@@ -56,7 +56,7 @@ struct AzureService: KeyService {
             let text = Data(bytes).base64EncodedString().replacing("+", with: "-").replacing("/", with: "_")
             return JSON(["alg": .string("RSA-OAEP-256"), "value": .string(text.filter { $0 != "=" })])
         }
-        let vault = ServiceRequest(party: "Azure Key Vault", url: key.endpoint, authorities: key.authorities)
+        let vault = ServiceRequest(party: "Azure Key Vault", url: azure.endpoint, authorities: key.authorities)
         let isRefusal = { (answer: ServiceAnswer) in answer.status == 401 }
         let answer = try tokens.call(fetch: fetchToken, isRefusal: isRefusal) { (token) throws(SealError) in
             let request = vault.adding(["authorization": "Bearer \(token)"])
@@ -88,7 +88,7 @@ struct AzureService: KeyService {
     }
 
     private func fetchToken() throws(SealError) -> Lease<String> {
-        let url = key.credentialsEndpoint ?? key.endpoint
+        let url = key.credentialsEndpoint ?? azure.endpoint
         return switch azure.credentials {
         case .instance:
             try askInstance(ServiceRequest(party: "the metadata service", url: url, authorities: key.authorities))

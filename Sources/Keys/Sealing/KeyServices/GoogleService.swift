@@ -48,7 +48,7 @@ struct GoogleService: KeyService {
             "additionalAuthenticatedData": .base64(owner.binding),
             "additionalAuthenticatedDataCrc32c": .string("\(Self.checksum(owner.binding))"),
         ])
-        let request = ServiceRequest(party: "Google Cloud KMS", url: key.endpoint, authorities: key.authorities)
+        let request = ServiceRequest(party: "Google Cloud KMS", url: google.endpoint, authorities: key.authorities)
         let isRefusal = { (answer: ServiceAnswer) in answer.status == 401 }
         let answer = try tokens.call(fetch: fetchToken, isRefusal: isRefusal) { (token) throws(SealError) in
             try request.adding(["authorization": "Bearer \(token)"]).post("/v1/\(key.name):\(operation)", json: body)
@@ -81,7 +81,7 @@ struct GoogleService: KeyService {
     }
 
     private func fetchToken() throws(SealError) -> Lease<String> {
-        let url = key.credentialsEndpoint ?? key.endpoint
+        let url = key.credentialsEndpoint ?? google.endpoint
         guard let audience = google.audience, let path = key.tokenFile else {
             let answer = try ServiceRequest(party: "the metadata service", url: url, authorities: key.authorities)
                 .adding(["metadata-flavor": "Google"]).get(

@@ -22,12 +22,12 @@ extension KeyServiceKey {
             throw value.error("a login by certificate requires an address that begins with https://")
         }
         let key = TransitKey(
-            credentials: credentials, namespace: try entry.words("namespace", allowsSlashes: true),
+            endpoint: endpoint, credentials: credentials, namespace: try entry.words("namespace", allowsSlashes: true),
             mount: try entry.words("mount", allowsSlashes: true) ?? "transit", key: try entry.words("key") ?? "",
             loginMount: try entry.words("loginMount", allowsSlashes: true) ?? (credentials == .jwt ? "jwt" : "cert"),
             role: try entry.printable("role"))
         let name = [key.namespace, key.mount, key.key].compactMap(\.self).joined(separator: "/")
-        try self.init(.transit(key), name: name, endpoint: endpoint, credentialsEndpoint: nil, entry)
+        try self.init(.transit(key), name: name, credentialsEndpoint: nil, entry)
     }
 
     init(aws value: YAMLValue) throws(DocumentError) {
@@ -59,10 +59,10 @@ extension KeyServiceKey {
             try entry.check(forbids: ["role", "tokenFile"])
             issuer = try entry.metadataURL()
         }
-        try self.init(
-            .aws(AWSKey(credentials: credentials, region: region, role: try entry.printable("role"))), name: entry.key,
+        let key = AWSKey(
             endpoint: try entry.url("endpoint", default: domain.map { "https://kms.\(region).\($0)" }),
-            credentialsEndpoint: issuer, entry)
+            credentials: credentials, region: region, role: try entry.printable("role"))
+        try self.init(.aws(key), name: entry.key, credentialsEndpoint: issuer, entry)
     }
 
     init(google value: YAMLValue) throws(DocumentError) {
@@ -85,10 +85,10 @@ extension KeyServiceKey {
             try entry.check(requires: ["audience", "tokenFile"])
             issuer = try entry.url("credentialsEndpoint", default: "https://sts.googleapis.com")
         }
-        try self.init(
-            .google(GoogleKey(location: String(parts[3]), audience: try entry.printable("audience"))), name: entry.key,
+        let key = GoogleKey(
             endpoint: try entry.url("endpoint", default: "https://cloudkms.googleapis.com"),
-            credentialsEndpoint: issuer, entry)
+            location: String(parts[3]), audience: try entry.printable("audience"))
+        try self.init(.google(key), name: entry.key, credentialsEndpoint: issuer, entry)
     }
 
     init(azure value: YAMLValue) throws(DocumentError) {
@@ -101,6 +101,7 @@ extension KeyServiceKey {
             throw entry.keyValue.error("expected a key without a version, as https://VAULT.vault.azure.net/keys/NAME")
         }
         let key = AzureKey(
+            endpoint: try entry.url("endpoint", default: url.origin),
             credentials: try entry.fields.required("credentials").word(), vault: url.host.lowercased(),
             key: String(path[1]), tenant: try entry.words("tenant"), clientID: try entry.words("clientID"))
         let issuer: WebURL
@@ -116,41 +117,55 @@ extension KeyServiceKey {
             let authority = authorities.first { key.vault.hasSuffix($0.key) }?.value
             issuer = try entry.url("credentialsEndpoint", default: authority)
         }
-        try self.init(
-            .azure(key), name: "https://\(key.vault)/keys/\(key.key)",
-            endpoint: try entry.url("endpoint", default: url.origin), credentialsEndpoint: issuer, entry)
+        try self.init(.azure(key), name: "https://\(key.vault)/keys/\(key.key)", credentialsEndpoint: issuer, entry)
+    }
+
+    init(kmip value: YAMLValue) throws(DocumentError) {
+        let files = ["certificateFile", "keyFile"]
+        let entry = try Entry(value, knowing: files)
+        switch try entry.fields.required("credentials").word(KMIPKey.Credentials.self) {
+        case .certificate: try entry.check(forbids: files)
+        case .keyFile: try entry.check(requires: files)
+        }
+        let key = KMIPKey(
+            endpoint: try entry.address("endpoint", defaultPort: KMIPKey.standardPort),
+            certificateFile: try entry.path("certificateFile"), keyFile: try entry.path("keyFile"))
+        try self.init(.kmip(key), name: entry.key, credentialsEndpoint: nil, entry)
     }
 
     private init(
-        _ service: Service, name: String, endpoint: WebURL, credentialsEndpoint: WebURL?, _ entry: Entry
+        _ service: Service, name: String, credentialsEndpoint: WebURL?, _ entry: Entry
     ) throws(DocumentError) {
         let list = try entry.fields.required("jurisdictions")
         let jurisdictions = try list.texts()
         guard (1...Jurisdictions.most).contains(jurisdictions.count), jurisdictions.allSatisfy(NameRules.isJurisdiction)
         else { throw list.error("expected 1 to \(Jurisdictions.most) jurisdictions in capitals, such as [EU, DE]") }
-        let usesTLS = endpoint.usesTLS || credentialsEndpoint?.usesTLS == true
+        self.init(
+            service: service, name: name, credentialsEndpoint: credentialsEndpoint,
+            authorities: try entry.path("caFile"), tokenFile: try entry.path("tokenFile"),
+            jurisdictions: jurisdictions.sorted())
+        let usesTLS = !endpoint.hasPrefix("http://") || credentialsEndpoint?.usesTLS == true
         if let idle = entry.fields.optional("caFile"), !usesTLS {
             throw idle.error("no address of this seal uses TLS; use https://, or remove this field")
         }
-        self.init(
-            service: service, name: name, endpoint: endpoint, credentialsEndpoint: credentialsEndpoint,
-            authorities: try entry.path("caFile"), tokenFile: try entry.path("tokenFile"),
-            jurisdictions: jurisdictions.sorted())
     }
 }
 
 /// The fields of one key service.
 private struct Entry {
-    private static let common = [
-        "key", "credentials", "jurisdictions", "endpoint", "credentialsEndpoint", "caFile", "tokenFile",
-    ]
+    private static let common = ["key", "credentials", "jurisdictions", "endpoint", "caFile"]
     private static let textLimit = 1024
 
     let fields: YAMLFields
     let keyValue: YAMLValue
     let key: String
 
+    /// For a service that takes tokens.
     init(_ value: YAMLValue, adding own: [String]) throws(DocumentError) {
+        try self.init(value, knowing: ["credentialsEndpoint", "tokenFile"] + own)
+    }
+
+    init(_ value: YAMLValue, knowing own: [String]) throws(DocumentError) {
         fields = try value.fields(known: Self.common + own)
         keyValue = try fields.required("key")
         key = try Self.printable(keyValue)
@@ -185,6 +200,17 @@ private struct Entry {
             throw value.error("may contain only letters, digits and the signs - _ .\(allowsSlashes ? " /" : "")")
         }
         return words.joined(separator: "/")
+    }
+
+    /// Reads `HOST:PORT` or `HOST`, also with the scheme that reports show.
+    func address(_ name: String, defaultPort: Int) throws(DocumentError) -> HostPort {
+        let value = try fields.required(name)
+        let text = String(try Self.printable(value).lowercased().trimmingPrefix("kmip://"))
+        let hasPort = text.contains(":") && text.last != "]"
+        guard let address = try? HostPort(parsing: hasPort ? text : "\(text):\(defaultPort)"),
+            HostPort.isHost(address.host)
+        else { throw value.error("expected an address as HOST:PORT, such as kmip.example:5696 or [::1]:5696") }
+        return address
     }
 
     func metadataURL() throws(DocumentError) -> WebURL {

@@ -8,13 +8,13 @@ package struct KeyServiceKey: Hashable, Sendable {
         case aws(AWSKey)
         case google(GoogleKey)
         case azure(AzureKey)
+        case kmip(KMIPKey)
     }
 
     let service: Service
     /// The key as the provider names it.
     package let name: String
-    package let endpoint: WebURL
-    /// Where the node gets its credentials. Nil if `endpoint` issues them, or a variable names the place.
+    /// Where the node gets its credentials. Nil if the service issues them, or a variable names the place.
     package let credentialsEndpoint: WebURL?
     /// A PEM file to trust in place of the system's authorities.
     let authorities: String?
@@ -29,23 +29,43 @@ package struct KeyServiceKey: Hashable, Sendable {
         case .aws: .awsKMS
         case .google: .googleKMS
         case .azure: .azureKeyVault
+        case .kmip: .kmip
         }
+    }
+
+    /// Where the service is called, with its scheme.
+    package var endpoint: String {
+        switch service {
+        case .transit(let key): key.endpoint.origin
+        case .aws(let key): key.endpoint.origin
+        case .google(let key): key.endpoint.origin
+        case .azure(let key): key.endpoint.origin
+        case .kmip(let key): "kmip://\(key.endpoint)"
+        }
+    }
+
+    /// The file that lets its reader call the service as this node, if the seals file names one.
+    var secretFile: String? {
+        if case .kmip(let key) = service { key.keyFile } else { tokenFile }
     }
 
     /// What fails as one. The name of an Azure vault does not tell its region, so the vault stands for that.
     package var failureDomain: String {
         switch service {
-        case .transit: "the transit server \(endpoint.authority)"
+        case .transit(let key): "the transit server \(key.endpoint.authority)"
         case .aws(let key): "AWS KMS in \(key.region)"
         case .google(let key): "Google Cloud KMS in \(key.location)"
         case .azure(let key): "the Azure key vault \(key.vault)"
+        case .kmip(let key): "the KMIP server \(key.endpoint)"
         }
     }
 
-    /// Tells keys apart. A transit key's name means nothing without its server.
+    /// Tells keys apart. The name of a transit key or a KMIP key means nothing without its server.
     package var identity: String {
-        guard case .transit = service else { return name }
-        return "\(endpoint.origin)/\(name)"
+        switch service {
+        case .transit, .kmip: "\(endpoint)/\(name)"
+        case .aws, .google, .azure: name
+        }
     }
 }
 
@@ -53,6 +73,7 @@ package struct KeyServiceKey: Hashable, Sendable {
 struct TransitKey: Hashable, Sendable {
     enum Credentials: String, CaseIterable, Sendable { case certificate, jwt, tokenFile }
 
+    let endpoint: WebURL
     let credentials: Credentials
     let namespace: String?
     let mount: String
@@ -65,6 +86,7 @@ struct TransitKey: Hashable, Sendable {
 struct AWSKey: Hashable, Sendable {
     enum Credentials: String, CaseIterable, Sendable { case webIdentity, container, instance }
 
+    let endpoint: WebURL
     let credentials: Credentials
     let region: String
     let role: String?
@@ -72,6 +94,7 @@ struct AWSKey: Hashable, Sendable {
 
 /// A symmetric key of Google Cloud KMS.
 struct GoogleKey: Hashable, Sendable {
+    let endpoint: WebURL
     let location: String
     /// The provider of a workload identity pool. Nil for the credentials of the instance.
     let audience: String?
@@ -79,6 +102,7 @@ struct GoogleKey: Hashable, Sendable {
 
 /// An RSA key of Azure Key Vault or Managed HSM.
 struct AzureKey: Hashable, Sendable {
+    let endpoint: WebURL
     let credentials: PlatformCredentials
     /// The vault's host.
     let vault: String
@@ -88,6 +112,18 @@ struct AzureKey: Hashable, Sendable {
 
     /// What tokens are for. A challenge could name another service, and so get a token for that.
     var resource: String { "https://\(vault.drop { $0 != "." }.dropFirst())" }
+}
+
+/// An AES key of a KMIP server.
+struct KMIPKey: Hashable, Sendable {
+    enum Credentials: String, CaseIterable, Sendable { case certificate, keyFile }
+
+    static let standardPort = 5696
+
+    let endpoint: HostPort
+    /// Both files are nil for the node's own certificate.
+    let certificateFile: String?
+    let keyFile: String?
 }
 
 /// The sources of credentials of Google and Azure.

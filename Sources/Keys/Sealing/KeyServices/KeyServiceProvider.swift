@@ -87,11 +87,12 @@ struct KeyServiceProvider: SealProvider {
             case .aws(let own): AWSService(key, own, owner: settings.owner)
             case .google(let own): GoogleService(key, own, owner: settings.owner)
             case .azure(let own): AzureService(key, own, owner: settings.owner)
+            case .kmip(let own): KMIPKeyService(key, own, owner: settings.owner)
             }
     }
 
     func wrap(_ root: SharedSecret, replacing _: WrappedRoot?) throws(SealError) -> [UInt8] {
-        if let path = key.tokenFile { try CredentialFile(path: path, data: data).checkIsApart() }
+        if let path = key.secretFile { try CredentialFile(path: path, data: data).checkIsApart() }
         var plaintext = root.revealed()
         defer { plaintext.wipe() }
         let ciphertext = try service.encrypt(plaintext)
@@ -104,7 +105,7 @@ struct KeyServiceProvider: SealProvider {
 
     func unwrap(_ wrapped: WrappedRoot) throws(SealError) -> SharedSecret? {
         guard let wrap = KeyServiceWrap(wrapped.bytes) else {
-            throw SealError(.rejected, "the keyring's entry for this seal is not one that a node has written")
+            throw SealError(.rejected, SealError.foreignEntry)
         }
         var plaintext: [UInt8]
         do throws(SealError) {

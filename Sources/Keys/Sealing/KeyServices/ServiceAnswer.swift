@@ -70,6 +70,7 @@ struct ServiceAnswer {
 
 extension SealError {
     static let otherKeyOrOwner = "the key, the cluster id or the node's name is not the one that sealed the node"
+    static let foreignEntry = "the keyring's entry for this seal is not one that a node has written"
     static let otherKeyInSealsFile = "the seals file names another key than the one that sealed the node"
 }
 

@@ -11,8 +11,8 @@ import Transport
 
 /// One request to a key service or to an issuer of credentials. It uses no proxy and follows no redirect.
 struct ServiceRequest {
-    private static let timeoutSeconds = 10
-    private static let answerLimit = 256 << 10
+    static let timeoutSeconds = 10
+    static let answerLimit = 256 << 10
 
     /// Whom errors name, such as "AWS KMS".
     let party: String

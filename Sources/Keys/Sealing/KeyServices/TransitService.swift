@@ -39,7 +39,7 @@ struct TransitService: KeyService {
     private var inNamespace: String { transit.namespace.map { " in the namespace \($0)" } ?? "" }
 
     private var request: ServiceRequest {
-        var request = ServiceRequest(party: "the transit server", url: key.endpoint, authorities: key.authorities)
+        var request = ServiceRequest(party: "the transit server", url: transit.endpoint, authorities: key.authorities)
         request.headers["x-vault-request"] = "true"
         request.headers["x-vault-namespace"] = transit.namespace
         // A listener may demand a certificate on every connection, and not only for the login.

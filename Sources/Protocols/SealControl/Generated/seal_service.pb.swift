@@ -61,7 +61,7 @@ package nonisolated struct Claviger_V1_NodeSeal: Sendable {
 
   package var name: String = String()
 
-  /// pkcs11, passphrase, escrow, dev-file, transit, awsKMS, googleKMS or azureKeyVault
+  /// pkcs11, passphrase, escrow, dev-file, transit, awsKMS, googleKMS, azureKeyVault or kmip
   package var kind: String = String()
 
   /// False for a seal that is only named in a file.

@@ -8,4 +8,16 @@ package protocol KMIPEnumeration: RawRepresentable<UInt32>, CaseIterable, Hashab
 
 extension KMIPEnumeration {
     package var introduced: KMIPVersion { Self.tag.introduced ?? .v10 }
+
+    /// The value's name for people, such as "Item Not Found".
+    package var name: String {
+        var words = ""
+        var followsLowercase = false
+        for letter in String(describing: self) {
+            if letter.isUppercase, followsLowercase { words += " " }
+            words += words.isEmpty ? letter.uppercased() : String(letter)
+            followsLowercase = letter.isLowercase
+        }
+        return words
+    }
 }

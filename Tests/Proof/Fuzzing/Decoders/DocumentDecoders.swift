@@ -76,7 +76,8 @@ enum DocumentDecoders {
                     googleKMS:
                       {key: projects/p/locations/l/keyRings/r/cryptoKeys/k, credentials: instance, jurisdictions: [CH]}
                 """
-            return [Array(text.utf8)]
+            let kmip = "seals: {e: {kmip: {endpoint: 'k:1', key: 1, credentials: certificate, jurisdictions: [CH]}}}"
+            return [Array(text.utf8), Array(kmip.utf8)]
         },
         examine: { input in
             guard let text = text(input), let seals = try? SealDefinition.parse(text, source: "seals.yaml") else {
