@@ -13,6 +13,7 @@ QUICK := .build/debug
 BIN := .build/release
 PYTHON := .build/python
 COLLECTORS := .build/collectors
+NGINX := .build/nginx
 TOOL := PYTHONPATH=tools python3 -m
 
 # Overridable on the command line.
@@ -43,6 +44,7 @@ export DEBUG_INFO ?= no
 .PHONY: screenshot deps-moto deps-key-services deps-kubernetes released
 .PHONY: build build-tests programs quick-programs quick-tests test demo demo-kubernetes up down status
 .PHONY: verify verify-all conformance sim mutants fuzz bench chaos compare-calls check fmt lint protos tidy clean
+.PHONY: deps-pkcs11
 .PHONY: package test-package test-kubernetes test-monitoring
 
 # Builds share one folder, and tests need the machine to themselves.
@@ -64,7 +66,7 @@ deps-protos:
 	@tools/install-packages protobuf-compiler
 
 deps-lint: deps-python
-	@tools/install-packages shellcheck
+	@tools/install-packages shellcheck clang-format-16 cppcheck
 	@tools/install-web-linters
 
 deps-moto: deps-test
@@ -92,6 +94,15 @@ deps-aws: deps-interop ## install the clients of AWS KMS that the long tests run
 
 deps-vault: deps-python ## install the clients of Vault that the long tests run; needs micromamba
 	@tools/install-vault-clients
+
+deps-pkcs11: deps-interop ## install the programs that load libclaviger-pkcs11.so in the long tests
+	@tools/install-packages binutils gnutls-bin libengine-pkcs11-openssl libpcre2-8-0 openjdk-17-jdk-headless
+	@$(MAKE) --no-print-directory --silent $(NGINX)/usr/sbin/nginx
+
+# Unpacked only: installing the package would start a server.
+$(NGINX)/usr/sbin/nginx:
+	rm -rf $(NGINX) && mkdir -p $(NGINX)
+	cd $(NGINX) && apt-get download -qq nginx && dpkg-deb --extract nginx_*.deb .
 
 # The libraries of Google and Azure judge the fakes of their services.
 deps-key-services: deps-python deps-moto ## install OpenBao, moto and the libraries for the long tests of key services
@@ -262,10 +273,11 @@ check: lint tidy ## formatting, linters, generated code and the rules of the tre
 # Every Swift file that people wrote.
 WRITTEN = find Sources Tests -name '*.swift' -not -name '*.pb.swift' -not -path '*/Generated/*' -print0
 
-fmt: deps-lint ## format all Swift, Python and web files
+fmt: deps-lint ## format the Swift, Python, web and C files
 	$(WRITTEN) | xargs -0 swift format format --parallel --in-place
 	swift format format --in-place Package.swift
 	$(PYTHON)/bin/ruff format
+	clang-format-16 -i Sources/Protocols/CPKCS11Module/{*.c,*.h,include/*.h}
 	.build/web-lint/bin/biome check --write --linter-enabled=false Sources/Protocols/CConsoleFiles/Web
 
 lint: deps-lint ## run the linters and type checkers of every language

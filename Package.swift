@@ -32,6 +32,8 @@ let package = Package(
         .library(name: "ClavigerClient", targets: ["ClavigerClient"]),
         // What is loaded into a node's process to make its disk and its clocks go wrong.
         .library(name: "claviger-faults", type: .dynamic, targets: ["CFaults"]),
+        // What OpenSSL, OpenSSH, Java and nginx load: see docs/guides/pkcs11.md.
+        .library(name: "claviger-pkcs11", type: .dynamic, targets: ["CPKCS11Module"]),
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio.git", from: "2.101.2"),
@@ -349,6 +351,23 @@ let package = Package(
                 "HTTPServer", "Identity", "KeyModel", "Sovereignty", "StrictJSON", "Verification", arguments, crypto,
                 nio, nioHTTP1, nioPosix,
             ]),
+        // Its hosts get no Swift runtime and no symbol but the standard's. It stays loaded, because it handles forks.
+        .target(
+            name: "CPKCS11Module", exclude: ["exports.map"],
+            cSettings: [.unsafeFlags(["-fstack-protector-strong"])],
+            linkerSettings: [
+                .unsafeFlags([
+                    "-nostartfiles", "-static-stdlib", "-Xlinker", "-Bsymbolic", "-Xlinker", "-znodelete", "-Xlinker",
+                    "-znow", "-Xlinker", "--as-needed", "-Xlinker",
+                    "--version-script=\(Context.packageDirectory)/Sources/Protocols/CPKCS11Module/exports.map",
+                ])
+            ]),
+        .target(
+            name: "PKCS11Daemon",
+            dependencies: [
+                "Bytes", "CPKCS11", "ClientAPI", "KeyCrypto", "KeyFormats", "KeyModel", "Sovereignty", "Telemetry",
+                "Transport", asn1, crypto, logging, nio,
+            ]),
         .target(name: "SealControl", dependencies: ["UnaryGRPC", nio, nioPosix, protobuf], exclude: ["Protos"]),
         .target(name: "ClientSigning", dependencies: ["ClientAPI", nio, crypto, asn1]),
         // Other packages depend on it, so neither it nor what it stands on may have unsafe flags.
@@ -367,6 +386,7 @@ let package = Package(
         .target(
             name: "Adversary",
             dependencies: [
+                "CPKCS11", "PKCS11Daemon",
                 "Files", "Transport", "UnaryGRPC", "Raft", "ClientAPI", "Wire", "Topology", "Identity", "Authority",
                 "LocalDeployment", "KubernetesKMS", "FederationHarness", "TestSupport", nio, nioPosix, nioSSL, nioTLS,
                 protobuf, "StrictJSON", "Audit", "Bytes",
@@ -375,6 +395,7 @@ let package = Package(
         .target(
             name: "Fuzzing",
             dependencies: [
+                "PKCS11Daemon",
                 "CPlatform", "CFuzzer", "Bytes", "Files", "UnaryGRPC", "Raft", "KeyModel", "ClientAPI", "YAMLGuard",
                 "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Authority", "Storage", "Peering", "Cluster",
                 "KeyReplication", "KubernetesKMS", "Addressing", "Enrollment", "Sealing", "Adversary",
@@ -412,7 +433,7 @@ let package = Package(
         .executableTarget(
             name: "claviger",
             dependencies: [
-                "Administration", "ConsoleServer",
+                "Administration", "ConsoleServer", "PKCS11Daemon",
                 "KubernetesSetup", "KubernetesKMS", "KubernetesRewrite", "KubernetesStorage",
                 "Bytes", "Addressing", "Files", "Transport", "UnaryGRPC", "ClientAPI", "ProgramSupport", "Topology",
                 "Identity", "Authority", "LocalDeployment", "Verification", "Sovereignty", "Telemetry", "Enrollment",
@@ -618,7 +639,7 @@ let rooms: KeyValuePairs = [
         "TransitOperations",
     ],
     "Sources/Protocols": [
-        "Administration", "CConsoleFiles", "ConsoleServer",
+        "Administration", "CConsoleFiles", "ConsoleServer", "CPKCS11Module", "PKCS11Daemon",
         "EtcdAPI", "KubernetesRewrite", "KubernetesSetup", "KubernetesStorage",
         "ClavigerClient", "ClientAPI", "Enrollment", "KubernetesKMS", "NodeEndpoints", "SealControl", "Signer",
         "ClientSigning", "Serving", "AWSKMS", "FailoverProxy", "HTTPEndpoints", "HTTPFormats", "VaultAPI",
@@ -700,7 +721,7 @@ let proofTools = [
     "FuzzingTests", "claviger-bench", "claviger-chaos", "claviger-fuzz",
 ]
 let selections = [
-    "demo": demoPrograms,
+    "demo": demoPrograms + ["CPKCS11Module"],
     "quick": package.targets.map(\.name).filter { !proofTools.contains($0) },
 ]
 

@@ -20,6 +20,7 @@ struct Claviger: AsyncParsableCommand {
         ] + CryptoCommands.all + [PolicyCommand.self] + AccessCommands.all + [
             CredentialCommand.self, LoginCommand.self, ProxyCommand.self, MigrateCommand.self, KubernetesCommand.self,
             NodeCommand.self, SealCommand.self, LeadershipCommand.self, DoctorCommand.self, DrillCommand.self,
+            PKCS11Command.self,
             BackupCommand.self, CustodianCommand.self, RestoreCommand.self,
             AuditCommand.self, ReportCommand.self,
             ProtosetCommand.self, DemoCommand.self,

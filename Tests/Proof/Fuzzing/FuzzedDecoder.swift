@@ -93,6 +93,7 @@ extension FuzzedDecoder {
     /// Every decoder of bytes that this program did not just write itself.
     package static let all: [FuzzedDecoder] =
         ConsensusDecoders.all + DiskDecoders.all + KeyDecoders.all + CryptoDecoders.all + CertificateDecoders.all
+        + TokenDecoders.all
         + DocumentDecoders.all + NetworkDecoders.all + RequestDecoders.all + BackupDecoders.all + KeyFormatDecoders.all
         + StreamDecoders.all + AWSDecoders.all + VaultDecoders.all + KubernetesDecoders.all + TTLVDecoders.all
 

@@ -11,7 +11,8 @@ struct KeyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "key", abstract: "Creates and changes keys. A key's full name is placement/tenant/key.",
         subcommands: [Create.self, List.self, Show.self, Rotate.self, Disable.self, Enable.self, Tag.self]
-            + [ChangeTags.self, SetDescription.self, Public.self, Import.self, Export.self] + KeyLifecycleCommands.all)
+            + [ChangeTags.self, SetDescription.self, Public.self, Import.self, Export.self] + KeyLifecycleCommands.all
+            + [SetCertificate.self, RemoveCertificate.self])
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(

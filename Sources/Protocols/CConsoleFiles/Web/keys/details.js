@@ -82,6 +82,7 @@ export async function showKey({ root, signal }, name) {
       card({ title: "Kubernetes clusters" }, clusters),
     ),
     card({ title: "Versions" }, versionTable(key)),
+    key.certificates && card({ title: "Certificates" }, certificateTable(key.certificates)),
     card({ title: "Usage" }, usage),
     card({ title: "Grants" }, grants),
     receiptCard(key, signal),
@@ -126,6 +127,7 @@ function properties(key) {
     ["Generation", key.generation],
     ["ID", fixed(key.id)],
     ["ARN", fixed(key.arn)],
+    ["PKCS #11 ID", key.objectId && fixed(key.objectId)],
     ["Tags", chips(key.tags) ?? absent()],
   ]);
 }
@@ -183,6 +185,20 @@ function clusterTable({ clusters }, isKnown) {
       { title: "Inspected", kind: "nowrap", cell: ({ inspected }) => (inspected ? ago(inspected) : absent()) },
     ],
     clusters,
+  );
+}
+
+/** @param {import("./types.js").Certificate[]} certificates */
+function certificateTable(certificates) {
+  return table(
+    "Certificates",
+    [
+      { title: "Version", cell: ({ version }) => version },
+      { title: "Subject", kind: "name", cell: ({ subject, sha256 }) => [subject, h("small", {}, `SHA-256 ${sha256}`)] },
+      { title: "Issuer", kind: "name", cell: ({ issuer }) => issuer },
+      { title: "Expires", kind: "nowrap", cell: ({ notAfter }) => moment(notAfter) },
+    ],
+    certificates,
   );
 }
 

@@ -34,6 +34,14 @@
  * @property {Record<string, string>} tags
  */
 /**
+ * @typedef {object} Certificate
+ * @property {number} version
+ * @property {string} subject
+ * @property {string} issuer
+ * @property {string} notAfter
+ * @property {string} sha256
+ */
+/**
  * @typedef {object} Details
  * @property {string} id
  * @property {boolean} enabled
@@ -46,6 +54,8 @@
  * @property {string} [arn]
  * @property {string} [description]
  * @property {Cluster[]} [clusters]
+ * @property {string} [objectId]
+ * @property {Certificate[]} [certificates]
  */
 /** @typedef {Listed & Details} Key */
 /**

@@ -1,0 +1,173 @@
+import Administration
+import ArgumentParser
+import ClientAPI
+import Files
+import Glibc
+import KeyModel
+import Logging
+import NIOCore
+import NIOPosix
+import PKCS11Daemon
+import ProgramSupport
+import Sovereignty
+import Telemetry
+import Transport
+
+/// `claviger pkcs11`
+struct PKCS11Command: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "pkcs11", abstract: "Lets programs such as OpenSSL, OpenSSH, Java and nginx use key pairs.",
+        subcommands: [Serve.self])
+
+    /// `claviger pkcs11 serve`
+    struct Serve: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "serve", abstract: "Shows the key pairs of a tenant as a token of libclaviger-pkcs11.so.",
+            discussion: """
+                The daemon calls the federation with your identity, and fails over between nodes. Programs need the \
+                socket's group and the PIN. The library finds another socket by CLAVIGER_PKCS11_SOCKET.
+
+                Example:
+                  claviger pkcs11 serve eu/acme --pin-file pin --keys 'web-*'
+                """)
+
+        /// Descriptors for the connections to nodes, and for files.
+        private static let reservedDescriptors = 128
+        private static let firstCallTimeout = TimeAmount.seconds(5)
+
+        @OptionGroup var federation: FederationOptions
+
+        @Argument(help: ArgumentHelp("The tenant whose keys the token shows.", valueName: "placement/tenant"))
+        var tenant: String
+
+        @Option(help: ArgumentHelp("The socket to listen on. It gets the mode 0660.", valueName: "path"))
+        var socket = "/run/claviger/pkcs11.sock"
+
+        @Option(help: ArgumentHelp("The file with the PIN: one line of 4 to 255 bytes.", valueName: "file"))
+        var pinFile: String
+
+        @Option(help: ArgumentHelp("The token's label. The default is placement.tenant.", valueName: "text"))
+        var label: String?
+
+        @Option(
+            help: ArgumentHelp("Shows only keys with such a name, as 'web-*'. Can be repeated.", valueName: "pattern"))
+        var keys: [String] = []
+
+        @Flag(
+            name: .customLong("with-ed25519"),
+            help: "Shows Ed25519 keys too. One such key hides all keys from libp11 0.4.12, which nginx uses.")
+        var showsEd25519 = false
+
+        @Option(help: ArgumentHelp("A region to ask first. Repeat it, the nearest first.", valueName: "name"))
+        var region: [String] = []
+
+        @Option(
+            help: ArgumentHelp(
+                "A jurisdiction that this machine is under. Repeat it for each. The placement must allow all of them.",
+                valueName: "name"))
+        var jurisdiction: [String] = []
+
+        func validate() throws {
+            _ = try settings()
+            guard federation.seconds == nil else {
+                throw ValidationError("--timeout is not supported here, because the library sets the time of a call")
+            }
+            guard region.allSatisfy(NameRules.isName) else {
+                throw ValidationError("--region takes the name of one region, such as eu-west")
+            }
+            guard jurisdiction.allSatisfy(NameRules.isJurisdiction) else {
+                throw ValidationError("--jurisdiction takes one name as the topology writes it, such as EU")
+            }
+        }
+
+        func run() async throws {
+            // Tools that renew certificates send this signal. The files are read again without it.
+            signal(SIGHUP, SIG_IGN)
+            LogBootstrap.start(level: .notice)
+            let logger = Logger(label: "pkcs11")
+            let settings = try settings()
+            let pin = try pin()
+            let place = UnixSocketOptions(path: UnixSocketOptions(path: absoluteSocket).resolvedPath)
+            do { try place.checkPlace() } catch { throw CommandFailure("--socket: \(error.message)") }
+            try await federation.client(preferredRegions: region, jurisdictions: jurisdiction).use { client in
+                try await checkAccess(to: settings.tenant, by: client, logger: logger)
+                let server = TokenServer(
+                    settings, pin: pin, socket: place, client: client,
+                    sockets: DescriptorLimit.raise() - Self.reservedDescriptors,
+                    group: MultiThreadedEventLoopGroup.singleton, logger: logger)
+                try await serve(server, saying: "token \(settings.label) listens on \(place.path)")
+            }
+        }
+
+        private func serve(_ server: TokenServer, saying line: String) async throws {
+            do {
+                try await Interruption.guarding(against: [SIGINT, SIGTERM]) {
+                    try await server.listen()
+                    try Console.say(line)
+                    ServiceManager.notify(.ready)
+                    await server.keepListening()
+                }
+            } catch is CommandFailure {
+                ServiceManager.notify(.stopping)
+            } catch {
+                await server.shutdown()
+                throw error
+            }
+            await server.shutdown()
+        }
+
+        /// A mistake in the setup ends the daemon. An outage does not, because programs wait for its end themselves.
+        private func checkAccess(to tenant: String, by client: FailoverClient, logger: Logger) async throws {
+            do throws(ClientError) {
+                _ = try await client.listKeyPairs(prefix: tenant + "/", timeout: Self.firstCallTimeout)
+            } catch {
+                switch error.code {
+                case .unsupported:
+                    throw CommandFailure("the node runs a release without PKCS #11: upgrade every node first")
+                case .invalidRequest, .keyNotFound, .sovereigntyViolation: throw error
+                default: logger.warning("no keys can be listed now", metadata: [LogKey.errorReason: "\(error)"])
+                }
+            }
+        }
+
+        private var absoluteSocket: String {
+            guard !socket.hasPrefix("/"), let folder = getcwd(nil, 0) else { return socket }
+            defer { free(folder) }
+            return String(cString: folder) + "/" + socket
+        }
+
+        private func pin() throws -> TokenPIN {
+            try SecretFileOption.require(pinFile, of: "--pin-file")
+            guard let pin = TokenPIN(try TextFile.read(pinFile, limit: 4096, droppingMark: true)) else {
+                let lengths = TokenPIN.lengths
+                throw CommandFailure(
+                    "\(pinFile): a PIN is one line of \(lengths.lowerBound) to \(lengths.upperBound) bytes; make one "
+                        + "with `openssl rand -hex 16`")
+            }
+            return pin
+        }
+
+        private func settings() throws -> TokenSettings {
+            let parts = tenant.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
+            guard parts.count == 2, let placement = try? PlacementName(parts[0]), let name = try? TenantName(parts[1])
+            else { throw ValidationError("the argument is a placement and a tenant, such as eu/acme") }
+            let label = label ?? "\(placement).\(name)"
+            // The standard fills a label with blanks, so a blank at its end would be lost.
+            let isPlain = label.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7f } && !label.hasSuffix(" ")
+            guard isPlain, (1...TokenSettings.maximumLabelBytes).contains(label.utf8.count) else {
+                throw ValidationError(
+                    "a token's label has 1 to \(TokenSettings.maximumLabelBytes) bytes of text and no blank at its "
+                        + "end: choose such a one with --label")
+            }
+            let patterns = try keys.map { text in
+                do throws(KMSError) {
+                    return try NamePattern(parsing: text)
+                } catch {
+                    throw ValidationError("--keys: \(error.message), without its placement and tenant")
+                }
+            }
+            return TokenSettings(
+                placement: placement, tenant: name, label: label, patterns: patterns, showsEd25519: showsEd25519)
+        }
+    }
+}

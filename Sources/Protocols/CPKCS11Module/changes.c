@@ -1,0 +1,82 @@
+// Creates and destroys objects. The daemon decides what a template means.
+#include "module.h"
+
+#include <errno.h>
+#include <sys/random.h>
+
+enum { IDEMPOTENCY_KEY_BYTES = 16 };
+
+// Begins the request with a random key, by which a change happens once however often it is sent.
+static CK_RV begin_change(const session *entered, buffer *request) {
+    if (!entered->may_write) return CKR_SESSION_READ_ONLY;
+    CK_BYTE *key = buffer_extend(request, IDEMPOTENCY_KEY_BYTES);
+    if (!key) return CKR_HOST_MEMORY;
+    while (getrandom(key, IDEMPOTENCY_KEY_BYTES, 0) != IDEMPOTENCY_KEY_BYTES) {
+        if (errno != EINTR) return CKR_GENERAL_ERROR;
+    }
+    return CKR_OK;
+}
+
+static CK_RV end_change(session *entered, buffer *request, buffer *reply, CK_RV result) {
+    buffer_clear(request);
+    buffer_clear(reply);
+    return session_leave(entered, result);
+}
+
+CK_RV C_GenerateKeyPair(CK_SESSION_HANDLE handle, const CK_MECHANISM *mechanism, const CK_ATTRIBUTE *public_attributes,
+                        CK_ULONG public_count, const CK_ATTRIBUTE *private_attributes, CK_ULONG private_count,
+                        CK_OBJECT_HANDLE *public_key, CK_OBJECT_HANDLE *private_key) {
+    session *entered;
+    CK_RV result = session_enter(handle, &entered);
+    if (result != CKR_OK) return result;
+    buffer request = {0};
+    buffer reply = {0};
+    method generation = {0};
+    result = public_key && private_key ? method_read(mechanism, CKF_GENERATE_KEY_PAIR, &generation) : CKR_ARGUMENTS_BAD;
+    if (result == CKR_OK) result = begin_change(entered, &request);
+    put_number(&request, generation.type, 8);
+    if (result == CKR_OK) result = put_template(&request, public_attributes, public_count);
+    if (result == CKR_OK) result = put_template(&request, private_attributes, private_count);
+    if (result == CKR_OK) result = daemon_ask(REQUEST_GENERATE_PAIR, &request, &reply);
+    reader fields = reading(&reply);
+    if (result == CKR_OK) result = object_store(&fields, public_key);
+    if (result == CKR_OK) result = object_store(&fields, private_key);
+    return end_change(entered, &request, &reply, result);
+}
+
+// Both replies below begin with the prefix of the references that are no longer valid.
+static CK_RV hide_replaced(reader *fields) {
+    reader prefix = take_field(fields);
+    objects_hide(prefix);
+    return prefix.failed ? CKR_DEVICE_ERROR : CKR_OK;
+}
+
+CK_RV C_CreateObject(CK_SESSION_HANDLE handle, const CK_ATTRIBUTE *attributes, CK_ULONG count,
+                     CK_OBJECT_HANDLE *object) {
+    session *entered;
+    CK_RV result = session_enter(handle, &entered);
+    if (result != CKR_OK) return result;
+    buffer request = {0};
+    buffer reply = {0};
+    result = object ? begin_change(entered, &request) : CKR_ARGUMENTS_BAD;
+    if (result == CKR_OK) result = put_template(&request, attributes, count);
+    if (result == CKR_OK) result = daemon_ask(REQUEST_CREATE, &request, &reply);
+    reader fields = reading(&reply);
+    if (result == CKR_OK) result = hide_replaced(&fields);
+    if (result == CKR_OK) result = object_store(&fields, object);
+    return end_change(entered, &request, &reply, result);
+}
+
+CK_RV C_DestroyObject(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object) {
+    session *entered;
+    CK_RV result = session_enter(handle, &entered);
+    if (result != CKR_OK) return result;
+    buffer request = {0};
+    buffer reply = {0};
+    result = begin_change(entered, &request);
+    if (result == CKR_OK) result = object_put_reference(object, &request);
+    if (result == CKR_OK) result = daemon_ask(REQUEST_DESTROY, &request, &reply);
+    reader fields = reading(&reply);
+    if (result == CKR_OK) result = hide_replaced(&fields);
+    return end_change(entered, &request, &reply, result);
+}

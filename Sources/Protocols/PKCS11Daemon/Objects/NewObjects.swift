@@ -1,0 +1,121 @@
+import CPKCS11
+import KeyFormats
+import KeyModel
+
+/// What the templates of C_GenerateKeyPair ask for.
+///
+/// Programs ask by default for more uses than they need, such as wrapping. Those wishes are not granted. A wish for a
+/// protection that the key would lack is refused.
+package struct NewPair {
+    private static let known: Set<UInt> = [
+        CKA_CLASS, CKA_TOKEN, CKA_PRIVATE, CKA_LABEL, CKA_ID, CKA_KEY_TYPE, CKA_SUBJECT, CKA_SENSITIVE, CKA_EXTRACTABLE,
+        CKA_SIGN, CKA_VERIFY, CKA_ENCRYPT, CKA_DECRYPT, CKA_WRAP, CKA_UNWRAP, CKA_DERIVE, CKA_SIGN_RECOVER,
+        CKA_VERIFY_RECOVER, CKA_MODULUS_BITS, CKA_PUBLIC_EXPONENT, CKA_EC_PARAMS, CKA_MODIFIABLE, CKA_COPYABLE,
+        CKA_DESTROYABLE, CKA_ALWAYS_AUTHENTICATE, CKA_WRAP_WITH_TRUSTED, CKA_TRUSTED,
+    ]
+
+    let kind: PairKind
+    let purpose: KeyPurpose
+    /// Empty if the templates have none.
+    let label: String
+    /// Empty if the templates have none.
+    let id: [UInt8]
+
+    package init(mechanism: UInt, publicHalf: Template, privateHalf: Template) throws(TokenError) {
+        try Self.check(publicHalf, as: CKO_PUBLIC_KEY)
+        try Self.check(privateHalf, as: CKO_PRIVATE_KEY)
+        try privateHalf.refuse(CKA_DESTROYABLE, being: false, because: "only a policy can keep a key from destruction")
+        guard publicHalf[CKA_TOKEN] != nil || privateHalf[CKA_TOKEN] != nil else {
+            throw TokenError(CKR_TEMPLATE_INCONSISTENT, "there are no session keys: set CKA_TOKEN")
+        }
+        var shared = Template()
+        let sharedTypes = [CKA_LABEL, CKA_ID, CKA_KEY_TYPE, CKA_MODULUS_BITS, CKA_PUBLIC_EXPONENT, CKA_EC_PARAMS]
+        for attribute in publicHalf.attributes + privateHalf.attributes where sharedTypes.contains(attribute.type) {
+            shared.add(attribute.type, attribute.value)
+        }
+        try shared.check(knowing: Self.known)
+        kind = try Self.kind(mechanism: mechanism, shared)
+        guard try shared.number(CKA_KEY_TYPE) ?? kind.keyType == kind.keyType else {
+            throw TokenError(CKR_TEMPLATE_INCONSISTENT, "CKA_KEY_TYPE does not fit the mechanism")
+        }
+        purpose = try privateHalf.flag(CKA_SIGN) == true ? .signVerify : .encryptDecrypt
+        guard kind.algorithm.purposes.contains(purpose) else {
+            throw TokenError(CKR_TEMPLATE_INCONSISTENT, "a key on a curve can only sign here: set CKA_SIGN")
+        }
+        label = String(decoding: shared[CKA_LABEL] ?? [], as: UTF8.self)
+        id = shared[CKA_ID] ?? []
+    }
+
+    private static func check(_ half: Template, as objectClass: UInt) throws(TokenError) {
+        try half.check(knowing: known)
+        guard try half.number(CKA_CLASS) ?? objectClass == objectClass else {
+            throw TokenError(CKR_TEMPLATE_INCONSISTENT, "CKA_CLASS does not fit the half of the pair")
+        }
+        try half.refuse(CKA_TOKEN, being: false, because: "there are no session keys: set CKA_TOKEN")
+        try half.refuse(CKA_EXTRACTABLE, being: true, because: "no key can be extracted: clear CKA_EXTRACTABLE")
+        try half.refuse(CKA_ALWAYS_AUTHENTICATE, being: true, because: "one login covers all uses of a key")
+        try half.refuse(CKA_TRUSTED, being: true, because: "no key can be marked as trusted")
+    }
+
+    private static func kind(mechanism: UInt, _ template: Template) throws(TokenError) -> PairKind {
+        let kinds = PairKind.all.filter { $0.generation == mechanism }
+        guard !kinds.isEmpty else { throw TokenError(CKR_MECHANISM_INVALID, "the mechanism makes no key pair") }
+        guard mechanism == CKM_RSA_PKCS_KEY_PAIR_GEN else {
+            guard let curve = template[CKA_EC_PARAMS] else {
+                throw TokenError(CKR_TEMPLATE_INCOMPLETE, "CKA_EC_PARAMS is missing")
+            }
+            guard let kind = kinds.first(where: { $0.curves.contains(curve) }) else {
+                throw TokenError(CKR_CURVE_NOT_SUPPORTED, "the curves are P-256, P-384, P-521 and edwards25519")
+            }
+            return kind
+        }
+        guard let bits = try template.number(CKA_MODULUS_BITS) else {
+            throw TokenError(CKR_TEMPLATE_INCOMPLETE, "CKA_MODULUS_BITS is missing")
+        }
+        let isUsualExponent = template[CKA_PUBLIC_EXPONENT].map { $0.drop { $0 == 0 } == [1, 0, 1] } ?? true
+        guard isUsualExponent, let kind = kinds.first(where: { 8 * $0.blockSize == bits }) else {
+            throw TokenError(
+                CKR_ATTRIBUTE_VALUE_INVALID, "an RSA key has 2048, 3072 or 4096 bits, and the exponent 65537")
+        }
+        return kind
+    }
+}
+
+/// What the template of C_CreateObject asks for. The object gets the label and the id of its key, and its other
+/// attributes from the certificate itself.
+package struct NewCertificate {
+    private static let known: Set<UInt> = [
+        CKA_CLASS, CKA_TOKEN, CKA_PRIVATE, CKA_LABEL, CKA_ID, CKA_CERTIFICATE_TYPE, CKA_CERTIFICATE_CATEGORY, CKA_VALUE,
+        CKA_SUBJECT, CKA_ISSUER, CKA_SERIAL_NUMBER, CKA_PUBLIC_KEY_INFO, CKA_START_DATE, CKA_END_DATE, CKA_TRUSTED,
+        CKA_MODIFIABLE, CKA_COPYABLE, CKA_DESTROYABLE,
+    ]
+
+    let der: [UInt8]
+    let publicKey: [UInt8]
+
+    package init(_ template: Template) throws(TokenError) {
+        guard let objectClass = try template.number(CKA_CLASS) else {
+            throw TokenError(CKR_TEMPLATE_INCOMPLETE, "CKA_CLASS is missing")
+        }
+        guard objectClass == CKO_CERTIFICATE, try template.number(CKA_CERTIFICATE_TYPE) ?? CKC_X_509 == CKC_X_509 else {
+            throw TokenError(
+                CKR_ATTRIBUTE_VALUE_INVALID,
+                "only X.509 certificates can be written: bring a key with `claviger key import`")
+        }
+        try template.check(knowing: Self.known)
+        guard try template.flag(CKA_TOKEN) == true else {
+            throw TokenError(CKR_TEMPLATE_INCONSISTENT, "there are no session objects: set CKA_TOKEN")
+        }
+        try template.refuse(CKA_PRIVATE, being: true, because: "certificates are visible without a login")
+        try template.refuse(CKA_TRUSTED, being: true, because: "no certificate can be marked as trusted")
+        try template.refuse(CKA_DESTROYABLE, being: false, because: "only a policy can keep a certificate in place")
+        guard let value = template[CKA_VALUE] else { throw TokenError(CKR_TEMPLATE_INCOMPLETE, "CKA_VALUE is missing") }
+        guard let fields = CertificateFields(der: value) else {
+            throw TokenError(
+                CKR_ATTRIBUTE_VALUE_INVALID,
+                "CKA_VALUE is not one X.509 certificate in DER of at most \(CertificateFields.maximumBytes) bytes")
+        }
+        der = value
+        publicKey = fields.publicKey
+    }
+}

@@ -1,0 +1,39 @@
+import CPKCS11
+
+/// Reads the templates of new objects.
+extension Template {
+    /// Throws for an attribute that is not `known`, and for one that has two different values.
+    func check(knowing known: Set<UInt>) throws(TokenError) {
+        for attribute in attributes {
+            guard known.contains(attribute.type) else {
+                throw TokenError(CKR_ATTRIBUTE_TYPE_INVALID, "\(Self.name(of: attribute.type)) is not supported here")
+            }
+            guard self[attribute.type] == attribute.value else {
+                throw TokenError(CKR_TEMPLATE_INCONSISTENT, "\(Self.name(of: attribute.type)) has two values")
+            }
+        }
+    }
+
+    /// Nil if the template lacks the attribute.
+    func flag(_ type: UInt) throws(TokenError) -> Bool? { try value(of: type, size: 1).map { $0[0] != 0 } }
+
+    /// Nil if the template lacks the attribute.
+    func number(_ type: UInt) throws(TokenError) -> UInt? {
+        try value(of: type, size: MemoryLayout<UInt>.size)?.withUnsafeBytes { $0.loadUnaligned(as: UInt.self) }
+    }
+
+    /// Throws if the template gives the attribute the value `refused`.
+    func refuse(_ type: UInt, being refused: Bool, because cause: String) throws(TokenError) {
+        guard try flag(type) != refused else { throw TokenError(CKR_TEMPLATE_INCONSISTENT, cause) }
+    }
+
+    private func value(of type: UInt, size: Int) throws(TokenError) -> [UInt8]? {
+        guard let value = self[type] else { return nil }
+        guard value.count == size else {
+            throw TokenError(CKR_ATTRIBUTE_VALUE_INVALID, "the length of \(Self.name(of: type)) must be \(size)")
+        }
+        return value
+    }
+
+    private static func name(of type: UInt) -> String { "the attribute 0x\(String(type, radix: 16))" }
+}

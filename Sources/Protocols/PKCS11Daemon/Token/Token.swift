@@ -1,0 +1,188 @@
+import Bytes
+import CPKCS11
+import ClientAPI
+import FoundationEssentials
+import KeyModel
+import NIOCore
+
+/// Answers the library's requests with calls to the federation. It keeps nothing that a restart would lose.
+struct Token: Sendable {
+    /// The library gives up after 30 and 90 seconds. The daemon does so first, so that it can log the cause.
+    private static let patience = TimeAmount.seconds(29)
+    private static let patienceForNewKey = TimeAmount.seconds(89)
+    private static let wrongPINDelay = Duration.seconds(1)
+
+    let settings: TokenSettings
+    let pin: TokenPIN
+    let client: FailoverClient
+    let log: TokenLog
+    let catalog: KeyCatalog
+
+    init(_ settings: TokenSettings, pin: TokenPIN, client: FailoverClient, log: TokenLog) {
+        self.settings = settings
+        self.pin = pin
+        self.client = client
+        self.log = log
+        catalog = KeyCatalog(client: client, settings: settings, log: log)
+    }
+
+    /// The result and what follows it. `message` is the hash of the parts that the connection has sent.
+    func reply(to request: TokenRequest, message: inout MessageHash?) async -> [UInt8] {
+        let failure: TokenError
+        do {
+            let answer = try await answer(request, message: &message)
+            return [UInt8](bigEndian: UInt32(CKR_OK)) + answer
+        } catch let error as TokenError {
+            failure = error
+        } catch let error as ClientError {
+            failure = TokenError(error, invalidInput: request.body.invalidInputCode)
+        } catch {
+            failure = TokenError(CKR_DEVICE_ERROR, "\(error)")
+        }
+        if !Task.isCancelled {
+            let code = String(failure.code, radix: 16)
+            log.warn("a call fails", because: "\(request.body.function) gives 0x\(code): \(failure.cause)")
+        }
+        return [UInt8](bigEndian: UInt32(failure.code))
+    }
+
+    private func answer(_ request: TokenRequest, message: inout MessageHash?) async throws -> [UInt8] {
+        let earlier = message.take()
+        let isLoggedIn = !request.pin.isEmpty
+        if isLoggedIn { try await check(request.pin) }
+        guard isLoggedIn || !request.body.requiresLogin else {
+            throw TokenError(CKR_USER_NOT_LOGGED_IN, "the program has not logged in")
+        }
+        let deadline = NIODeadline.now() + Self.patience
+        switch request.body {
+        case .describeToken: return .field(Array(settings.label.utf8)) + .field(Array(settings.serialNumber.utf8))
+        case .logIn(let offered):
+            try await check(offered)
+            return []
+        case .find(let cursor, let wanted):
+            return try await find(wanted, cursor: cursor, isLoggedIn: isLoggedIn, by: deadline)
+        case .hashPart(let hash, let continues, let part):
+            message = try MessageHash(TokenHash(mechanism: hash), continuing: earlier, if: continues)
+            message?.add(part)
+            return []
+        case .sign(let use, let continues, let input):
+            let scheme = try SignatureScheme(use, input, after: earlier, continues: continues)
+            return .field(try await sign(scheme, with: use.key, by: deadline))
+        case .decrypt(let use, let ciphertext): return .field(try await decrypt(ciphertext, use, by: deadline))
+        case .random(let count):
+            let answer = try await client.random(UInt32(count), scope: settings.tenant, timeout: Self.patience)
+            return .field(Array(answer.output))
+        case .generatePair(let idempotencyKey, let mechanism, let publicHalf, let privateHalf):
+            let new = try NewPair(mechanism: mechanism, publicHalf: publicHalf, privateHalf: privateHalf)
+            return try await generate(new, idempotencyKey: idempotencyKey, by: .now() + Self.patienceForNewKey)
+        case .create(let idempotencyKey, let template):
+            let label = template[CKA_LABEL].map { String(decoding: $0, as: UTF8.self) }
+            return try await store(NewCertificate(template), near: label, idempotencyKey: idempotencyKey, by: deadline)
+        case .destroy(let idempotencyKey, let object):
+            return .field(try await destroy(object, idempotencyKey: idempotencyKey, by: deadline))
+        }
+    }
+
+    private func check(_ offered: [UInt8]) async throws {
+        guard !pin.accepts(offered) else { return }
+        // A host that does not wait for the answer must not keep its guess out of the log.
+        log.warn("a login fails", because: "the PIN is wrong")
+        try await Task.sleep(for: Self.wrongPINDelay)
+        throw TokenError(CKR_PIN_INCORRECT, "the PIN is wrong")
+    }
+
+    // MARK: Using keys
+
+    private func find(
+        _ wanted: Template, cursor: String, isLoggedIn: Bool, by deadline: NIODeadline
+    ) async throws -> [UInt8] {
+        let label = wanted[CKA_LABEL].map { String(decoding: $0, as: UTF8.self) }
+        var objects: [TokenObject] = []
+        var next = ""
+        if label.map(settings.shows(label:)) ?? true {
+            let page = try await catalog.page(beginning: label ?? "", cursor: cursor, by: deadline)
+            let candidates = page.pairs.filter { $0.maySatisfy(wanted) }
+            for (pair, publicKey) in try await catalog.withPublicKeys(candidates, by: deadline) {
+                if isLoggedIn { objects.append(try pair.privateObject(publicKey)) }
+                objects.append(try pair.publicObject(publicKey))
+                if let certificate = pair.certificateObject { objects.append(certificate) }
+            }
+            // The key with the label itself comes first, so further pages have none.
+            if label == nil { next = page.next }
+        }
+        objects.removeAll { !$0.attributes.satisfies(wanted) }
+        return .field(Array(next.utf8)) + [UInt8](bigEndian: UInt32(objects.count)) + objects.flatMap(\.encoded)
+    }
+
+    private func sign(_ scheme: SignatureScheme, with object: ObjectReference, by deadline: NIODeadline) async throws
+        -> [UInt8]
+    {
+        let key = try await usableKey(object, ofType: scheme.keyType, for: .signVerify, by: deadline)
+        let answer = try await client.sign(scheme.input, key: key, options: scheme.options, timeout: deadline - .now())
+        return Array(answer.output)
+    }
+
+    private func decrypt(_ ciphertext: [UInt8], _ use: TokenRequest.KeyUse, by deadline: NIODeadline) async throws
+        -> [UInt8]
+    {
+        guard use.mechanism == CKM_RSA_PKCS_OAEP else {
+            throw TokenError(CKR_MECHANISM_INVALID, "only CKM_RSA_PKCS_OAEP decrypts")
+        }
+        let hash = try TokenHash(mechanism: use.hash)
+        let key = try await usableKey(use.key, ofType: CKK_RSA, for: .encryptDecrypt, by: deadline)
+        let answer = try await client.oaep(
+            .asymmetricDecrypt, ciphertext, key: key, hash: hash.rawValue, timeout: deadline - .now())
+        return Array(answer.output)
+    }
+
+    /// Repeats the library's checks, because anybody who may open the socket can do without the library.
+    private func usableKey(
+        _ object: ObjectReference, ofType keyType: UInt, for purpose: KeyPurpose, by deadline: NIODeadline
+    ) async throws -> Claviger_V1_KeyReference {
+        let name = settings.keyName(object.label)
+        guard let traits = try await catalog.traits(of: object, by: deadline) else {
+            throw TokenError(CKR_KEY_FUNCTION_NOT_PERMITTED, "the token does not show the key \(name) any more")
+        }
+        guard traits.kind.keyType == keyType else {
+            throw TokenError(CKR_KEY_TYPE_INCONSISTENT, "the mechanism does not fit the algorithm of \(name)")
+        }
+        guard object.kind == .privateKey, traits.purpose == purpose else {
+            throw TokenError(CKR_KEY_FUNCTION_NOT_PERMITTED, "\(name) does not have the purpose \(purpose.rawValue)")
+        }
+        return catalog.reference(to: object.version, label: object.label)
+    }
+}
+
+extension TokenRequest.Body {
+    var requiresLogin: Bool {
+        switch self {
+        case .describeToken, .logIn, .find, .random: false
+        case .hashPart, .sign, .decrypt, .generatePair, .create, .destroy: true
+        }
+    }
+
+    /// The function of the standard that the request serves, for the log.
+    fileprivate var function: String {
+        switch self {
+        case .describeToken: "C_GetTokenInfo"
+        case .logIn: "C_Login"
+        case .find: "C_FindObjectsInit"
+        case .hashPart, .sign: "C_Sign"
+        case .decrypt: "C_Decrypt"
+        case .random: "C_GenerateRandom"
+        case .generatePair: "C_GenerateKeyPair"
+        case .create: "C_CreateObject"
+        case .destroy: "C_DestroyObject"
+        }
+    }
+
+    /// The result if a node refuses the request's values.
+    fileprivate var invalidInputCode: UInt {
+        switch self {
+        case .sign: CKR_DATA_INVALID
+        case .decrypt: CKR_ENCRYPTED_DATA_INVALID
+        case .generatePair, .create: CKR_ATTRIBUTE_VALUE_INVALID
+        case .describeToken, .logIn, .find, .hashPart, .random, .destroy: CKR_DEVICE_ERROR
+        }
+    }
+}

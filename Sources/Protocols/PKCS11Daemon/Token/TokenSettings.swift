@@ -1,0 +1,57 @@
+import Bytes
+import Crypto
+package import KeyModel
+import Sovereignty
+
+/// The PIN that hosts must know. Only its digest is kept, and digests are compared in constant time.
+package struct TokenPIN: Sendable {
+    /// In bytes.
+    package static let lengths = 4...255
+
+    private let digest: SHA256.Digest
+
+    /// Nil unless the text is one line of an allowed length. Blanks and line ends at its end do not count.
+    package init?(_ text: String) {
+        var bytes = Array(text.utf8)
+        while let last = bytes.last, " \t\r\n".utf8.contains(last) { bytes.removeLast() }
+        guard Self.lengths.contains(bytes.count), bytes.allSatisfy({ $0 >= 0x20 }) else { return nil }
+        digest = SHA256.hash(data: bytes)
+    }
+
+    func accepts(_ offered: [UInt8]) -> Bool { SHA256.hash(data: offered) == digest }
+}
+
+/// Which keys a token shows, and under which name.
+package struct TokenSettings: Sendable {
+    package static let maximumLabelBytes = 32
+
+    /// As `eu/acme`.
+    package let tenant: String
+    package let label: String
+    /// The token shows the keys that match any of these, or all keys if there are none.
+    private let patterns: [NamePattern]
+    private let showsEd25519: Bool
+
+    package init(
+        placement: PlacementName, tenant: TenantName, label: String, patterns: [NamePattern], showsEd25519: Bool
+    ) {
+        self.tenant = "\(placement)/\(tenant)"
+        self.label = label
+        self.patterns = patterns
+        self.showsEd25519 = showsEd25519
+    }
+
+    /// It follows from the tenant, so that the URIs that tools have printed stay valid on every machine.
+    var serialNumber: String { Hexadecimal.encode(SHA256.hash(data: Array(tenant.utf8)).prefix(8)) }
+
+    func shows(label: String) -> Bool {
+        NameRules.isKeyPart(label) && (patterns.isEmpty || patterns.contains { $0.matches(label) })
+    }
+
+    /// Nil for an algorithm that the token does not show.
+    func kind(of algorithm: String) -> PairKind? {
+        PairKind.all.first { $0.algorithm.rawValue == algorithm && (showsEd25519 || $0.algorithm != .ed25519) }
+    }
+
+    func keyName(_ label: String) -> String { "\(tenant)/\(label)" }
+}
