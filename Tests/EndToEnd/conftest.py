@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from aws_site import three_nodes
 from console_people import govern, two_placements
+from pkcs11_site import build_sanitized
 from vault_site import Caller, VaultSite
 
 from local_console import Browser, Console
@@ -137,3 +138,9 @@ def browser(shared_browser, start_console) -> Iterator[Browser]:
     shared_browser.leave()
     shared_browser.set_window()
     assert shared_browser.take_log() == []
+
+
+@pytest.fixture(scope="session")
+def sanitized_library(tmp_path_factory) -> Path:
+    """The PKCS #11 library, compiled under the sanitizers."""
+    return build_sanitized(tmp_path_factory.mktemp("pkcs11"))

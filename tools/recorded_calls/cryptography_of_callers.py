@@ -1,7 +1,10 @@
-"""What callers compute themselves: the signatures of an approver, and wrapped key material."""
+"""What callers compute themselves: the signatures of an approver, certificates, and wrapped key material."""
 
+from datetime import datetime
+
+from cryptography import x509
 from cryptography.hazmat.primitives import hashes, keywrap, serialization
-from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa, utils
+from cryptography.hazmat.primitives.asymmetric import ec, ed25519, padding, rsa, utils
 
 from local_federation import RunError
 from local_federation.federation import TRUST_DOMAIN
@@ -26,6 +29,17 @@ def vote(placement: str, request: bytes, *, approves: bool = True) -> Fields:
         "public_key": _APPROVER_POINT,
         "signature": b"".join(number.to_bytes(32) for number in numbers),
     }
+
+
+def certificate(public_key: bytes) -> bytes:
+    """Returns a certificate in DER, which is the same for the same key."""
+    subject_key = serialization.load_der_public_key(public_key)
+    if not isinstance(subject_key, ed25519.Ed25519PublicKey | rsa.RSAPublicKey):
+        raise RunError("The key for the certificate is neither an Ed25519 nor an RSA key.")
+    name = x509.Name.from_rfc4514_string("CN=recorded")
+    builder = x509.CertificateBuilder(name, name, subject_key, 1, datetime(2026, 1, 1), datetime(2046, 1, 1))
+    issuer_key = ed25519.Ed25519PrivateKey.from_private_bytes(bytes(32))
+    return builder.sign(issuer_key, None).public_bytes(serialization.Encoding.DER)
 
 
 def wrap(material: bytes, *, public_key: bytes) -> bytes:

@@ -1,0 +1,76 @@
+"""Runs the snippets of the guide to PKCS #11 with the real programs."""
+
+import re
+import ssl
+import zipfile
+
+import pytest
+from conftest import start
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import padding
+from pkcs11_host import Number, Room
+from pkcs11_programs import GUIDE, Reader, Website, needs_programs, snippets
+from pkcs11_site import CKM, PIN, Host, Token
+
+from local_federation import ROOT
+
+pytestmark = needs_programs
+
+
+@pytest.fixture(scope="module")
+def reader(programs, request):
+    """Has followed the first three snippets, which make the keys and the certificate."""
+    with Token(start(programs, ROOT / "topology/three.yaml", request), name="acme") as token:
+        reader = Reader(token, PIN)
+        assert "Verified OK" in reader.follow("pkcs11-tool", "p11tool", "OpenSSL")
+        yield reader
+
+
+def test_the_first_commands_start_a_daemon_that_ends_cleanly(reader):
+    first, variables = snippets("Try it")
+    variables = re.sub(r"export MODULE=.*", "", variables)
+    script = f"""mkdir first; cd first; export CLAVIGER_DIR=../.local
+        {first} daemon=$!; trap 'kill $daemon' ERR
+        until [ -S pkcs11.sock ]; do kill -0 $daemon; sleep 0.1; done
+        {variables} pkcs11-tool --module $MODULE --login --pin env:PIN --list-objects --type privkey
+        stat -c %a pkcs11.sock; kill $daemon; wait $daemon; test ! -e pkcs11.sock"""
+    printed = reader.run(script).text
+    assert "token eu.acme listens on" in printed and "release" in printed and printed.endswith("660\n")
+
+
+def test_openssl_has_signed_with_pss_and_its_certificate_is_stored(reader):
+    scheme = padding.PSS(padding.MGF1(hashes.SHA256()), 32)
+    signature = (reader.folder / "order.pss").read_bytes()
+    reader.token.public_key("release").verify(signature, b"order 7\n", scheme, hashes.SHA256())
+    (stored,) = reader.token.key("show", "web")["certificates"]
+    assert stored["pem"].strip() == (reader.folder / "web.pem").read_text().strip()
+
+
+def test_openssh_signs_a_certificate(reader):
+    prompt = """printf '#!/bin/sh\\necho $PIN\\n' >askpass; chmod +x askpass
+        export SSH_ASKPASS=./askpass SSH_ASKPASS_REQUIRE=force; ssh-keygen -q -t ed25519 -N '' -f id_ed25519\n"""
+    reader.run(prompt + snippets("OpenSSH")[0])
+    issued = serialization.load_ssh_public_identity((reader.folder / "id_ed25519-cert.pub").read_bytes())
+    issued.verify_cert_signature()
+    assert issued.signature_key() == reader.token.public_key("release")
+
+
+def test_java_signs_a_jar(reader):
+    with zipfile.ZipFile(reader.folder / "app.jar", "w") as jar:
+        jar.writestr("order.txt", "order 7")
+    assert re.search(r"^web,.*PrivateKeyEntry", reader.follow("Java"), re.MULTILINE)
+    assert "jar verified" in reader.run("jarsigner -J-Duser.language=en -verify app.jar").text
+
+
+def test_nginx_serves_both_versions_of_tls_across_a_restart_of_the_daemon(reader):
+    with Website(reader).running() as website:
+        assert website.visit(ssl.TLSVersion.TLSv1_2).isdigit()
+        reader.token.restart()
+        assert website.visit(ssl.TLSVersion.TLSv1_3).isdigit()
+
+
+def test_the_table_of_mechanisms_is_the_library_s(reader, sanitized_library):
+    with Host(sanitized_library, reader.token.socket) as host:
+        listed, count = host.start().call("C_GetMechanismList", 0, Room(8 * 64), Number(64))
+    documented = {CKM[name] for name in re.findall(r"`CKM_(\w+)`", GUIDE)}
+    assert sorted(memoryview(listed).cast("Q")[:count]) == sorted(documented)
