@@ -1,5 +1,6 @@
 """Makes the packages, and checks them as far as that goes without root."""
 
+import ctypes
 import gzip
 import hashlib
 import io
@@ -15,6 +16,7 @@ from verify.step import Context, StepFailed
 _PROGRAMS = {
     "claviger-node": ("clavigerd",),
     "claviger-kms-plugin": ("claviger-kms-plugin",),
+    "claviger-pkcs11": (),
     "claviger-tools": ("claviger", "claviger-demo"),
 }
 _IMAGE_PROGRAMS = ("claviger", "clavigerd", "claviger-kms-plugin")
@@ -65,7 +67,17 @@ def _check_package(context: Context, package: Path, programs: tuple[str, ...]) -
                 raise StepFailed(f"{package.name} has '{line}', not the optimized {program} {release}")
             if not list(root.glob(f"usr/share/man/man?/{program}.?.gz")):
                 raise StepFailed(f"{package.name} has no manual page for {program}")
+        if package.name.startswith("claviger-pkcs11_"):
+            _check_module(root)
         return {program: _sha256((root / "usr/bin" / program).read_bytes()) for program in programs}
+
+
+def _check_module(root: Path) -> None:
+    """The registration with p11-kit must name a library that loads, in the folder where p11-kit looks."""
+    name = (root / "usr/share/p11-kit/modules/claviger.module").read_text().rpartition("module:")[2].strip()
+    libraries = list(root.glob(f"usr/lib/*/pkcs11/{name}"))
+    if len(libraries) != 1 or not hasattr(ctypes.CDLL(str(libraries[0])), "C_GetFunctionList"):
+        raise StepFailed(f"claviger-pkcs11 registers {name}, and does not have that module")
 
 
 def check_image(image: Path, digests: dict[str, str]) -> None:
