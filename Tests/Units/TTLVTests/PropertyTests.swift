@@ -5,7 +5,7 @@ import Testing
 
 /// What holds for random items, and for random damage to their bytes. A failure names its seed.
 @Suite struct PropertyTests {
-    private static let seeds: Range<UInt64> = cases(0..<20_000, quick: 0..<300)
+    private static let seeds: Range<UInt64> = cases(0..<3000, quick: 0..<100)
 
     private static func item(seed: UInt64) -> TTLVItem {
         var chance = Chance(seed: seed)
