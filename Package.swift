@@ -183,7 +183,7 @@ let package = Package(
             name: "AccessOperations",
             dependencies: [
                 "Audit", "Bytes", "Cluster", "KeyModel", "KeyReplication", "Raft", "ServiceCore", "Sovereignty",
-                "YAMLGuard", "KeyCrypto", "MountOperations",
+                "YAMLGuard", "KeyCrypto", "MountOperations", "Topology",
             ]),
         .target(
             name: "LoginOperations",
@@ -289,6 +289,8 @@ let package = Package(
             name: "KMIP",
             dependencies: [
                 "KeyModel", "ServiceCore", "Serving", nio,
+                "AccessOperations", "Addressing", "Cluster", "Identity", "KeyReplication", "Telemetry", "Transport",
+                "TTLV",
             ]),
         .target(
             name: "FailoverProxy",
@@ -380,7 +382,7 @@ let package = Package(
             dependencies: [
                 "Files", "Transport", "UnaryGRPC", "KeyModel", "ClientAPI", "EtcdClient", "Topology", "Identity",
                 "LocalDeployment", "KubernetesKMS", "TestSupport", nio, nioPosix, protobuf, "RequestSigning",
-                "StrictJSON", "TimeFormats", nioSSL,
+                "StrictJSON", "TimeFormats", nioSSL, "Addressing",
             ]),
 
         .target(
@@ -390,6 +392,7 @@ let package = Package(
                 "Files", "Transport", "UnaryGRPC", "Raft", "ClientAPI", "Wire", "Topology", "Identity", "Authority",
                 "LocalDeployment", "KubernetesKMS", "FederationHarness", "TestSupport", nio, nioPosix, nioSSL, nioTLS,
                 protobuf, "StrictJSON", "Audit", "Bytes",
+                "Addressing", "KMIPClient", "TTLV",
             ]),
 
         .target(
@@ -404,6 +407,7 @@ let package = Package(
                 "StrictJSON", "AWSKMS", "HTTPFormats", "Serving", "KeyOperations", nioHTTP1, "HTTPServer", "VaultAPI",
                 "LoginOperations", "MountOperations", "SecretOperations", "TransitOperations", "Sovereignty",
                 "VaultMigration", nioEmbedded, "KubernetesRewrite", "KubernetesStorage",
+                asn1,
                 "KMIPClient", "TTLV",
             ]),
 
@@ -420,7 +424,7 @@ let package = Package(
         .executableTarget(
             name: "clavigerd",
             dependencies: [
-                "MetricsPort",
+                "MetricsPort", "KMIP",
                 "CPlatform", "Bytes", "Addressing", "Files", "UnaryGRPC", "Raft", "KeyModel", "Telemetry",
                 "ProgramSupport", "Wire", "KeyCrypto", "Audit", "Topology", "Identity", "Storage", "Peering",
                 "Cluster", "KeyReplication", "KeyOperations", "NodeEndpoints", "Enrollment", "Sealing", "SealControl",

@@ -19,6 +19,7 @@ struct Claviger: AsyncParsableCommand {
             ConsoleCommand.self, PlacementCommand.self, KeyCommand.self, AliasCommand.self, SecretsCommand.self,
         ] + CryptoCommands.all + [PolicyCommand.self] + AccessCommands.all + [
             CredentialCommand.self, LoginCommand.self, ProxyCommand.self, MigrateCommand.self, KubernetesCommand.self,
+            KMIPCommand.self,
             NodeCommand.self, SealCommand.self, LeadershipCommand.self, DoctorCommand.self, DrillCommand.self,
             PKCS11Command.self,
             BackupCommand.self, CustodianCommand.self, RestoreCommand.self,

@@ -5,6 +5,9 @@
 
 // In alphabetical order. A test checks that every file below Web is served.
 static const console_file files[] = {
+    {"access/bindings.js", (const unsigned char[]){
+#embed "Web/access/bindings.js" suffix(, 0)
+    }},
     {"access/credentials.js", (const unsigned char[]){
 #embed "Web/access/credentials.js" suffix(, 0)
     }},

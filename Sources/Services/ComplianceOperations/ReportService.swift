@@ -256,6 +256,7 @@ extension ReportSource {
         secrets = secrets.filter { showsAll($0.tenant) }
         loginRoles = loginRoles.filter { showsAll($0.tenant) }
         tokens = tokens.filter { showsAll($0.tenant) }
+        bindings = bindings.filter { showsAll($0.binding.tenant) }
         limits = limits.filter { visibility.shows($0, in: view) }
         policies = visibility.filter(policies, keys: keys)
     }

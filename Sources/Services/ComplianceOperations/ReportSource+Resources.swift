@@ -6,7 +6,7 @@ import ServiceCore
 
 /// What reports say of a placement's resources.
 extension ReportSource {
-    /// Adds the credentials, the login roles and the tokens among the resources.
+    /// Adds the credentials, the login roles, the tokens and the KMIP bindings among the resources.
     mutating func addAccess(among resources: [Resource], kinds catalog: ResourceCatalog) throws(KMSError) {
         let now = now
         let live = resources.filter { !$0.isExpired(at: now) }
@@ -23,6 +23,9 @@ extension ReportSource {
             }
         }
         tokens = try Self.tokens(among: live, kinds: catalog)
+        bindings = try StoredBinding.all(among: live).map {
+            ReportedBinding($0.value, named: $0.name, createdAt: $0.createdAt)
+        }
     }
 
     private static func tokens(among resources: [Resource], kinds catalog: ResourceCatalog) throws(KMSError)

@@ -8,6 +8,11 @@ package enum TextFile {
     /// - Parameter droppingMark: for readers that do not know the byte-order mark of UTF-8. It stays otherwise, so that
     ///   texts stay byte for byte and secrets what they were.
     package static func read(_ path: String, limit: Int, droppingMark: Bool = false) throws(LocatedError) -> String {
+        try decode(bytes(of: path, limit: limit), source: path, droppingMark: droppingMark)
+    }
+
+    /// The bytes of a file that may be no text; more than `limit` are refused.
+    package static func bytes(of path: String, limit: Int) throws(LocatedError) -> [UInt8] {
         let file = open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { throw LocatedError(path, "cannot be opened: \(SystemError.phrase)") }
         defer { close(file) }
@@ -21,7 +26,7 @@ package enum TextFile {
             bytes += chunk[..<count]
             guard bytes.count <= limit else { throw LocatedError(path, "has more than \(limit) bytes") }
         }
-        return try decode(bytes, source: path, droppingMark: droppingMark)
+        return bytes
     }
 
     /// The last lines of a file that may be large; empty if it cannot be read.

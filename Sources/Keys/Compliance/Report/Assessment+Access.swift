@@ -4,7 +4,7 @@ import KeyModel
 extension Assessment {
     var accessTables: [Report.Table] {
         [roles, statements, grantList, limits, principals, rights, uses, credentials]
-            + [secretRights, loginRoles, issuedTokens]
+            + [secretRights, loginRoles, issuedTokens, kmipBindings]
     }
 
     var namedStatements: [(name: String, statement: PolicyStatement)] {

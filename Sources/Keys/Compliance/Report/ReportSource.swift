@@ -40,6 +40,7 @@ package struct ReportSource: Sendable {
     package var secrets: [ReportedSecret] = []
     package var loginRoles: [ReportedLoginRole] = []
     package var tokens: [ReportedTokens] = []
+    package var bindings: [ReportedBinding] = []
     /// By node. A holder that has not told its seals is absent.
     package var seals: [String: [ReportedSeal]] = [:]
     package var approvers = ApproverSet()

@@ -48,6 +48,9 @@ enum AccessRoutes {
             row.document = found.document
             return row
         },
+        Route("access/bindings", fields: ["placement"]) { call in
+            try await call.client.listKMIPBindings(in: try call.text("placement")).map(BindingRow.init)
+        },
         Route("access/actions") { _ in Action.decidedByPolicies.map(choice(of:)) },
         Route("access/explain", fields: ["target", "principal", "action", "context", "tags"]) { try await explain($0) },
     ]

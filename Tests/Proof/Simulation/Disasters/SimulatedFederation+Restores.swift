@@ -158,14 +158,16 @@ extension SimulatedFederation {
 
     // MARK: Redoing and abandoning
 
-    /// Disables some keys, takes versions of the operators' keys for destroyed, deletes a resource, and revokes a
-    /// credential.
+    /// Disables some keys, takes versions of the operators' keys for destroyed, deletes a resource, revokes a
+    /// credential, and unbinds a KMIP caller.
     private func redo(_ job: Disaster.Job, attempt: UInt64, at node: SimulatedNode) {
         guard let view = node.view(of: job.group) else { return }
         let keys = view.image().keys.filter { _ in random.draw(below: 2) == 0 }
-        let others = view.image().resources.filter { $0.id.accessKeyName == nil && !$0.id.isOfSecret }
+        let others = view.image().resources.filter {
+            $0.id.accessKeyName == nil && !$0.id.isOfSecret && !$0.id.isOfBinding
+        }
         let doomed = others.isEmpty ? [] : [others[random.draw(below: others.count)]]
-        let deletions = (doomed + (view.credentialPairs.first ?? [])).map {
+        let deletions = (doomed + (view.credentialPairs.first ?? []) + view.rowsOfFirstBinding).map {
             RepeatedChange.deleteResource($0.id, generation: $0.generation)
         }
         let changesOfKeys = keys.map { key in

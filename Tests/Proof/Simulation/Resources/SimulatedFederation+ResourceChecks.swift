@@ -94,6 +94,7 @@ extension SimulatedFederation {
             }
             wraps.resources.known[id] = next
         case .delete:
+            if id.kind == .kmipBinding { events.note(.callerUnbound) }
             if let name = id.accessKeyName, wraps.resources.revoked.insert(name).inserted {
                 events.note(.credentialRevoked)
             }
@@ -119,6 +120,7 @@ extension SimulatedFederation {
         checkSecrets(by: wrapper)
         checkAttachments(in: wraps)
         checkCredentials(among: shown, in: wraps)
+        checkBindings(in: wraps.view)
         checkGrants(in: wraps)
         for id in wraps.resources.known.keys.sorted() where !shown.contains(where: { $0.id == id }) {
             guard wraps.resources.known[id]?.mayHaveExpired == true else {

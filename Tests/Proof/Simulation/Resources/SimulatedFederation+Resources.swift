@@ -56,6 +56,7 @@ extension SimulatedFederation {
             body = nextCredentialChange(of: tenant, by: wrapper, date: node.clock.date(now))
         }
         if let body { propose([body], to: group, at: node) }
+        if random.draw(below: 4) == 0, let body = nextBindingChange(in: view) { propose([body], to: group, at: node) }
     }
 
     /// The entries of one write: perhaps parts, and then one or two changes.

@@ -44,7 +44,7 @@ const REASON = "This requires manageCredentials for the whole placement. Rights 
  * @param {string} id
  * @param {string} scope
  */
-function whyLink(id, scope) {
+export function whyLink(id, scope) {
   const href = url("access", { view: "why", principal: id, target: `${scope}/` });
   return h("a", { href, "aria-label": `Check the rights of ${id}` }, "Check rights");
 }

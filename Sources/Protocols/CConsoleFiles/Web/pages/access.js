@@ -1,3 +1,4 @@
+import { bindings } from "../access/bindings.js";
 import { credentials, loginMethods } from "../access/credentials.js";
 import { policies } from "../access/policies.js";
 import { why } from "../access/why.js";
@@ -11,6 +12,7 @@ const VIEWS = [
   { name: "federation", title: "Federation policies" },
   { name: "credentials", title: "Credentials", show: credentials },
   { name: "logins", title: "Login methods", show: loginMethods },
+  { name: "kmip", title: "KMIP clients", show: bindings },
   { name: "why", title: "Why?" },
 ];
 
