@@ -206,6 +206,32 @@ class HTTPPort(unittest.TestCase):
             self.assertIn("needs ports.http", helm(nodes(1) | {"http": http}).stderr)
 
 
+class KMIPPorts(unittest.TestCase):
+    def test_each_port_reaches_the_node_its_service_and_the_policy(self) -> None:
+        values = FULL | nodes(1) | {"kmip": {"ports": {"eu": 5696, "bank": 5697}}}
+        (node,) = pod(render("StatefulSet", values)["claviger-n0"])["containers"]
+        asked = [word for word in node["args"] if word.startswith("--kmip")]
+        self.assertEqual(asked, ["--kmip=bank=0.0.0.0:5697", "--kmip=eu=0.0.0.0:5696"])
+        self.assertEqual(named(node["ports"], "kmip-5696")["containerPort"], 5696)
+        self.assertEqual(named(render("Service", values)["claviger-n0"]["spec"]["ports"], "kmip-5697")["port"], 5697)
+        self.assertIn({"ports": [{"port": 5696}]}, render("NetworkPolicy", values)["claviger-nodes"]["spec"]["ingress"])
+
+    def test_a_node_can_have_its_own_certificate(self) -> None:
+        values = nodes(2) | {"kmip": {"ports": {"eu": 5696}, "certificateSecret": "common", "ipv6": True}}
+        values["nodes"][0]["kmipCertificateSecret"] = "own"
+        pods = [pod(workload) for workload in render("StatefulSet", values).values()]
+        secrets = [named(one["volumes"], "kmip-certificate")["secret"]["secretName"] for one in pods]
+        self.assertEqual(secrets, ["own", "common"])
+        (node,) = pods[0]["containers"]
+        self.assertIn(f"--kmip-identity={named(node['volumeMounts'], 'kmip-certificate')['mountPath']}", node["args"])
+        self.assertIn("--kmip=eu=[::]:5696", node["args"])
+
+    def test_ports_that_collide_and_a_certificate_without_a_port_are_refused(self) -> None:
+        for ports in ({"eu": 7201}, {"eu": 5696, "us": 5696}):
+            self.assertIn("has another use", helm(nodes(1) | {"kmip": {"ports": ports}}).stderr)
+        self.assertIn("needs kmip.ports", helm(nodes(1) | {"kmip": {"certificateSecret": "tls"}}).stderr)
+
+
 class Proxies(unittest.TestCase):
     def test_a_gateway_has_tls_and_stays_in_its_regions(self) -> None:
         gateway = pod(render("Deployment", {"proxies": [PROXY]})["claviger-proxy-eu"])

@@ -19,6 +19,8 @@ package struct LocalNodeStatus: Sendable, Encodable, Equatable {
     package let apiPort: UInt16
     package let metricsPort: UInt16
     package let httpPort: UInt16?
+    /// Each as `PLACEMENT=HOST:PORT`; nil for a node without any.
+    package let kmipPorts: [String]?
 }
 
 extension LocalFederation {
@@ -30,10 +32,12 @@ extension LocalFederation {
             let state: LocalNodeStatus.State =
                 if pid != nil { isReady(node) ? .running : .notReady } else { process.wasStarted ? .dead : .stopped }
             let region = topology.region(named: node.region)
+            let kmipPorts = layout.node(node.name).kmipPorts
             return LocalNodeStatus(
                 node: node.name, region: node.region, cloud: region?.cloud ?? "",
                 jurisdictions: region?.jurisdictions ?? [], pid: pid, state: state, peerPort: node.peerPort,
-                apiPort: node.apiPort, metricsPort: node.metricsPort, httpPort: node.httpPort)
+                apiPort: node.apiPort, metricsPort: node.metricsPort, httpPort: node.httpPort,
+                kmipPorts: kmipPorts.isEmpty ? nil : kmipPorts)
         }
     }
 }

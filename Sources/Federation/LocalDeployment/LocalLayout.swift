@@ -85,6 +85,6 @@ package struct LocalNodeFiles: Sendable, Hashable {
     package func daemonArguments(topologyPath: String) -> [String] {
         ["--topology", topologyPath, "--node", name, "--data", dataPath, "--identity", identity.path]
             + (TextFile.exists(sealsPath) ? ["--seals", sealsPath] : [])
-            + ["--seal-passphrase-file", passphrasePath, "--profile", "development"]
+            + ["--seal-passphrase-file", passphrasePath, "--profile", "development"] + kmipArguments
     }
 }

@@ -56,6 +56,12 @@ package final class CallRunner: Sendable {
         return isolation.isActive && !operation.exemptions.contains(.drill) ? .drill : nil
     }
 
+    /// Why this node serves no operation without an exemption now; nil if it does.
+    package var refusalOfAllCalls: KMSError? { fence.refusal ?? (isolation.isActive ? Self.drillRefusal : nil) }
+
+    /// For a protocol that has no error of its own for a drill.
+    package static let drillRefusal = KMSError(.stale, "this node is out of service for a drill: try another holder")
+
     /// Runs `body` in a task, which is cancelled when the caller leaves. A call that waits for its turn has no task.
     /// Call it on the call's event loop. The completion comes at most once, from any thread, and with an error only
     /// when the audit log has that.

@@ -9,11 +9,16 @@ package import Transport
 /// authority of its region. It knows the open connections, and ends those that would no longer be admitted.
 package final class CertificateAdmission: Sendable {
     /// What is known of a certificate.
-    private struct Subject {
+    package struct Subject: Sendable {
         let uri: String
         let key: String
         let issuer: TrustBundle.Anchor?
         let scope: AuthorityScope
+        /// The key of the authority at the end of its path, where that was not left to TLS.
+        var anchor: String?
+
+        /// The jurisdiction that its authority is confined to, if any.
+        package var jurisdiction: String? { scope.jurisdiction }
     }
 
     /// What the directory says of certificates.
@@ -145,13 +150,38 @@ package final class CertificateAdmission: Sendable {
         for open in refused { open.connection.abort() }
     }
 
-    private func admit(_ connection: SecuredConnection, isPeer: Bool) throws(AdmissionRefusal) -> String? {
+    /// Does what TLS does at the other ports, for a certificate that it has not verified. Nil unless a trusted
+    /// authority has issued it. The caller asks `problem(with:)` whenever it relies on the result.
+    package func verify(_ certificate: PresentedCertificate, through intermediates: [[UInt8]]) async -> Subject? {
+        let bundle = inForce.bundle
+        guard let uri = certificate.uri,
+            let anchor = await bundle.authority(ofClient: certificate.leaf, through: intermediates)
+        else { return nil }
+        var subject = subject(uri, in: certificate.leaf, publicKey: certificate.publicKey)
+        subject.anchor = anchor
+        return subject
+    }
+
+    /// Why a certificate that `verify` has passed does not count now; nil if it does.
+    package func problem(with subject: Subject) -> String? {
+        state.withLock { state in
+            let isTrusted = subject.anchor.map(state.own.bundle.contains(key:)) ?? false
+            guard isTrusted else { return "the authority of \(subject.uri) is no longer trusted" }
+            return state.rules.refusal(of: subject)?.reason
+        }
+    }
+
+    private func subject(_ uri: String, in certificate: [UInt8], publicKey: [UInt8]) -> Subject {
         enforce()
         let (bundle, hasSeenScopes) = state.withLock { ($0.own.bundle, $0.hasSeenScopes) }
-        let issuer = bundle.issuer(ofDER: connection.certificate)
-        let subject = Subject(
-            uri: connection.uri, key: KeyFingerprint.of(der: connection.publicKey), issuer: issuer,
+        let issuer = bundle.issuer(ofDER: certificate)
+        return Subject(
+            uri: uri, key: KeyFingerprint.of(der: publicKey), issuer: issuer,
             scope: issuer == nil && hasSeenScopes ? .nobody : bundle.scope(behind: issuer))
+    }
+
+    private func admit(_ connection: SecuredConnection, isPeer: Bool) throws(AdmissionRefusal) -> String? {
+        let subject = subject(connection.uri, in: connection.certificate, publicKey: connection.publicKey)
         let open = Open(subject: subject, connection: connection, isPeer: isPeer)
         // Judging and entering are one step, so that no change of the rules falls between them.
         let number = try state.withLock { state throws(AdmissionRefusal) in

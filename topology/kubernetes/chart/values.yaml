@@ -23,6 +23,15 @@ http:
   certificateSecret: ""
   # Admits only `proxies` and the peers under `from` to the HTTP port, and everybody to the other ports.
   networkPolicy: {enabled: false, from: []}
+# See docs/guides/kmip-bindings.md.
+kmip:
+  # A port for each placement, such as {eu: 5696}. A node that does not hold the placement closes its connections.
+  ports: {}
+  # Whether the ports also listen on IPv6.
+  ipv6: false
+  # A Secret of the type kubernetes.io/tls, which the ports present instead of the node's own certificate. A node's
+  # kmipCertificateSecret overrides it.
+  certificateSecret: ""
 service:
   # LoadBalancer where peers or callers are outside the cluster.
   type: ClusterIP

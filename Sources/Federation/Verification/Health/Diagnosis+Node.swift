@@ -26,6 +26,7 @@ extension Diagnosis {
             examine(certificateEnd: end, of: node.name, now: now)
         }
         examine(foreignAuthorities: node.foreignAuthorities, of: node.name)
+        if let kmip = node.kmip { examine(kmip, of: node.name, now: now) }
         if let host = node.host { examine(host, of: node.name) }
     }
 

@@ -21,7 +21,7 @@ package struct Diagnosis: Equatable, Sendable {
 
     /// What was looked at.
     package enum Check: String, Encodable, Sendable, CaseIterable {
-        case node, membership, version, clock, disk, certificate, limits, seal, audit, export
+        case node, membership, version, clock, disk, certificate, limits, seal, audit, export, kmip
         case quorum, history, serving, restore, backup, shares, destruction, loss
 
         /// Whether it judges a placement's rows, so that all holders report the same.

@@ -124,6 +124,8 @@ package struct NodeFacts: Sendable {
     package var certificateProblem: String?
     /// The trusted authorities that name another trust domain.
     package var foreignAuthorities: [String] = []
+    /// Nil for a node without KMIP ports.
+    package var kmip: KMIPFacts?
 
     package init(_ name: String) { self.name = name }
 }

@@ -21,6 +21,7 @@ struct LocalCommand: ParsableCommand {
         @OptionGroup var local: LocalOptions
         @OptionGroup var daemon: DaemonOptions
         @OptionGroup var consent: RemovalConsent
+        @OptionGroup var kmip: LocalKMIPOptions
 
         @Option(parsing: .upToNextOption, help: ArgumentHelp("Starts these nodes only.", valueName: "node"))
         var only: [String] = []
@@ -30,6 +31,7 @@ struct LocalCommand: ParsableCommand {
 
         func run() async throws {
             let federation = try local.federation()
+            try kmip.apply(to: federation, daemon: daemon)
             if apply, only.isEmpty {
                 try await LocalApply(federation: federation, daemon: daemon, consent: consent).run()
             } else {
@@ -144,9 +146,11 @@ struct LocalOptions: ParsableArguments {
     /// Prints the state of the nodes named, or of all.
     func show(_ federation: LocalFederation, _ names: [String] = []) throws {
         let nodes = federation.status().filter { names.isEmpty || names.contains($0.node) }
-        try Output(options.output).list(nodes, Self.columns)
+        let servesKMIP = nodes.contains { $0.kmipPorts != nil }
+        try Output(options.output).list(nodes, Self.columns + (servesKMIP ? [Self.kmipColumn] : []))
     }
 
+    private static let kmipColumn = Column<LocalNodeStatus>("kmip") { $0.kmipPorts?.joined(separator: ",") ?? "-" }
     private static let columns: [Column<LocalNodeStatus>] = [
         Column("node") { $0.node }, Column("region") { $0.region }, Column("cloud") { $0.cloud },
         Column("jurisdictions") { $0.jurisdictions.joined(separator: ",") },

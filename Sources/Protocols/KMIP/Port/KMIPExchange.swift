@@ -78,7 +78,7 @@ package final class KMIPExchange: Sendable {
         switch result {
         case .success(let reply): return reply
         case .failure(.error(let error)), .failure(.fenced(let error)): throw error
-        case .failure(.drill): throw KMSError(.stale, "this node is out of service for a drill: try another holder")
+        case .failure(.drill): throw CallRunner.drillRefusal
         case .failure(.tooManyCalls): throw KMSError(.overloaded, "too many calls are running at this node")
         }
     }

@@ -103,17 +103,31 @@ extension NodeCore {
     /// Refuses the use of keys whose rows were confirmed too long ago, or whose plaintext this region may not see.
     /// Returns the age of the rows. Times are monotonic nanoseconds.
     package func requireFresh(_ runtime: PlacementRuntime, now: UInt64) throws(KMSError) -> UInt64 {
+        let record = try placementRecord(of: runtime)
+        if let refusal = record.restoreRefusal { throw KMSError(refusal) }
+        let age = try age(of: runtime, within: record.placement.maxStaleness, now: now)
+        try requirePlaintextRegion(under: record.placement)
+        return age
+    }
+
+    /// The part of `requireFresh` that holds however old the rows are.
+    package func requirePlaintextRegion(of runtime: PlacementRuntime) throws(KMSError) {
+        try requirePlaintextRegion(under: placementRecord(of: runtime).placement)
+    }
+
+    private func requirePlaintextRegion(under rule: Placement) throws(KMSError) {
+        guard rule.permitsPlaintext(region: region) || !locks.enforces(.admission) else {
+            throw KMSError(
+                reason: .servedAt(endpoints: endpoints(of: rule.name)),
+                "plaintext of placement \(rule.name) is not served in region \(region.name)")
+        }
+    }
+
+    private func placementRecord(of runtime: PlacementRuntime) throws(KMSError) -> PlacementRecord {
         guard let record = runtime.view.placement else {
             throw KMSError(.noLeader, "placement \(runtime.name) is being set up")
         }
-        if let refusal = record.restoreRefusal { throw KMSError(refusal) }
-        let age = try age(of: runtime, within: record.placement.maxStaleness, now: now)
-        guard record.placement.permitsPlaintext(region: region) || !locks.enforces(.admission) else {
-            throw KMSError(
-                reason: .servedAt(endpoints: endpoints(of: runtime.name)),
-                "plaintext of placement \(runtime.name) is not served in region \(region.name)")
-        }
-        return age
+        return record
     }
 
     /// The part of `requireFresh` that holds for answers without plaintext.

@@ -17,4 +17,7 @@ spec:
         - podSelector:
             matchLabels: { {{- include "claviger.proxyLabels" . -}} }
         {{- with $policy.from }}{{ toYaml . | nindent 8 }}{{ end }}
+    {{- range (.Values.kmip | default dict).ports }}
+    - ports: [{port: {{ . }}}]
+    {{- end }}
 {{- end }}

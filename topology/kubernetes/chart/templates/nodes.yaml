@@ -1,6 +1,12 @@
 {{- /* `helm upgrade --reuse-values` brings no defaults for values that the former chart lacked. */}}
 {{- $seals := .Values.seals | default dict }}
 {{- $accounts := dict }}
+{{- $kmip := .Values.kmip | default dict }}
+{{- $taken := values .Values.ports | toStrings }}
+{{- range $placement, $port := $kmip.ports }}
+{{- if has (toString $port) $taken }}{{ fail (printf "kmip.ports.%s: the port %v has another use" $placement $port) }}{{ end }}
+{{- $taken = append $taken (toString $port) }}
+{{- end }}
 {{- range .Values.nodes }}
 {{- $name := printf "%s-%s" $.Release.Name .name }}
 {{- if gt (len $name) 52 }}{{ fail (printf "%s: a StatefulSet's name has 52 characters at most" $name) }}{{ end }}
@@ -29,6 +35,10 @@
 {{- $certificate := dig "httpCertificateSecret" ($.Values.http | default dict).certificateSecret . }}
 {{- if and $certificate (not $.Values.ports.http) }}
 {{- fail (printf "node %s: a certificate for the HTTP port needs ports.http" .name) }}
+{{- end }}
+{{- $kmipCertificate := dig "kmipCertificateSecret" $kmip.certificateSecret . }}
+{{- if and $kmipCertificate (not $kmip.ports) }}
+{{- fail (printf "node %s: a certificate for KMIP needs kmip.ports" .name) }}
 {{- end }}
 {{- if and $account.create (not (hasKey $accounts $accountName)) }}
 {{- $_ := set $accounts $accountName true }}
@@ -90,6 +100,9 @@ spec:
     {{- with $.Values.ports.http }}
     # Meshes and load balancers take a port named http for plaintext.
     - {name: https, port: {{ . }}}
+    {{- end }}
+    {{- range $kmip.ports }}
+    - {name: kmip-{{ . }}, port: {{ . }}}
     {{- end }}
 ---
 # One for each node: a node has its own region and Secret, and any one of them may be removed.
@@ -172,6 +185,12 @@ spec:
             {{- if $certificate }}
             - --http-certificate=/etc/claviger/http
             {{- end }}
+            {{- range $placement, $port := $kmip.ports }}
+            - {{ printf "--kmip=%s=%s:%v" $placement (ternary "[::]" "0.0.0.0" (not (empty $kmip.ipv6))) $port | quote }}
+            {{- end }}
+            {{- if $kmipCertificate }}
+            - --kmip-identity=/etc/claviger/kmip
+            {{- end }}
             {{- if $.Values.signer }}
             - --identity=/var/lib/claviger/identity
             - --signer={{ $.Values.signer }}
@@ -187,10 +206,16 @@ spec:
             {{- if $certificate }}
             - {name: http-certificate, mountPath: /etc/claviger/http, readOnly: true}
             {{- end }}
+            {{- if $kmipCertificate }}
+            - {name: kmip-certificate, mountPath: /etc/claviger/kmip, readOnly: true}
+            {{- end }}
             {{- with $own.volumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
             {{- range $port, $number := $.Values.ports }}
             - {name: {{ $port }}, containerPort: {{ $number }}}
+            {{- end }}
+            {{- range $kmip.ports }}
+            - {name: kmip-{{ . }}, containerPort: {{ . }}}
             {{- end }}
           startupProbe: {httpGet: {path: /livez, port: metrics}, periodSeconds: 2, failureThreshold: 150}
           livenessProbe: {httpGet: {path: /livez, port: metrics}, timeoutSeconds: 5, failureThreshold: 6}
@@ -210,6 +235,10 @@ spec:
           {{- end }}
         {{- with $certificate }}
         - name: http-certificate
+          {{- include "claviger.certificateVolume" . | nindent 10 }}
+        {{- end }}
+        {{- with $kmipCertificate }}
+        - name: kmip-certificate
           {{- include "claviger.certificateVolume" . | nindent 10 }}
         {{- end }}
         {{- with $own.tokens }}
