@@ -14,6 +14,10 @@ package enum HostilePort: String, CaseIterable, Sendable, Encodable {
     case signatures
     /// The Vault API at that port, with malformed requests, false tokens and false logins.
     case vault
+    /// TTLV over TLS, from a bound caller and from strangers.
+    case kmip
 
     package var needsHTTPPort: Bool { [.http, .signatures, .vault].contains(self) }
+    /// Credentials and bindings need a feature level that a federation reaches only after all its nodes have run.
+    package var needsAllNodes: Bool { needsHTTPPort || self == .kmip }
 }

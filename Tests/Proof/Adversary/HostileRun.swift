@@ -24,7 +24,7 @@ package struct HostileRun: Sendable {
         self.setup = setup
         self.inputs = inputs
         self.seed = seed
-        self.ports = ports ?? HostilePort.allCases.filter { !$0.needsHTTPPort || setup.target.httpPort != nil }
+        self.ports = ports ?? HostilePort.allCases.filter(setup.has)
         self.promise = promise
     }
 

@@ -1,3 +1,4 @@
+import Addressing
 import Authority
 import ClientAPI
 import FederationHarness
@@ -64,6 +65,12 @@ package struct HostileSetup: Sendable {
         await socket.close()
     }
 
+    /// Whether the attacked node has the port.
+    func has(_ port: HostilePort) -> Bool {
+        guard port != .kmip else { return (try? address(of: port)) != nil }
+        return !port.needsHTTPPort || target.httpPort != nil
+    }
+
     func httpPort() throws -> Int {
         guard let port = target.httpPort else { throw TestFailure("node \(target.name) has no httpPort") }
         return Int(port)
@@ -75,6 +82,8 @@ package struct HostileSetup: Sendable {
         case .api: try SocketAddress(ipAddress: host, port: Int(target.apiPort))
         case .metrics: try SocketAddress(ipAddress: host, port: Int(target.metricsPort))
         case .http, .signatures, .vault: try SocketAddress(ipAddress: host, port: httpPort())
+        case .kmip:
+            try SocketAddress(ipAddress: host, port: federation.kmipAddress(of: target, for: plugin.placement).port)
         case .plugin: try SocketAddress(unixDomainSocketPath: plugin.files.socketPath)
         }
     }

@@ -18,13 +18,16 @@ struct HostileTests {
     @Test("Malformed input and false tokens for the Vault API disturb nobody")
     func vaultVolleys() async throws { try await attack([.vault], inputs: 2000, seed: 20_261_229) }
 
-    /// - Parameter ports: those of the HTTP port, or nil for all others.
+    @Test("Malformed input and strangers at a KMIP port disturb nobody")
+    func kmipVolleys() async throws { try await attack([.kmip], inputs: 2000, seed: 20_261_229) }
+
+    /// - Parameter ports: those that a node has only when asked, or nil for all others.
     private func attack(_ ports: [HostilePort]?, inputs: Int, seed: UInt64) async throws {
-        let attacksHTTP = ports != nil
+        let opensPorts = ports != nil
         // The attacker has the certificate of us-east. That node runs only where credentials need the feature level.
-        try await TestFederation.run(without: attacksHTTP ? [] : ["us-east"]) { federation, client in
+        try await TestFederation.run(without: opensPorts ? [] : ["us-east"]) { federation, client in
             try await federation.allowPlugins(client)
-            let opened = attacksHTTP ? try await openHTTPPorts(of: federation) : federation
+            let opened = opensPorts ? try await openFurtherPorts(of: federation) : federation
             let name = try await federation.leader(client)
             let holders = federation.federation.topology.nodes.filter { TestFederation.holders.contains($0.name) }
             let plugin = try LocalPlugin(
@@ -53,8 +56,8 @@ struct HostileTests {
         }
     }
 
-    /// Restarts the holders, because a node reads its HTTP port only at the start.
-    private func openHTTPPorts(of federation: TestFederation) async throws -> TestFederation {
+    /// Restarts the holders, because a node reads its HTTP and KMIP ports only at the start.
+    private func openFurtherPorts(of federation: TestFederation) async throws -> TestFederation {
         let local = federation.federation
         try await federation.stop()
         // The federation has a block of a hundred ports, and uses the first twelve.
@@ -62,6 +65,7 @@ struct HostileTests {
         try PrivateFile.write(topology.text, to: local.topologyPath, replacing: true)
         let opened = TestFederation(
             federation: try LocalFederation(topologyPath: local.topologyPath, layout: local.layout))
+        try opened.federation.openKMIPPorts(for: "eu", aboveMetrics: 24)
         try await opened.begin(without: ["us-east"])
         return opened
     }

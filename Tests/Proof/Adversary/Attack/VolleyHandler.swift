@@ -26,7 +26,7 @@ final class VolleyHandler: ChannelInboundHandler {
     private let done: EventLoopPromise<VolleyOutcome>
     private var outcome = VolleyOutcome()
     private var answers = HTTP2AnswerCounter()
-    private var statuses: HTTP1StatusCheck?
+    private var statuses: (any AnswerCheck)?
     private var started = NIODeadline.now()
     private var timer: Scheduled<Void>?
     private var hasBegun = false
@@ -35,6 +35,7 @@ final class VolleyHandler: ChannelInboundHandler {
         self.volley = volley
         self.done = done
         if case .statuses(let allowed, let count) = volley.ending { statuses = HTTP1StatusCheck(allowed, count: count) }
+        if case .refusals(let count) = volley.ending { statuses = KMIPResponseCheck(count: count) }
     }
 
     func channelActive(context: ChannelHandlerContext) {
@@ -95,7 +96,7 @@ final class VolleyHandler: ChannelInboundHandler {
         context.flush()
         trickle(volley.trickle[...], context)
         switch volley.ending {
-        case .server, .answers, .statuses:
+        case .server, .answers, .statuses, .refusals:
             after(VolleyOutcome.patience, context) { handler, context in
                 handler.outcome.isHung = true
                 handler.sever(context)

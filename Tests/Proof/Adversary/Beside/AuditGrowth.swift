@@ -26,7 +26,7 @@ package struct AuditGrowth: Sendable, Encodable {
         while true {
             let entries = try AuditReader.entries(directory: directory, after: last, limit: page)
             count += entries.map(\.record).count { record in
-                record.action == "authenticate"
+                record.action == "authenticate" && record.door != "kmip"
                     || ["aws", "vault"].contains(record.door) && !signers.contains(record.principal)
             }
             guard entries.count == page else { return count }

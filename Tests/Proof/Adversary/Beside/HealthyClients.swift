@@ -18,6 +18,8 @@ final class HealthyClients: Sendable {
     let aws: AWSAccess?
     /// Nil unless the Vault API is attacked.
     let vault: VaultAccess?
+    /// Nil unless a KMIP port is attacked.
+    let kmip: KMIPAccess?
     private let setup: HostileSetup
     private let node: UnaryClient
     private let socket: KMSSocket
@@ -34,17 +36,19 @@ final class HealthyClients: Sendable {
         client = try await FailoverClient(configuration)
         aws = ports.contains(where: \.needsHTTPPort) ? try await AWSAccess(setup, by: client) : nil
         vault = ports.contains(.vault) ? try await VaultAccess(setup, by: client) : nil
+        kmip = ports.contains(.kmip) ? try await KMIPAccess(setup, by: client) : nil
         node = try Self.connection(to: setup)
         socket = try KMSSocket(placement: setup.plugin.placement, path: setup.plugin.files.socketPath)
     }
 
     /// Those beside the one whose writes must be replicated.
     var callers: [Callers] {
-        let always = [
+        var always = [
             Callers("encrypt and decrypt at the node", perSecond: 50) { try await self.crypt($0) },
             Callers("encrypt and decrypt at the plugin", perSecond: 50) { try await self.seal($0) },
             Callers("GET /metrics", perSecond: 10) { _ in try await self.scrape() },
         ]
+        if let kmip { always.append(kmip.callers(newcomer: Self.newcomer)) }
         guard let aws else { return always }
         let overHTTP = Callers("encrypt and decrypt over HTTP", perSecond: 20) { try await Self.crypt($0, with: aws) }
         return always + [overHTTP] + (vault?.callers(newcomer: Self.newcomer) ?? [])
@@ -54,6 +58,7 @@ final class HealthyClients: Sendable {
         await client.close()
         await aws?.client.close()
         await vault?.close()
+        await kmip?.close()
         await node.close()
         await socket.close()
     }

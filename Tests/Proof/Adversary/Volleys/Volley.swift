@@ -20,6 +20,8 @@ package struct Volley: Sendable {
         case answers(Int)
         /// The server must answer so many requests of HTTP/1.1, each with one of these statuses.
         case statuses(Range<Int>, count: Int)
+        /// The server must answer so many messages of KMIP, each with a failure.
+        case refusals(count: Int)
         /// Leaves when the server has ended the connection, or after a while.
         case leave(after: Int)
         /// The same with a reset instead of an orderly end.

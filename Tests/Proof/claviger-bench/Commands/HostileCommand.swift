@@ -24,7 +24,7 @@ struct HostileCommand: AsyncParsableCommand {
     var seed: UInt64 = 20_261_123
 
     @Option(
-        parsing: .upToNextOption, help: "What is attacked. http, signatures and vault need a run without peer."
+        parsing: .upToNextOption, help: "What is attacked. http, signatures, vault and kmip need a run without peer."
     )
     var ports: [HostilePort] = [.peer, .api, .metrics, .plugin]
 
@@ -43,13 +43,13 @@ struct HostileCommand: AsyncParsableCommand {
     @Option(help: "Megabytes that no process may grow by.")
     var growth = 256.0
 
-    /// Credentials need a feature level that a federation reaches only after all its nodes have run. The attack on the
-    /// peer port needs a node that has never run.
+    /// The attack on the peer port needs a node that has never run.
+    private var needsAllNodes: Bool { ports.contains(where: \.needsAllNodes) }
     private var attacksHTTP: Bool { ports.contains(where: \.needsHTTPPort) }
 
     func validate() throws {
-        if attacksHTTP, ports.contains(.peer) {
-            throw ValidationError("--ports: peer excludes http, signatures and vault")
+        if needsAllNodes, ports.contains(.peer) {
+            throw ValidationError("--ports: peer excludes http, signatures, vault and kmip")
         }
         guard (1...10_000_000).contains(inputs) else { throw ValidationError("--inputs is from 1 to 10000000") }
         guard target != captured else { throw ValidationError("--target and --captured are two nodes") }
@@ -62,7 +62,8 @@ struct HostileCommand: AsyncParsableCommand {
         // Each attack takes minutes: the usual limit is for shorter measurements.
         options.limit = max(options.limit, 600 + inputs * HostilePort.allCases.count / 100)
         let bench = try await BenchFederation.open(
-            options, topology: defaultTopology(), without: attacksHTTP ? nil : captured)
+            options, topology: defaultTopology(), without: needsAllNodes ? nil : captured,
+            servesKMIP: ports.contains(.kmip))
         let machine = Machine(directory: bench.directory)
         let setup = try await setup(bench)
         var promise = HostileReport.Promise()

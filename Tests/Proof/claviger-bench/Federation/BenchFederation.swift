@@ -29,8 +29,9 @@ struct BenchFederation: Sendable {
     /// - Parameters:
     ///   - topology: the text of one, in place of the file that the options name.
     ///   - absent: a node that is not started with the others.
+    ///   - servesKMIP: whether the nodes that are started here get a KMIP port for the placement.
     static func open(
-        _ options: FederationOptions, topology: String? = nil, without absent: String? = nil
+        _ options: FederationOptions, topology: String? = nil, without absent: String? = nil, servesKMIP: Bool = false
     ) async throws -> BenchFederation {
         guard ProgramVersion.isOptimized else { throw BenchFailure(unoptimized: "claviger-bench is") }
         Cleanup.arm(limit: options.limit)
@@ -38,7 +39,7 @@ struct BenchFederation: Sendable {
         if options.isOwn {
             let file = options.topology ?? "topology/local.yaml"
             let text = try topology ?? TextFile.read(file, limit: FederationTopology.fileLimit)
-            federation = try await started(options, topology: text, without: absent)
+            federation = try await started(options, topology: text, without: absent, servesKMIP: servesKMIP)
         } else if let directory = options.directory {
             let layout = try LocalLayout(directory)
             guard let topology = layout.recordedTopologyPath() else {
@@ -67,13 +68,14 @@ struct BenchFederation: Sendable {
     }
 
     private static func started(
-        _ options: FederationOptions, topology: String, without absent: String?
+        _ options: FederationOptions, topology: String, without absent: String?, servesKMIP: Bool
     ) async throws -> BenchFederation {
         let directory = try TemporaryDirectory(isKept: options.keep).path
         let path = "\(directory)/topology.yaml"
         try PrivateFile.write(try PortShift.apply(options.portOffset, to: topology), to: path)
         let local = try LocalFederation(topologyPath: path, layout: try LocalLayout("\(directory)/local"))
         Cleanup.add { _ = LocalProcess.stop(local.topology.nodes.map { local.process(of: $0) }) }
+        if servesKMIP { try local.openKMIPPorts(for: options.placement, aboveMetrics: 500) }
         let running = RunningFederation(local, daemon: try options.daemonPath())
         try await running.begin(without: absent.map { [$0] } ?? [], progress: Progress.tell)
         let federation = try await connected(to: running, options)
