@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from aws_site import three_nodes
 from console_people import govern, two_placements
+from kmip_site import KMIPSite, four_nodes
 from pkcs11_site import build_sanitized
 from vault_site import Caller, VaultSite
 
@@ -27,13 +28,15 @@ def pytest_runtest_makereport():
     return report
 
 
-def start(programs: Programs, topology: Path, request: pytest.FixtureRequest) -> Federation:
+def start(programs: Programs, topology: Path, request: pytest.FixtureRequest, *, kmip: bool = False) -> Federation:
     """Starts a federation that ends with the requesting fixture, even if the start fails."""
     cleanup = ExitStack()
     request.addfinalizer(cleanup.close)
     federation = cleanup.enter_context(Federation(programs))
     FEDERATIONS.append(federation)
     cleanup.callback(FEDERATIONS.remove, federation)
+    if kmip:
+        KMIPSite.prepare(federation, topology)
     federation.up(topology)
     return federation
 
@@ -92,6 +95,24 @@ def vault(vault_site) -> Caller:
 def own_vault_site(start_federation, tmp_path) -> VaultSite:
     """Three nodes with HTTP ports, for this test alone."""
     return VaultSite(start_federation(three_nodes(tmp_path)))
+
+
+@pytest.fixture(scope="session")
+def kmip_site(programs, request, tmp_path_factory) -> KMIPSite:
+    """Three holders of `eu` and one other node, each with a KMIP port, for all tests that leave nodes alone."""
+    return KMIPSite(start(programs, four_nodes(tmp_path_factory.mktemp("kmip")), request, kmip=True))
+
+
+@pytest.fixture
+def start_kmip_site(programs, request) -> Callable[[Path], KMIPSite]:
+    """Starts a federation with KMIP ports for `eu` from a topology file, for this test alone."""
+    return lambda topology: KMIPSite(start(programs, topology, request, kmip=True))
+
+
+@pytest.fixture
+def own_kmip_site(start_kmip_site, tmp_path) -> KMIPSite:
+    """The nodes of `kmip_site`, for this test alone."""
+    return start_kmip_site(four_nodes(tmp_path))
 
 
 @pytest.fixture(scope="session")

@@ -270,6 +270,9 @@ class Requests:
         def method() -> Request:
             return {"scope": self._mostly("eu/fixed", "eu", "mars/acme"), "name": self._mostly("apps", "no name")}
 
+        def binding() -> Request:
+            return {"placement": self._placement(), "name": self._mostly("array", "no name")}
+
         return {
             "CreateCredential": user,
             "ListCredentials": user,
@@ -279,6 +282,9 @@ class Requests:
             "ListLoginMethods": lambda: {"scope": method()["scope"]},
             "RemoveLoginMethod": method,
             "SetLoginKeys": lambda: method() | {"jwks": b"{}"},
+            "BindKmipCaller": lambda: binding() | {"tenant": "fixed", "principal": self._mostly("spiffe://d/a", "")},
+            "ListKmipBindings": lambda: {"placement": self._placement()},
+            "UnbindKmipCaller": binding,
         }
 
     def _mounts(self) -> dict[str, Callable[[], Request]]:

@@ -99,6 +99,7 @@ def test_another_jurisdiction_gets_nothing_of_a_placements_contents(governed, an
         "access/credentials": {"scope": "eu"},
         "access/logins": {"scope": "eu/acme"},
         "access/login": {"scope": "eu/acme", "name": "apps"},
+        "access/bindings": {"placement": "eu"},
         "access/explain": {"target": "eu/acme/orders", "principal": SHOP, "action": "encrypt"},
         "approvals/list": {"placement": "bank"},
         "approvals/show": {"placement": "bank", "id": "0" * 64},

@@ -37,6 +37,16 @@ def test_credentials_and_login_methods_are_shown_without_secrets(governed, anns,
     assert browser.all("main :is(img, b)") == []
 
 
+def test_kmip_bindings_say_whose_key_material_can_leave(governed, anns, browser):
+    bind = ["kmip", "bind", "eu", "--tenant", "acme", "--principal"]
+    governed.claviger(*bind, "spiffe://claviger.local/workload/array", "array", "--releasable", "--jurisdiction", "EU")
+    governed.claviger(*bind, "spiffe://claviger.local/workload/bao", "bao")
+
+    browser.log_in(anns, "/access?view=kmip&placement=eu")
+    assert "releasable" in browser.find("tr", "array").text
+    assert "never leaves" in browser.find("tr", "bao").text
+
+
 def test_a_text_that_differs_from_the_request_is_not_signed(governed, anns, browser):
     request = open_request(governed, *policy_put(governed, "bank", "altered", "plain"))
     browser.log_in(anns, f"/approvals?placement=bank&request={request}")
