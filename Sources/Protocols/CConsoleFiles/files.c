@@ -77,6 +77,9 @@ static const console_file files[] = {
     {"keys/list.js", (const unsigned char[]){
 #embed "Web/keys/list.js" suffix(, 0)
     }},
+    {"keys/objects.js", (const unsigned char[]){
+#embed "Web/keys/objects.js" suffix(, 0)
+    }},
     {"keys/receipt.js", (const unsigned char[]){
 #embed "Web/keys/receipt.js" suffix(, 0)
     }},

@@ -5,7 +5,7 @@ public import FoundationEssentials
 public struct KeyMetadata: Hashable, Sendable {
     /// What a key or version may be used for.
     public enum State: String, Hashable, Sendable {
-        /// Not yet in use.
+        /// Not yet in use: a new version on its way to the holders, or a key that its KMIP client has not activated.
         case pending
         /// Encrypts and decrypts.
         case active
@@ -52,6 +52,8 @@ public struct KeyMetadata: Hashable, Sendable {
     public let purpose: String
     public let isExportable: Bool
     public let isImported: Bool
+    /// Whether KMIP clients can fetch the material in the clear.
+    public let isReleasable: Bool
     /// The oldest version that may still be used.
     public let floor: UInt32
     /// Nil where the key has no rule of its own.
@@ -70,6 +72,7 @@ public struct KeyMetadata: Hashable, Sendable {
         purpose = key.purpose
         isExportable = key.exportable
         isImported = key.imported
+        isReleasable = key.releasable
         floor = key.floor
         let limits = key.rotation
         rotation =
@@ -90,7 +93,7 @@ public struct KeyMetadata: Hashable, Sendable {
 extension KeyMetadata.State {
     fileprivate init(_ state: Claviger_V1_KeyState) {
         switch state {
-        case .pending: self = .pending
+        case .pending, .preActive: self = .pending
         case .active: self = .active
         case .disabled: self = .disabled
         case .deactivated: self = .deactivated

@@ -12,6 +12,7 @@ package struct KeyServices: Sendable {
     package let clusters: ClusterRecordService
     package let pairs: KeyPairService
     package let finder: KeyFinder
+    package let objects: ObjectService
     /// For services that use keys in ways of their own.
     package let uses: KeyUses
 
@@ -27,5 +28,6 @@ package struct KeyServices: Sendable {
         clusters = ClusterRecordService(core: core)
         pairs = KeyPairService(core: core)
         finder = KeyFinder(core: core)
+        objects = ObjectService(uses: uses)
     }
 }

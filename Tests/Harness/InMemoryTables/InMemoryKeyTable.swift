@@ -54,6 +54,7 @@ package struct InMemoryKeyTable: KeyTable, Equatable, Sendable {
     package mutating func put(_ tenant: Tenant) { tenantRows[tenant.name] = tenant }
 
     package func key(_ id: KeyID) -> Key? { keyRows[id] }
+    package func holder(of name: ObjectName) -> KeyID? { keyRows.rows.first { $0.heldNames.contains(name) }?.id }
     package func hasKeys() -> Bool { !keyRows.rows.isEmpty }
     package func key(named name: KeyName) -> Key? { names[name].flatMap { keyRows[$0] } }
     package mutating func put(_ key: Key) {

@@ -56,6 +56,8 @@ struct ActionCalls: Sendable {
 
     /// A key that every caller of the table may use as the other side of a ReEncrypt.
     static let sharedKey = "eu/shared/target"
+    /// Each subject has a releasable key with this suffix and the same tags.
+    static let rawSuffix = "-raw"
     /// No key has this generation.
     private static let stale: UInt64 = 999
 
@@ -149,6 +151,7 @@ struct ActionCalls: Sendable {
         case .rotateKey, .disableKey, .enableKey, .tagKey, .deactivateKey, .compromiseKey, .setKeyFloor, .getKeyUsage,
             .scheduleDestruction, .cancelDestruction, .destroyKey, .createGrant, .revokeGrant:
             [Row(level: .key, call: Self.done { try await manage(action, $0.key, in: $1) })]
+        case .releaseKey: [Row(level: .key, suffix: Self.rawSuffix, call: Self.done(release))]
         case .createKey, .importKey, .describeKey, .generateRandom, .setRotation: rowsOfNames(action)
         case .listKeys, .listGrants, .listLimits, .readAudit, .createReport: rowsOfLists(action)
         case .setLimit, .explainPolicy, .restoreBackup: rowsThatCover(action)
@@ -177,6 +180,11 @@ struct ActionCalls: Sendable {
             _ = try await body(subject, context)
             return true
         }
+    }
+
+    @Sendable private func release(_ subject: Subject, in context: RequestContext) async throws -> Any {
+        let key = try node.runtime?.view.key(named: KeyName(parsing: subject.key + Self.rawSuffix))?.key
+        return try await node.objects.get(key?.id.uuid ?? "", for: node.caller(subject.tenant, in: context))
     }
 
     private func whole(_ action: Action, of placement: String) -> Call {

@@ -178,6 +178,10 @@ extension Operations {
                 let tags = [KeyTag(key: "tier", value: tier)]
                 _ = try await node.keys.createKey(
                     key, algorithm: .aes256, tags: tags, idempotencyKey: [], in: node.context())
+                _ = try await node.keys.createKey(
+                    key + ActionCalls.rawSuffix, algorithm: .rawAES256, isReleasable: true, tags: tags,
+                    idempotencyKey: [],
+                    in: node.context())
                 let admin = node.context(Federation.operatorID)
                 let end = Int64(Date().timeIntervalSince1970 * 1000) + 3_600_000
                 let grant = Grant(principal: Federation.workload, actions: [.encrypt], expiresAt: end)

@@ -120,6 +120,7 @@ final class FederationNode: Sendable {
     var lifecycle: LifecycleService { services.lifecycle }
     var imports: ImportService { services.imports }
     var exports: ExportService { services.exports }
+    var objects: ObjectService { services.objects }
     var policies: PolicyService { PolicyService(core: core) }
     var grants: GrantService { GrantService(core: core) }
     var limits: LimitService { LimitService(core: core) }

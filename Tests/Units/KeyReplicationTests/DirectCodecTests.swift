@@ -161,7 +161,9 @@ private struct RandomValues {
         KeyUsage(
             key: id(),
             callers: several {
-                .init(version: .init($0.small()), principal: $0.text(), region: $0.text(), lastUsed: $0.signed())
+                .init(
+                    version: .init($0.small()), principal: $0.text(), region: $0.text(), lastUsed: $0.signed(),
+                    lastReleased: $0.signed())
             }, totals: several { .init(version: .init($0.small()), uses: $0.number(), bytes: $0.number()) })
     }
 
@@ -175,7 +177,7 @@ private struct RandomValues {
 
     private mutating func version() -> KeyVersion {
         let states: [KeyState] = [
-            .preActive, .active, .suspended, .deactivated, .compromised, .destroyed,
+            .preActive, .active, .suspended, .deactivated, .compromised, .destroyed, .awaitingActivation,
             .pendingDestruction(deadline: signed(), compromised: flag()),
         ]
         var version = KeyVersion(
@@ -213,7 +215,9 @@ private struct RandomValues {
     private mutating func specification() -> KeySpecification {
         let algorithm = pick(Algorithm.allCases)
         if flag() { return KeySpecification(algorithm) }
-        return KeySpecification(algorithm, purpose: pick(KeyPurpose.allCases), isExportable: flag(), isImported: flag())
+        return KeySpecification(
+            algorithm, purpose: pick(KeyPurpose.allCases), isExportable: flag(), isImported: flag(),
+            isReleasable: flag())
     }
 
     private mutating func wrapped() -> WrappedKeyMaterial {

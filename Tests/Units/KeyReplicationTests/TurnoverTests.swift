@@ -87,11 +87,11 @@ import Testing
         let names = """
             aes-256 ed25519 ecdsa-p256 ecdsa-p384 ecdsa-p521 ecdsa-secp256k1 rsa-2048 rsa-3072 rsa-4096 ml-dsa-65 \
             ml-dsa-87 hmac-sha256 hmac-sha384 hmac-sha512 ecdh-p256 ecdh-p384 ecdh-p521 x25519 ml-kem-768 ml-kem-1024 \
-            x-wing
+            x-wing raw-aes-128 raw-aes-192 raw-aes-256 secret
             """
         let numbers = names.split(separator: " ").compactMap { Algorithm(rawValue: String($0)) }.map {
             Key(id: KeyID(high: 0, low: 1), name: name, algorithm: $0, createdAt: 0, versions: []).proto.algorithm
         }
-        #expect(numbers == Array(1...21))
+        #expect(numbers == Array(1...25))
     }
 }

@@ -32,7 +32,7 @@ package enum Check: String, Hashable, Sendable, CaseIterable {
         case .tooWeak: "keys with fewer bits of security than minStrength"
         case .notPostQuantum: "keys that a quantum computer would break"
         case .versionTooOld: "keys whose primary version protects for longer than maxAge"
-        case .exportable: "keys that can be exported"
+        case .exportable: "keys that can be exported or released"
         case .compromised: "keys with a compromised version that is not scheduled for destruction"
         }
     }

@@ -52,13 +52,13 @@ package struct CompliancePolicy: Hashable, Sendable {
         guard key.hasMaterial else { return [] }
         var found: [Check] = []
         if !algorithms.contains(key.algorithm) { found.append(.algorithmNotAllowed) }
-        if key.algorithm.strength < minStrength { found.append(.tooWeak) }
+        if let strength = key.algorithm.strength, strength < minStrength { found.append(.tooWeak) }
         if requirePostQuantum, !key.algorithm.isPostQuantum { found.append(.notPostQuantum) }
         let bound = maxAge(of: key.algorithm)
         if bound > 0, key.status(at: now) == .active, let since = key.primaryVersion?.activatedAt, since < now - bound {
             found.append(.versionTooOld)
         }
-        if key.isExportable, !allowExportable { found.append(.exportable) }
+        if key.isExportable || key.isReleasable, !allowExportable { found.append(.exportable) }
         if key.versions.contains(where: { $0.state == .compromised }) { found.append(.compromised) }
         return found
     }

@@ -23,18 +23,23 @@ extension Key {
 extension Algorithm {
     /// Bits of security against classical computers, by NIST SP 800-57 part 1 and the categories of FIPS 203 and 204.
     /// RSA with 4096 bits lies between two rows of the former and gets the lower one.
-    var strength: Int {
+    /// That of a secret is not known.
+    var strength: Int? {
         switch self {
         case .rsa2048: 112
-        case .ed25519, .x25519, .ecdsaP256, .ecdsaSecp256k1, .ecdhP256, .rsa3072, .rsa4096: 128
-        case .ecdsaP384, .ecdhP384, .mlDSA65, .mlKEM768, .xWing: 192
-        case .aes256, .ecdsaP521, .ecdhP521, .mlDSA87, .mlKEM1024, .hmacSHA256, .hmacSHA384, .hmacSHA512: 256
+        case .ed25519, .x25519, .ecdsaP256, .ecdsaSecp256k1, .ecdhP256, .rsa3072, .rsa4096, .rawAES128: 128
+        case .ecdsaP384, .ecdhP384, .mlDSA65, .mlKEM768, .xWing, .rawAES192: 192
+        case .aes256, .ecdsaP521, .ecdhP521, .mlDSA87, .mlKEM1024, .hmacSHA256, .hmacSHA384, .hmacSHA512, .rawAES256:
+            256
+        case .secret: nil
         }
     }
 
     var isPostQuantum: Bool {
         switch self {
         case .aes256, .hmacSHA256, .hmacSHA384, .hmacSHA512, .mlDSA65, .mlDSA87, .mlKEM768, .mlKEM1024, .xWing: true
+        // Symmetric keys count as such, as in the lowest category of NIST, which is that of AES-128.
+        case .rawAES128, .rawAES192, .rawAES256, .secret: true
         case .ed25519, .x25519, .ecdsaP256, .ecdsaP384, .ecdsaP521, .ecdsaSecp256k1, .ecdhP256, .ecdhP384, .ecdhP521,
             .rsa2048, .rsa3072, .rsa4096:
             false

@@ -88,18 +88,20 @@ extension Assessment {
     }
 
     private var rights: Report.Table {
-        let using = Set(ActionGroup.use.actions + [.exportKey]).subtracting([.generateRandom])
+        let using = Set(ActionGroup.use.actions + [.exportKey, .releaseKey]).subtracting([.generateRandom])
         let relevant = namedStatements.filter { !using.isDisjoint(with: $0.statement.actions.flatMap(\.actions)) }
         return Report.Table(
             "keys", ["key", "allowedBy", "forbiddenBy", "grantedTo", "tags"],
-            note: "Statements that select the key and name a use or its export. Each holds for its own principals, "
-                + "actions and context; `claviger policy explain` decides one case.", of: keys
+            note:
+                "Statements that select the key and name a use, its export or its release. Each holds for its own "
+                + "principals, actions and context; `claviger policy explain` decides one case.", of: keys
         ) { key in
             let target = AccessTarget(key.name, tags: key.tags)
             let matching = relevant.filter { $0.statement.keys.matches(target) }
             // The group `read` has getPublicKey, which is no use of a key that has no public half.
-            let isSymmetric = key.algorithm == .aes256 || key.purpose == .mac
-            let possible = isSymmetric ? using.subtracting([.getPublicKey]) : using
+            let isSymmetric = key.algorithm == .aes256 || key.purpose == .mac || key.algorithm.isRaw
+            var possible = isSymmetric ? using.subtracting([.getPublicKey]) : using
+            if !key.isReleasable { possible.remove(.releaseKey) }
             let allowing = matching.filter {
                 $0.statement.effect == .allow && !possible.isDisjoint(with: $0.statement.actions.flatMap(\.actions))
             }

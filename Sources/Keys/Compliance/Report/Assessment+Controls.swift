@@ -81,10 +81,11 @@ extension Assessment {
                 + "shares not wiped: \(state.escrows.flatMap(\.shares).count { $0.confirmedAt == nil })"
         case .inventory:
             return "keys: \(keys.count); algorithms: \(Set(keys.map(\.algorithm)).count); "
-                + "imported: \(keys.count(where: \.isImported)); exportable: \(keys.count(where: \.isExportable))"
+                + "imported: \(keys.count(where: \.isImported)); exportable: \(keys.count(where: \.isExportable)); "
+                + "releasable: \(keys.count(where: \.isReleasable))"
         case .strength:
             let live = keys.lazy.filter(\.hasMaterial).map(\.algorithm)
-            return "weakest key: \(live.map(\.strength).min().map { "\($0) bits" } ?? "none"); "
+            return "weakest key: \(live.compactMap(\.strength).min().map { "\($0) bits" } ?? "none"); "
                 + "post-quantum: \(live.count(where: \.isPostQuantum)) of \(live.count)"
         case .rotation:
             return "keys with a rotation policy: \(keys.count { rotation(of: $0) != RotationPolicy() }) of "

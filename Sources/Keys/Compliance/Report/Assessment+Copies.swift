@@ -2,7 +2,7 @@ import KeyModel
 
 /// The versions of which a copy exists outside the placement, or may exist.
 extension Assessment {
-    var copyTables: [Report.Table] { [outsideCopies, exports] }
+    var copyTables: [Report.Table] { [outsideCopies, exports, releasedKeys] }
 
     /// Whether any version of the key was exported.
     func exportAnswer(of key: Key) -> ExportEvidence.Answer {
@@ -18,12 +18,35 @@ extension Assessment {
             imported += key.versions.count(where: key.wasImported(_:))
             for version in key.versions { answers[evidence(of: version, in: key).answer, default: 0] += 1 }
         }
+        let releasable = keys.filter(\.isReleasable)
+        let released = releasable.count { !releases(of: $0).isEmpty }
         let counts: [(count: Int, what: String)] = [
             (answers[.yes] ?? 0, "exported"), (answers[.unknown] ?? 0, "with unknown exports"), (imported, "imported"),
+            (released, "released"), (releasable.count - released, "releasable without a recorded release"),
         ]
         return counts.filter { $0.count > 0 }.map { "\(Report.counted($0.count, "version")) \($0.what)" }
             .joined(separator: ", ")
     }
+
+    /// One row for each caller who has fetched a key, and one for each releasable key without such a caller.
+    var releasedKeys: Report.Table {
+        Report.Table(
+            "releasableKeys", ["key", "id", "names", "state"] + KeyUsage.Caller.releaseColumns,
+            note: KeyUsage.Caller.releaseNote
+        ) { row in
+            for key in keys where key.isReleasable {
+                let subject: [Report.Value] = [
+                    .text(key.name.description), .text(key.id.description), .list(key.objectNames),
+                    .text(key.status(at: now).text),
+                ]
+                let releases = releases(of: key)
+                if releases.isEmpty { row(subject + [.absent, .absent, .absent]) }
+                for release in releases { row(subject + release.releaseCells) }
+            }
+        }
+    }
+
+    private func releases(of key: Key) -> [KeyUsage.Caller] { source.usage[key.id]?.releases ?? [] }
 
     private func evidence(of version: KeyVersion, in key: Key) -> ExportEvidence {
         ExportEvidence(of: version, in: key, lifecycle: state.lifecycle)

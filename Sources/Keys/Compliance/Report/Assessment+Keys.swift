@@ -2,7 +2,7 @@ import KeyModel
 
 /// What keys are made of, how old they are, and how they ended.
 extension Assessment {
-    var keyTables: [Report.Table] { [keyList, retiredVersions, secretList] }
+    var keyTables: [Report.Table] { [keyList, retiredVersions, releasedKeys, secretList] }
     var inventoryTables: [Report.Table] { [algorithms, hierarchy, objectedKeys] }
 
     private var keyList: Report.Table {
@@ -10,7 +10,7 @@ extension Assessment {
             "keys",
             [
                 "key", "id", "algorithm", "purpose", "state", "primary", "ageDays", "rotation", "lastUsed", "findings",
-                "tags",
+                "tags", "releasable",
             ],
             note: "The age is that of the primary version.", of: keys
         ) { key in
@@ -19,7 +19,7 @@ extension Assessment {
                 .text(key.purpose.rawValue), .text(key.status(at: now).text),
                 .number(UInt64(key.primary.rawValue)), days(since: key.primaryVersion?.activatedAt),
                 .list(rotation(of: key).bounds), .date(callers(of: key).first?.lastUsed),
-                .list(objections(to: key).map(\.rawValue)), .tags(key.tags),
+                .list(objections(to: key).map(\.rawValue)), .tags(key.tags), .flag(key.isReleasable),
             ]
         }
     }
@@ -56,7 +56,8 @@ extension Assessment {
                     let group = (groups[algorithm] ?? []).lazy.map { keys[$0] }.filter { $0.purpose == purpose }
                     guard !group.isEmpty else { continue }
                     row([
-                        .text(algorithm.rawValue), .text(purpose.rawValue), .count(algorithm.strength),
+                        .text(algorithm.rawValue), .text(purpose.rawValue),
+                        algorithm.strength.map { .count($0) } ?? .absent,
                         .flag(algorithm.isPostQuantum), .count(group.count),
                         .count(group.reduce(0) { $0 + $1.versions.count { $0.state != .destroyed } }),
                         days(since: group.compactMap { $0.primaryVersion?.activatedAt }.min()),

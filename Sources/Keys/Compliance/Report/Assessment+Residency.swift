@@ -125,17 +125,17 @@ extension Assessment {
             "keys",
             [
                 "key", "created", "usedIn", "formerHolders", "backups", "imported", "exportable", "exported", "state",
-                "tags",
+                "tags", "releasable",
             ],
             note: "Former holders and backups are those that may have had the key, by their dates. A key that is "
-                + "imported or exported may exist elsewhere too.", of: keys
+                + "imported, exported or releasable may exist elsewhere too.", of: keys
         ) { key in
             [
                 .text(key.name.description), .date(key.createdAt), .list(Set(callers(of: key).map(\.region)).sorted()),
                 .list(former.filter { $0.value >= key.createdAt }.map(\.key)),
                 .list(backups.filter { $0.value >= key.createdAt }.map(\.key)), .flag(key.isImported),
                 .flag(key.isExportable), .text(exportAnswer(of: key).rawValue), .text(key.status(at: now).text),
-                .tags(key.tags),
+                .tags(key.tags), .flag(key.isReleasable),
             ]
         }
     }

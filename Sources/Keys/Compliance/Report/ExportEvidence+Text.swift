@@ -36,3 +36,18 @@ extension KeyExport {
         ]
     }
 }
+
+extension KeyUsage.Caller {
+    static let releaseColumns = ["releasedTo", "region", "lastReleased"]
+    static let releaseNote =
+        "KMIP clients can fetch a releasable key in the clear. Copies outside Claviger are not covered. The region is "
+        + "that of the serving node. A date may be an hour behind, and only the audit log has every release."
+
+    /// The values of `releaseColumns`.
+    var releaseCells: [Report.Value] { [.text(principal), .text(region), .date(lastReleased)] }
+}
+
+extension Key {
+    /// The Names under which KMIP clients know the key, or knew it last.
+    var objectNames: [String] { object?.allAttributes.filter(\.isObjectName).compactMap(\.text) ?? [] }
+}

@@ -6,6 +6,8 @@ package struct VersionReceipt: Sendable {
     package let version: KeyVersion
     package let progress: DestructionReceipt
     package let exports: ExportEvidence
+    /// Those who are on record for having fetched the key in the clear.
+    package var releases: [KeyUsage.Caller] = []
 
     package init(of version: KeyVersion, in key: Key, progress: DestructionReceipt, lifecycle: LifecycleRecord) {
         self.key = key
@@ -16,6 +18,9 @@ package struct VersionReceipt: Sendable {
 
     /// This and what follows in milliseconds since 1970. Nil for a version that was made in the placement.
     package var importedAt: Int64? { key.wasImported(version) ? version.createdAt : nil }
+    /// Holders report releases afterwards, so one that is not on record may have happened all the same.
+    package var releaseAnswer: ExportEvidence.Answer { !releases.isEmpty ? .yes : key.isReleasable ? .unknown : .no }
+
     /// Nil unless the version waits for a deadline.
     package var destroyAfter: Int64? { version.deadlines.map(\.date).min() }
 
@@ -37,6 +42,7 @@ package struct VersionReceipt: Sendable {
         let copies: [(name: String, value: Report.Value)] = [
             ("importedAt", .date(importedAt)), ("exported", .text(exports.answer.rawValue)),
             ("exportCount", .number(exports.history.count)), ("exportSummary", .text(exports.summary)),
+            ("releasable", .flag(key.isReleasable)), ("released", .text(releaseAnswer.rawValue)),
         ]
         let origin: [(name: String, value: Report.Value)] = [
             ("clusterName", .unlessEmpty(clusterName)), ("cluster", .text(cluster)), ("made", .date(now)),
@@ -51,7 +57,10 @@ package struct VersionReceipt: Sendable {
         let exported = Report.Table(
             "recordedExports", KeyExport.columns, note: KeyExport.note, of: exports.history.listed
         ) { $0.cells }
-        return [exported] + progress.tables
+        let released = Report.Table(
+            "recordedReleases", KeyUsage.Caller.releaseColumns, note: KeyUsage.Caller.releaseNote, of: releases
+        ) { $0.releaseCells }
+        return [exported] + (key.isReleasable ? [released] : []) + progress.tables
     }
 
     private func verdict(at now: Int64) -> String {
@@ -60,7 +69,11 @@ package struct VersionReceipt: Sendable {
         switch exports.answer {
         case .yes: parts.append("it was exported, so a copy may exist outside")
         case .unknown: parts.append("whether it was exported is unknown")
-        case .no: parts.append("it was never exported")
+        case .no: if !key.isReleasable { parts.append("it was never exported") }
+        }
+        if key.isReleasable {
+            let fact = releases.isEmpty ? "it was releasable" : "it was released in the clear"
+            parts.append("\(fact), and copies outside Claviger are not covered")
         }
         return parts.joined(separator: "; ")
     }

@@ -94,7 +94,7 @@ final class EVPKey: Sendable {
         case .ellipticCurve: EVP_PKEY_EC
         case .ed25519: EVP_PKEY_ED25519
         case .x25519: EVP_PKEY_X25519
-        case .aes256, .hmac, .postQuantum: throw .unfitKey
+        case .aes256, .hmac, .postQuantum, .rawAES, .secret: throw .unfitKey
         }
     }
 
@@ -167,11 +167,16 @@ final class EVPKey: Sendable {
         }
     }
 
-    func encoded() throws(CryptoError) -> [UInt8] {
+    func encoded() throws(CryptoError) -> [UInt8] { try encoded(as: "SubjectPublicKeyInfo") { i2d_PUBKEY($0, &$1) } }
+
+    /// What one of OpenSSL's encoders makes of the key.
+    func encoded(
+        as format: String, by encode: (OpaquePointer, inout UnsafeMutablePointer<UInt8>?) -> Int32
+    ) throws(CryptoError) -> [UInt8] {
         var der: UnsafeMutablePointer<UInt8>?
-        let count = withPointer { i2d_PUBKEY($0, &der) }
+        let count = withPointer { encode($0, &der) }
         defer { CRYPTO_free(der, nil, 0) }
-        try require(count, "SubjectPublicKeyInfo")
+        try require(count, format)
         return Array(UnsafeBufferPointer(start: der, count: Int(count)))
     }
 }

@@ -1,3 +1,4 @@
+import COpenSSL
 import Synchronization
 
 /// What a version's material is: the raw bytes of a symmetric key, or a private key as PKCS #8 in DER.
@@ -8,6 +9,10 @@ package enum KeyType: Hashable, Sendable {
     case ellipticCurve(NamedCurve)
     case ed25519, x25519
     case postQuantum(PostQuantumScheme)
+    /// The key of a standard mode of AES. That of `aes256` is the input of a KDF.
+    case rawAES(bits: Int)
+    /// Bytes that are only kept.
+    case secret
 
     /// Longest encoding of a key that is parsed, in bytes.
     package static let encodingLimit = 8192
@@ -18,6 +23,8 @@ package enum KeyType: Hashable, Sendable {
     private var symmetricSizes: ClosedRange<Int>? {
         switch self {
         case .aes256: 32...32
+        case .rawAES(let bits): bits / 8...bits / 8
+        case .secret: 1...4096
         case .hmac(let hash): hash.size...128
         case .rsa, .ellipticCurve, .ed25519, .x25519, .postQuantum: nil
         }
@@ -25,6 +32,7 @@ package enum KeyType: Hashable, Sendable {
 
     /// New material. RSA takes up to seconds.
     package func generate() throws(CryptoError) -> SharedSecret {
+        guard self != .secret else { throw .unfitKey }
         if let symmetricSizes { return SharedSecret(try SystemRandom().secret(symmetricSizes.lowerBound)) }
         if case .postQuantum(let scheme) = self { return try scheme.generate() }
         return try EVPKey.generate(self).privateKeyInfo()
@@ -63,6 +71,12 @@ package enum KeyType: Hashable, Sendable {
         let parsed = try EVPKey.parse(privateKey: material, as: self)
         material.parsed.withLock { $0 = parsed }
         return parsed
+    }
+
+    /// The public half of an RSA key, as the RSAPublicKey of PKCS #1 in DER.
+    package func rsaPublicKey(of material: SharedSecret) throws(CryptoError) -> [UInt8] {
+        guard case .rsa = self, let key = try privateKey(material) as? EVPKey else { throw .unfitKey }
+        return try key.encoded(as: "RSAPublicKey") { i2d_PublicKey($0, &$1) }
     }
 
     /// Reads a SubjectPublicKeyInfo in DER. Throws `invalidInput` for a key of an unknown or unexpected type.

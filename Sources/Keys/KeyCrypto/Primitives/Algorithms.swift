@@ -3,6 +3,10 @@ import COpenSSL
 /// Algorithms fetched once from the configured OpenSSL provider; fetching costs more than using them.
 enum Algorithms {
     static let aes256GCM = Fetched(EVP_CIPHER_fetch(nil, "AES-256-GCM", nil))
+    /// By name, such as `AES-128-CBC`.
+    static let standardAES: [String: Fetched] = [128, 192, 256].reduce(into: [:]) { table, bits in
+        for name in ["AES-\(bits)-CBC", "AES-\(bits)-GCM"] { table[name] = Fetched(EVP_CIPHER_fetch(nil, name, nil)) }
+    }
     static let sha256 = Fetched(EVP_MD_fetch(nil, "SHA2-256", nil))
     static let hmac = Fetched(EVP_MAC_fetch(nil, "HMAC", nil))
     static let scrypt = Fetched(EVP_KDF_fetch(nil, "SCRYPT", nil))

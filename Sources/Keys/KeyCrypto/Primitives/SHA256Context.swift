@@ -29,15 +29,17 @@ final class SHA256Context {
     }
 }
 
-/// SHA-256 of public bytes, off the hot path.
+/// SHA-256, off the hot path.
 package enum SHA256Digest {
     package static func hash(_ bytes: [UInt8]) throws(CryptoError) -> [UInt8] {
+        try bytes.withRawBytes { (bytes) throws(CryptoError) in try hash(contentsOf: bytes) }
+    }
+
+    package static func hash(contentsOf bytes: UnsafeRawBufferPointer) throws(CryptoError) -> [UInt8] {
         let context = try SHA256Context()
         return try [UInt8](unsafeUninitializedCapacity: SHA256Context.size) {
             (buffer, initialized) throws(CryptoError) in
-            try bytes.withRawBytes { (bytes) throws(CryptoError) in
-                try context.hash(bytes, into: UnsafeMutableRawBufferPointer(buffer))
-            }
+            try context.hash(bytes, into: UnsafeMutableRawBufferPointer(buffer))
             initialized = SHA256Context.size
         }
     }

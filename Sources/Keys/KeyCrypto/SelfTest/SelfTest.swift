@@ -14,6 +14,7 @@ package enum SelfTest {
         try check("SP 800-108", counterKDF)
         try check("SP 800-108 against KBKDF", counterKDFAgainstKBKDF)
         try check("AES-256-GCM", aesGCM)
+        try check("AES-CBC", aesCBC)
         try check("scrypt", scrypt)
         try check("random generator") { () throws(CryptoError) in
             let random = SystemRandom()
@@ -99,6 +100,14 @@ package enum SelfTest {
             }
         }
         return sealed == V.gcmCiphertext + V.gcmTag && opened == V.gcmPlaintext
+    }
+
+    private static func aesCBC() throws(CryptoError) -> Bool {
+        typealias V = SelfTestVectors
+        let key = try SharedSecret(copying: V.cbcKey)
+        let ciphertext = try StandardAES.cbc.encrypt(V.cbcPlaintext, key: key, iv: V.cbcIV)
+        let opened = try StandardAES.cbc.decrypt(ciphertext, key: key, iv: V.cbcIV)
+        return ciphertext.starts(with: V.cbcCiphertext) && opened == V.cbcPlaintext
     }
 
     private static func scrypt() throws(CryptoError) -> Bool {

@@ -30,6 +30,12 @@ enum SelfTestVectors {
             + "8cb08e48590dbb3da7b08b1056828838c5f61e6393ba7a0abcc9f662")
     static let gcmTag = hex("76fc6ece0f4e1768cddf8853bb2d551b")
 
+    /// NIST SP 800-38A, the first block of F.2.1.
+    static let cbcKey = hex("2b7e151628aed2a6abf7158809cf4f3c")
+    static let cbcIV = hex("000102030405060708090a0b0c0d0e0f")
+    static let cbcPlaintext = hex("6bc1bee22e409f96e93d7e117393172a")
+    static let cbcCiphertext = hex("7649abac8119b246cee98e9b12e9197d")
+
     /// RFC 7914, section 12, `password` and `NaCl`.
     static let scryptOutput = hex(
         "fdbabe1c9d3472007856e7190d01e9fe7c6ad7cbc8237830e77376634b373162"

@@ -93,6 +93,8 @@ extension KeyType {
     package var algorithmNames: [String] {
         switch self {
         case .aes256: ["aes-256"]
+        case .rawAES(let bits): ["raw-aes-\(bits)"]
+        case .secret: ["secret"]
         case .hmac(let hash): ["hmac-\(hash.rawValue)"]
         case .rsa(let bits): ["rsa-\(bits)"]
         case .ellipticCurve(.p256): ["ecdsa-p256", "ecdh-p256"]

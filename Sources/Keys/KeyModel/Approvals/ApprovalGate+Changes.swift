@@ -36,7 +36,7 @@ extension ApprovalGate {
         case .backup(let change): return try describe(change, in: &table)
         case .transit(let change): return try describe(change, in: &table)
         case .resources(let changes): return try describe(changes, in: &table)
-        case .secret: return nil
+        case .secret, .object: return nil
         case .initialize, .admitHolder, .removeHolder, .updatePlacement, .beginEpoch, .recordReceipt, .activateEpoch,
             .retireEpoch, .putTenantKey, .createKey, .rotateKey, .activateVersion, .disableKey, .enableKey,
             .raiseFeatureLevel, .assignReplicas, .close, .maintenance:

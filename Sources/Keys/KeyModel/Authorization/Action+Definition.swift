@@ -83,6 +83,7 @@ extension Action {
             .init(level: 5, .secret, in: [.secrets])
         case .destroySecret: .init(level: 5, .secret, in: [.secrets], forbiddenWith: [.deleteSecret])
         case .manageMounts, .createSecretId: .init(level: 5, .tenant, in: [])
+        case .releaseKey: .init(level: 5, .key, in: [], forbiddenWith: [.decrypt, .exportKey])
         case .login, .useToken: .init(level: 5, .ownIdentity, in: [])
         }
     }

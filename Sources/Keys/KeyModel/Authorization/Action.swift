@@ -17,6 +17,7 @@ package enum Action: String, Hashable, Sendable, CaseIterable {
     case describeSecret, listSecrets, configureSecret
     case manageMounts, createSecretId
     case login, useToken
+    case releaseKey
 
     /// The actions that policies decide. The others only name calls in audit records.
     package static let decidedByPolicies = allCases.filter { $0.scope != .ownIdentity }

@@ -60,6 +60,8 @@ package struct KeyCommand: Hashable, Sendable {
         case changeTags(KeyName, TagChange)
         /// From feature level `transitKeys` on.
         case transit(TransitCommand)
+        /// From feature level `managedObjects` on.
+        case object(ObjectCommand)
     }
 
     /// A tenant's key, wrapped under an epoch.
@@ -96,6 +98,9 @@ package struct KeyCommand: Hashable, Sendable {
         package var expiresAt: Int64?
         /// From feature level `resources` on.
         package var attachments: [KeyAttachment] = []
+        /// This and what follows from feature level `managedObjects` on.
+        package var object: ObjectRecord?
+        package var awaitsActivation = false
 
         package init(id: KeyID, name: KeyName, algorithm: Algorithm, wrapped: WrappedKeyMaterial, tags: [KeyTag] = []) {
             self.id = id

@@ -23,6 +23,8 @@ package struct Key: Hashable, Sendable {
     /// Nil where the tenant's default holds.
     package var rotation: RotationPolicy?
     package var transit = TransitSettings()
+    /// Nil for a key that does not exist for KMIP clients.
+    package var object: ObjectRecord?
 
     package init(
         id: KeyID, name: KeyName, algorithm: Algorithm, createdAt: Int64, generation: UInt64 = 1,
@@ -45,6 +47,7 @@ package struct Key: Hashable, Sendable {
     package var purpose: KeyPurpose { specification.purpose }
     package var isExportable: Bool { specification.isExportable }
     package var isImported: Bool { specification.isImported }
+    package var isReleasable: Bool { specification.isReleasable }
     /// Whether every version is destroyed.
     package var isDestroyed: Bool { versions.allSatisfy { $0.state == .destroyed } }
 

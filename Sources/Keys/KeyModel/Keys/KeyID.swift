@@ -35,3 +35,24 @@ package struct KeyID: Hashable, Comparable, Sendable, CustomStringConvertible {
 
     package static func < (a: Self, b: Self) -> Bool { (a.high, a.low) < (b.high, b.low) }
 }
+
+extension KeyID {
+    private static let dashPositions = [8, 13, 18, 23]
+
+    /// The id in the form of a UUID.
+    package var uuid: String {
+        var text = Array(description.utf8)
+        for position in Self.dashPositions { text.insert(UInt8(ascii: "-"), at: position) }
+        return String(decoding: text, as: UTF8.self)
+    }
+
+    /// Nil unless `uuid` can have made the text.
+    package init?(uuid text: String) {
+        let bytes = Array(text.utf8)
+        guard bytes.count == 36, Self.dashPositions.allSatisfy({ bytes[$0] == UInt8(ascii: "-") }) else { return nil }
+        self.init(hexadecimal: String(decoding: bytes.filter { $0 != UInt8(ascii: "-") }, as: UTF8.self))
+    }
+
+    /// Sets the six bits that mark a random UUID, because some clients check them.
+    package var asRandomUUID: KeyID { KeyID(high: high & ~0xf000 | 0x4000, low: low >> 2 | 1 << 63) }
+}

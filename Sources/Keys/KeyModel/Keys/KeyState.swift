@@ -15,6 +15,8 @@ package enum KeyState: Hashable, Sendable {
     case pendingDestruction(deadline: Int64, compromised: Bool)
     /// A tombstone. Nothing leads out of here.
     case destroyed
+    /// Made by a KMIP client, which has not activated it yet. It neither protects nor opens.
+    case awaitingActivation
 
     /// Whether the state lets a version be used so. Key-level `isEnabled` comes on top.
     package func permits(_ use: KeyUse) -> Bool {
@@ -22,7 +24,7 @@ package enum KeyState: Hashable, Sendable {
         case (.active, .protect), (.active, .process), (.preActive, .process), (.deactivated, .process): true
         case (.preActive, .protect), (.suspended, _), (.deactivated, .protect), (.compromised, _),
             (.pendingDestruction, _),
-            (.destroyed, _):
+            (.destroyed, _), (.awaitingActivation, _):
             false
         }
     }
@@ -42,6 +44,7 @@ package enum KeyState: Hashable, Sendable {
         case .compromised: "compromised"
         case .pendingDestruction: "scheduled for destruction"
         case .destroyed: "destroyed"
+        case .awaitingActivation: "pre-active"
         }
     }
 
@@ -55,6 +58,7 @@ package enum KeyState: Hashable, Sendable {
         case .compromised: Refusal(.stateCompromised)
         case .pendingDestruction: Refusal(.statePendingDestruction)
         case .destroyed: Refusal(.stateDestroyed)
+        case .awaitingActivation: Refusal(.statePreActive)
         }
     }
 
@@ -75,6 +79,10 @@ package enum KeyState: Hashable, Sendable {
             .pendingDestruction(deadline: deadline, compromised: true)
         case (.pendingDestruction(_, let compromised), .cancelDestruction): compromised ? .compromised : .deactivated
         case (.pendingDestruction, .destroy): .destroyed
+        // Only `ObjectCommand.activate` activates it. Otherwise it goes the ways of a pending version.
+        case (.awaitingActivation, .deactivate), (.awaitingActivation, .compromise),
+            (.awaitingActivation, .scheduleDestruction):
+            KeyState.preActive.after(transition)
         default: nil
         }
     }

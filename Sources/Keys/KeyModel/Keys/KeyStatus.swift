@@ -2,7 +2,7 @@
 /// raw values are those of `KeyState` in key_service.proto.
 package enum KeyStatus: Int, Hashable, Sendable, CaseIterable {
     case pending = 1
-    case active, disabled, pendingDestruction, destroyed, deactivated, compromised, archived, expired
+    case active, disabled, pendingDestruction, destroyed, deactivated, compromised, archived, expired, preActive
 
     /// The name in commands and reports.
     package var text: String {
@@ -16,6 +16,7 @@ package enum KeyStatus: Int, Hashable, Sendable, CaseIterable {
         case .compromised: "compromised"
         case .archived: "archived"
         case .expired: "expired"
+        case .preActive: "pre-active"
         }
     }
 }
@@ -47,6 +48,7 @@ extension Key {
         case .compromised: return .compromised
         case .pendingDestruction: return .pendingDestruction
         case .destroyed: return .destroyed
+        case .awaitingActivation: return .preActive
         }
     }
 }

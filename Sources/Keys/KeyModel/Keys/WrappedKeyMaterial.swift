@@ -12,6 +12,8 @@ package struct WrappedKeyMaterial: Hashable, Sendable, CustomStringConvertible {
     package static let largest = 1024
     /// The same for the private half of a key pair.
     package static let largestPrivateKey = 4096
+    /// The same for a secret, which has up to 4,096 bytes itself.
+    package static let largestSecret = 4352
 
     package let bytes: [UInt8]
     package let wrapping: Wrapping

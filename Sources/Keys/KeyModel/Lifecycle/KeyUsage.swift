@@ -9,12 +9,17 @@ package struct KeyUsage: Hashable, Sendable {
         package let region: String
         /// Milliseconds since 1970.
         package var lastUsed: Int64
+        /// When the caller last fetched the material in the clear; zero for never.
+        package var lastReleased: Int64
 
-        package init(version: KeyVersionNumber, principal: String, region: String, lastUsed: Int64) {
+        package init(
+            version: KeyVersionNumber, principal: String, region: String, lastUsed: Int64, lastReleased: Int64 = 0
+        ) {
             self.version = version
             self.principal = principal
             self.region = region
             self.lastUsed = lastUsed
+            self.lastReleased = lastReleased
         }
     }
 
@@ -31,7 +36,7 @@ package struct KeyUsage: Hashable, Sendable {
         }
     }
 
-    /// The latest callers that are kept, besides the last one of each version.
+    /// The latest callers that are kept, besides the last one of each version and as many who fetched the key.
     package static let maximumCallers = 128
     /// A use this recent stands in the way of destruction.
     package static let recent = 7 * Milliseconds.day
@@ -53,14 +58,21 @@ package struct KeyUsage: Hashable, Sendable {
         totals.last { $0.version == version } ?? Total(version: version)
     }
 
+    /// Those who have fetched the material, the latest first.
+    package var releases: [Caller] {
+        callers.filter { $0.lastReleased > 0 }.sorted { $0.lastReleased > $1.lastReleased }
+    }
+
     /// Takes in what a holder has seen since its last report.
     mutating func add(_ report: KeyUsage) {
-        for caller in report.callers {
+        for var caller in report.callers {
             let known = callers.firstIndex {
                 $0.version == caller.version && NameRules.same($0.principal, caller.principal)
                     && NameRules.same($0.region, caller.region)
             }
             if let known {
+                caller.lastReleased = max(caller.lastReleased, callers[known].lastReleased)
+                callers[known].lastReleased = caller.lastReleased
                 guard callers[known].lastUsed < caller.lastUsed else { continue }
                 callers.remove(at: known)
             }
@@ -68,9 +80,12 @@ package struct KeyUsage: Hashable, Sendable {
         }
         if callers.count > Self.maximumCallers {
             var seen = SortedRows<KeyVersionNumber, Bool>()
+            var releaseCount = 0
             callers = callers.enumerated().filter { place, caller in
                 defer { seen[caller.version] = true }
-                return place < Self.maximumCallers || seen[caller.version] == nil
+                if caller.lastReleased > 0 { releaseCount += 1 }
+                let isKeptRelease = caller.lastReleased > 0 && releaseCount <= Self.maximumCallers
+                return place < Self.maximumCallers || seen[caller.version] == nil || isKeptRelease
             }.map(\.element)
         }
         for added in report.totals {

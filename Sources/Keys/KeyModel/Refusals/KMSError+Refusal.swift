@@ -22,7 +22,7 @@ extension KMSError.Reason {
         case .stateDestroyed: .destroyed
         case .stateCompromised: .compromised
         case .stateDeactivated: .deactivated
-        case .statePending: .versionPending
+        case .statePending, .statePreActive: .versionPending
         case .versionExpired: .expired
         case .versionBelowFloor: .belowFloor
         case .versionNotPrimary: .versionNotPrimary
@@ -41,6 +41,7 @@ extension KMSError.Reason {
     private static func status(namedBy detail: Refusal) -> KeyStatus? {
         switch detail.reason {
         case .statePending: .pending
+        case .statePreActive: .preActive
         case .stateActive: .active
         case .stateDisabled: .disabled
         case .stateDeactivated: .deactivated

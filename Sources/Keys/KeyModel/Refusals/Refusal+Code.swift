@@ -19,6 +19,11 @@ extension Refusal.Reason {
         case .cloudLossNotSurvived, .cloudHoldsTooMany, .cloudChangeRefused: .invalidRequest
         case .versionNeededByCluster: .invalidKeyState
         case .clusterNotRecorded, .malformedClusterName, .unexpectedOverride: .invalidRequest
+        case .algorithmNotReleasable, .algorithmNotExportable, .secretNotRegistered, .tooManyAttributes,
+            .malformedAttributes, .objectDoesNotFitKey:
+            .invalidRequest
+        case .keyNeverRotates, .preActiveKeyCannotRotate, .statePreActive, .nothingToActivate: .invalidKeyState
+        case .objectNameTaken: .alreadyExists
         case .unknownResourceKind: .unsupported
         case .malformedResourceName, .malformedResource, .resourceBodyTooLarge, .resourceEntrySize,
             .resourceChangedTwice:

@@ -391,5 +391,18 @@ extension Refusal {
         case clusterNotRecorded = 2526
         case malformedClusterName = 2527
         case unexpectedOverride = 2528
+
+        // Keys of KMIP clients
+        case algorithmNotReleasable = 2529
+        case algorithmNotExportable = 2530
+        case secretNotRegistered = 2531
+        case keyNeverRotates = 2532
+        case preActiveKeyCannotRotate = 2533
+        case objectNameTaken = 2534
+        case tooManyAttributes = 2535
+        case malformedAttributes = 2536
+        case objectDoesNotFitKey = 2537
+        case statePreActive = 2538
+        case nothingToActivate = 2539
     }
 }

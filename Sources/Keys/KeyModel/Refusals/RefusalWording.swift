@@ -76,6 +76,21 @@ enum RefusalWording {
         .malformedClusterName:
             "a cluster's name has 1 to {0} of a-z, 0-9, '-', '.' and '_', with a letter or digit at both ends",
         .unexpectedOverride: "only a floor or a destruction can override clusters, and at most {0} of them",
+        .algorithmNotReleasable:
+            "a key of {0} cannot be releasable: choose raw-aes-128, raw-aes-192 or raw-aes-256",
+        .algorithmNotExportable:
+            "a key of {0} cannot be exportable: make it releasable if KMIP clients are to fetch it",
+        .secretNotRegistered: "only a KMIP client can make a key of the algorithm secret, by registering its bytes",
+        .keyNeverRotates:
+            "the key {0} never gets another version, because KMIP clients expect the same bytes under its id: "
+            + "create a new key",
+        .preActiveKeyCannotRotate: "the key {0} is pre-active: its KMIP client must activate it first",
+        .objectNameTaken: "another KMIP object of tenant {0} has this Name: choose another one",
+        .tooManyAttributes: "a key has at most {0} attributes, whose names and values have at most {1} bytes together",
+        .malformedAttributes: "each attribute requires a name and an index of its own, and a Name must be a text",
+        .objectDoesNotFitKey: "a key of {0} cannot be this kind of KMIP object",
+        .statePreActive: "pre-active",
+        .nothingToActivate: "only a pre-active key can be activated",
         .malformedFingerprint: "the fingerprint of imported material has 32 bytes",
         .placementHasApprovers: "placement {0} has approvers, who must agree to its removal",
         .pruneWithoutApprovers:

@@ -35,6 +35,8 @@ package enum FeatureLevel {
     package static let transitKeys = codedRefusals
     /// Records of the versions that Kubernetes clusters need, and commands that override them.
     package static let clusterRecords = codedRefusals
+    /// Raw keys and secrets, their release, the pre-active state and the attributes of KMIP.
+    package static let managedObjects = codedRefusals
     /// The newest behaviour which this program knows.
     package static let highest = codedRefusals
 

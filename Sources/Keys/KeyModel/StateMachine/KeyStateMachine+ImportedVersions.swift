@@ -14,6 +14,7 @@ extension KeyStateMachine {
     ) throws(Refusal) -> Key {
         try FeatureLevel.validate(FeatureLevel.importedVersions, inForce: table.featureLevel())
         var key = try key(command.name, in: &table)
+        try key.checkTakesVersions()
         guard key.isImported else { throw Refusal(.keyNotImported, .key(key.name)) }
         guard !key.isFromVault else { throw Refusal(.keyFromVault, .key(key.name)) }
         guard key.generation == command.expected else {
@@ -52,6 +53,7 @@ extension Key {
     package func checkTakesImportedVersion(featureLevel: UInt32) throws(KMSError) {
         do throws(Refusal) {
             try FeatureLevel.validate(FeatureLevel.importedVersions, inForce: featureLevel)
+            try checkTakesVersions()
             guard isImported else { throw Refusal(.keyNotImported, .key(name)) }
             guard !isFromVault else { throw Refusal(.keyFromVault, .key(name)) }
         } catch {

@@ -20,7 +20,9 @@ extension KeyStateMachine {
         var key = Key(
             id: command.id, name: command.name, algorithm: algorithm, createdAt: now, versions: [version], tags: tags)
         key.specification = command.specification
+        try addObject(of: command, to: &key, in: &table)
         try writeAttachments(of: command, now: now, in: &table)
+        if key.object != nil { key.object?.ordinal = nextResourceGeneration(now: now, in: &table) }
         table.put(key)
         return .created(key)
     }
@@ -124,6 +126,7 @@ extension KeyStateMachine {
     }
 
     static func checkRotatable(_ key: Key) throws(Refusal) {
+        try key.checkTakesVersions()
         guard !key.isImported || key.isFromVault else {
             throw Refusal(.importedKeyCannotRotate, .key(key.name))
         }
@@ -138,6 +141,7 @@ extension KeyStateMachine {
         let (generation, isFull) = key.generation.addingReportingOverflow(1)
         guard !isFull else { throw Refusal(.keyGenerationExhausted) }
         key.generation = generation
+        dropTakenNames(of: &key, in: &table)
         table.put(key)
         return .updated(key)
     }
@@ -159,7 +163,12 @@ extension KeyStateMachine {
     static func check<Table: KeyTable>(
         _ wrapped: WrappedKeyMaterial, of algorithm: Algorithm, tenant name: TenantName, in table: inout Table
     ) throws(Refusal) {
-        let largest = algorithm == .aes256 ? WrappedKeyMaterial.largest : WrappedKeyMaterial.largestPrivateKey
+        let largest =
+            switch algorithm {
+            case .aes256: WrappedKeyMaterial.largest
+            case .secret: WrappedKeyMaterial.largestSecret
+            default: WrappedKeyMaterial.largestPrivateKey
+            }
         guard (1...largest).contains(wrapped.bytes.count) else {
             throw Refusal(.wrapLength, .count(largest))
         }

@@ -130,7 +130,9 @@ extension KeyStateMachine {
         try checkUnneeded(changed, of: &key, for: change, overriding: overrides, in: &table)
         switch change {
         case .scheduleDestruction(_, false), .destroy(false): try checkUnused(changed, of: key, now: now, in: &table)
-        case .cancelDestruction: try returnName(to: &key, in: &table)
+        case .cancelDestruction:
+            try returnName(to: &key, in: &table)
+            if key.object != nil { key.versions[0].awaitActivationIfUntouched() }
         default: break
         }
         return (key, changed)
@@ -243,6 +245,11 @@ extension KeyVersion {
         // Only a restore disables a version, and that must not make it forget a compromise.
         if state == .suspended, compromisedAt != nil { next.state = reached.after(.compromise) ?? reached }
         return next
+    }
+
+    /// A cancelled destruction must not take away the activation that a client has yet to make.
+    fileprivate mutating func awaitActivationIfUntouched() {
+        if state == .deactivated, activatedAt == nil, deactivatedAt == nil { state = .awaitingActivation }
     }
 }
 

@@ -35,6 +35,7 @@ extension KeyStateMachine {
             key.position(of: $0.version) != nil && NameRules.isName($0.region)
                 && NameRules.isPrintable($0.principal, 1...PrincipalPattern.longest)
                 && (0...Milliseconds.latest).contains($0.lastUsed)
+                && (0...(key.isReleasable ? Milliseconds.latest : 0)).contains($0.lastReleased)
         }
         let totals = report.totals.filter { key.position(of: $0.version) != nil }
         usage.add(KeyUsage(key: key.id, callers: callers, totals: totals))

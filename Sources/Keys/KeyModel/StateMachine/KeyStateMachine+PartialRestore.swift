@@ -85,6 +85,7 @@ extension Key {
         try specification.validate(featureLevel: featureLevel)
         try rotation?.check()
         try transit.validate(for: specification)
+        try checkRestoredObject(featureLevel: featureLevel)
         for grant in grants { try grant.validate(at: 0) }
         let dates = [createdAt] + versions.flatMap(\.dates)
         let hasSoundDates = dates.allSatisfy { (0...2 * Milliseconds.latest).contains($0) }

@@ -166,6 +166,7 @@ extension KeyStateMachine {
             throw Refusal(.restoredKeysCollide)
         }
         try checkNameIsFree(part.name, in: &table)
+        try part.checkRestoredObject(featureLevel: table.featureLevel())
         var key = present ?? part
         key.versions = present?.versions ?? []
         let tenant = table.tenant(part.tenant)
@@ -178,6 +179,7 @@ extension KeyStateMachine {
             version.exports = restoredExports(of: version, in: key, in: &table)
             key.versions.append(version)
         }
+        dropTakenNames(of: &key, in: &table)
         if key != present, !key.versions.isEmpty { table.put(key) }
     }
 }

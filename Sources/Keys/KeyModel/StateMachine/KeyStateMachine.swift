@@ -134,6 +134,7 @@ package enum KeyStateMachine {
         case .access(let command): return try apply(command, gate, in: &table)
         case .resources(let changes): return try apply(changes, now: now, in: &table)
         case .secret(let command): return try apply(command, now: now, in: &table)
+        case .object(let command): return try apply(command, now: now, in: &table)
         }
     }
 
@@ -177,7 +178,7 @@ package enum KeyStateMachine {
         switch command.body {
         case .disableKey(let name), .enableKey(let name), .setTags(let name, _),
             .lifecycle(.changeState(let name, _, _)), .lifecycle(.setFloor(let name, _)),
-            .lifecycle(.setRotation(let name, _)):
+            .lifecycle(.setRotation(let name, _)), .object(.setAttributes(let name, _, _)):
             let key = try key(name, in: &table)
             guard key.generation == expected else {
                 throw Refusal(.keyGenerationChanged, .number(key.generation))

@@ -32,6 +32,8 @@ package protocol KeyTable: AccessTable, ResourceRows {
 
     mutating func key(_ id: KeyID) -> Key?
     mutating func key(named name: KeyName) -> Key?
+    /// The key that has the name among its `heldNames`.
+    mutating func holder(of name: ObjectName) -> KeyID?
     mutating func hasKeys() -> Bool
     /// The id of a key never changes. If its name does, the former name leads to no key any more.
     mutating func put(_ key: Key)

@@ -56,6 +56,7 @@ extension KeyCommand.Body {
             .access(.createGrant(let name, _)), .access(.revokeGrant(let name, _)):
             name
         case .importVersion(let version): version.name
+        case .object(let command): command.keyName
         default: nil
         }
     }

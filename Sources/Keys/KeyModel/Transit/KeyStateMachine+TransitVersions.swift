@@ -7,7 +7,9 @@ extension KeyStateMachine {
         try checkTakesNewKey(creation.name, in: &table)
         try checkIsUnused(creation.name, id, in: &table)
         try specification.validate(featureLevel: table.featureLevel())
-        guard !specification.isExportable else { throw Refusal(.malformedTransitSettings) }
+        guard !specification.isExportable, !specification.algorithm.isRaw else {
+            throw Refusal(.malformedTransitSettings)
+        }
         if let requirement = creation.requirement {
             guard case .require = requirement else { throw Refusal(.malformedTransitSettings) }
             _ = try ResourceBatch([requirement], now: now, in: &table)

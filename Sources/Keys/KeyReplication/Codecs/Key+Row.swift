@@ -14,6 +14,7 @@ extension Key: StoredRow {
         floor = KeyVersionNumber(max(1, proto.floor))
         if proto.hasRotation { rotation = RotationPolicy(proto.rotation) }
         if proto.hasTransit { transit = TransitSettings(proto.transit) }
+        if proto.hasObject { object = ObjectRecord(proto.object) }
     }
 
     package var proto: ProtoKeyRow {
@@ -33,6 +34,7 @@ extension Key: StoredRow {
         if floor != .first { row.floor = floor.rawValue }
         if let rotation { row.rotation = rotation.proto }
         if transit != TransitSettings() { row.transit = transit.proto }
+        if let object { row.object = object.proto }
         return row
     }
 }
@@ -89,6 +91,7 @@ extension KeyState {
         case 5: self = .compromised
         case 6: self = .pendingDestruction(deadline: proto.deadline, compromised: proto.compromised)
         case 7: self = .destroyed
+        case 9: self = .awaitingActivation
         default: throw CodecError("a key version's state is out of range")
         }
     }
@@ -106,6 +109,7 @@ extension KeyState {
             row.deadline = deadline
             row.compromised = compromised
         case .destroyed: row.kind = 7
+        case .awaitingActivation: row.kind = 9
         }
         return row
     }

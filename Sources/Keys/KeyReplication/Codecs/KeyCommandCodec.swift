@@ -99,6 +99,7 @@ extension KeyCommand.Body {
         case .maintenance(let row): self = .maintenance(try MaintenanceCommand(row))
         case .resources(let row): self = .resources(try row.changes.map(ResourceChange.init(_:)))
         case .secret(let row): self = .secret(try SecretCommand(row))
+        case .object(let row): self = .object(try ObjectCommand(row))
         }
     }
 
@@ -178,6 +179,7 @@ extension KeyCommand.Body {
         case .maintenance(let command): return .maintenance(command.proto)
         case .resources(let changes): return .resources(.with { $0.changes = changes.map(\.proto) })
         case .secret(let command): return .secret(command.proto)
+        case .object(let command): return .object(command.proto)
         }
     }
 }
@@ -219,6 +221,8 @@ extension KeyCommand.CreateKey {
         if proto.hasSpecification { try specification.read(proto.specification) }
         if proto.hasExpiresAt { expiresAt = proto.expiresAt }
         attachments = proto.attachments.map { KeyAttachment(kind: ResourceKindNumber($0.kind), body: [UInt8]($0.body)) }
+        if proto.hasObject { object = ObjectRecord(proto.object) }
+        awaitsActivation = proto.awaitsActivation
     }
 
     var proto: ProtoKeyCommandRow.CreateKey {
@@ -229,6 +233,8 @@ extension KeyCommand.CreateKey {
         if let expiresAt { row.expiresAt = expiresAt }
         row.wrapped = wrapped.proto
         row.tags = tags.map(\.proto)
+        if let object { row.object = object.proto }
+        row.awaitsActivation = awaitsActivation
         row.attachments = attachments.map { attachment in
             .with {
                 $0.kind = attachment.kind.rawValue

@@ -43,7 +43,9 @@ extension KeyUsage: StoredRow {
         self.init(
             key: try required(KeyID(proto.key), "a key's id"),
             callers: proto.callers.map {
-                Caller(version: .init($0.version), principal: $0.principal, region: $0.region, lastUsed: $0.lastUsed)
+                Caller(
+                    version: .init($0.version), principal: $0.principal, region: $0.region, lastUsed: $0.lastUsed,
+                    lastReleased: $0.lastReleased)
             }, totals: proto.totals.map { Total(version: .init($0.version), uses: $0.uses, bytes: $0.bytes) })
     }
 
@@ -56,6 +58,7 @@ extension KeyUsage: StoredRow {
                 $0.principal = caller.principal
                 $0.region = caller.region
                 $0.lastUsed = caller.lastUsed
+                $0.lastReleased = caller.lastReleased
             }
         }
         row.totals = totals.map { total in
@@ -145,6 +148,7 @@ extension KeySpecification {
         purpose = try required(KeyPurpose(rawValue: proto.purpose), "a key's purpose")
         isExportable = proto.exportable
         isImported = proto.imported
+        isReleasable = proto.releasable
     }
 
     /// Nil where the algorithm says it all, as in the rows of every feature level.
@@ -154,6 +158,7 @@ extension KeySpecification {
             $0.purpose = purpose.rawValue
             $0.exportable = isExportable
             $0.imported = isImported
+            $0.releasable = isReleasable
         }
     }
 }

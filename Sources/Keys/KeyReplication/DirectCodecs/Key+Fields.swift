@@ -3,11 +3,11 @@ package import KeyModel
 // The numbers are those of `KeyRow` and its parts in key_model.proto and lifecycle.proto.
 
 extension Key {
-    /// Reads any row whose texts are ASCII.
+    /// Reads any row whose texts are ASCII, except those of KMIP objects.
     @inline(never)
     package static func direct(from bytes: [UInt8]) -> Key? { FieldReader.read(bytes) { $0.key() } }
 
-    package var directBytes: [UInt8]? { FieldWriter.bytes { $0.write(self) } }
+    package var directBytes: [UInt8]? { object == nil ? FieldWriter.bytes { $0.write(self) } : nil }
 }
 
 extension FieldReader {
@@ -54,7 +54,9 @@ extension FieldReader {
     mutating func specification(_ field: UInt64, of algorithm: Algorithm) -> KeySpecification? {
         message(field) { row in
             guard let purpose = KeyPurpose(rawValue: row.string(1)) else { return nil }
-            let read = KeySpecification(algorithm, purpose: purpose, isExportable: row.bool(2), isImported: row.bool(3))
+            let read = KeySpecification(
+                algorithm, purpose: purpose, isExportable: row.bool(2), isImported: row.bool(3),
+                isReleasable: row.bool(4))
             return read == KeySpecification(algorithm) ? nil : read
         }
     }
@@ -109,6 +111,7 @@ extension FieldReader {
         case 5: .compromised
         case 6: .pendingDestruction(deadline: int64(2), compromised: bool(3))
         case 7: .destroyed
+        case 9: .awaitingActivation
         default: nil
         }
     }
@@ -182,6 +185,7 @@ extension FieldWriter {
             $0.put(1, specification.purpose.rawValue)
             $0.put(2, specification.isExportable)
             $0.put(3, specification.isImported)
+            $0.put(4, specification.isReleasable)
         }
     }
 
@@ -260,6 +264,7 @@ extension FieldWriter {
             put(2, deadline)
             put(3, compromised)
         case .destroyed: put(1, present: 7)
+        case .awaitingActivation: put(1, present: 9)
         }
     }
 }

@@ -92,7 +92,8 @@ extension FieldWriter {
     /// False for a command that is left to the generated code.
     fileprivate mutating func write(_ body: KeyCommand.Body) -> Bool {
         switch body {
-        case .createKey(let command): message(11) { $0.write(command) }
+        case .createKey(let command) where command.object == nil && !command.awaitsActivation:
+            message(11) { $0.write(command) }
         case .rotateKey(let name, let expected, let wrapped, let isAutomatic):
             message(12) {
                 $0.put(1, name)

@@ -10,7 +10,7 @@ extension KeyUsage {
             let callers = row.messages(2) {
                 Caller(
                     version: KeyVersionNumber($0.uint32(1)), principal: $0.string(2), region: $0.string(3),
-                    lastUsed: $0.int64(4))
+                    lastUsed: $0.int64(4), lastReleased: $0.int64(5))
             }
             let totals = row.messages(3) {
                 Total(version: KeyVersionNumber($0.uint32(1)), uses: $0.uint64(2), bytes: $0.uint64(3))
@@ -28,6 +28,7 @@ extension KeyUsage {
                     $0.put(2, caller.principal)
                     $0.put(3, caller.region)
                     $0.put(4, caller.lastUsed)
+                    $0.put(5, caller.lastReleased)
                 }
             }
             for total in totals {

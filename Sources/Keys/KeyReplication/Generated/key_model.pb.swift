@@ -461,7 +461,7 @@ package nonisolated struct ProtoKeyStateRow: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// 1 pre-active, 2 active, 3 suspended, 4 deactivated, 5 compromised, 6 pending destruction, 7 destroyed; 8 is kept for archived
+  /// 1 pre-active, 2 active, 3 suspended, 4 deactivated, 5 compromised, 6 pending destruction, 7 destroyed; 8 is kept for archived; from feature level 5 on: 9 awaiting its activation
   package var kind: UInt32 = 0
 
   package var deadline: Int64 = 0
@@ -756,6 +756,16 @@ package nonisolated struct ProtoKeyRow: @unchecked Sendable {
   package var hasTransit: Bool {_storage._transit != nil}
   /// Clears the value of `transit`. Subsequent reads from it will return its default value.
   package mutating func clearTransit() {_uniqueStorage()._transit = nil}
+
+  /// from feature level 5 on
+  package var object: ProtoObjectRow {
+    get {_storage._object ?? ProtoObjectRow()}
+    set {_uniqueStorage()._object = newValue}
+  }
+  /// Returns true if `object` has been explicitly set.
+  package var hasObject: Bool {_storage._object != nil}
+  /// Clears the value of `object`. Subsequent reads from it will return its default value.
+  package mutating func clearObject() {_uniqueStorage()._object = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1461,6 +1471,14 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     set {_uniqueStorage()._body = .transit(newValue)}
   }
 
+  package var object: ProtoObjectCommandRow {
+    get {
+      if case .object(let v)? = _storage._body {return v}
+      return ProtoObjectCommandRow()
+    }
+    set {_uniqueStorage()._body = .object(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -1496,6 +1514,7 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     case secret(ProtoSecretCommandRow)
     case changeTags(ProtoKeyCommandRow.ChangeTags)
     case transit(ProtoTransitCommandRow)
+    case object(ProtoObjectCommandRow)
 
   }
 
@@ -1589,63 +1608,83 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     fileprivate var _replacing: UInt32? = nil
   }
 
-  package nonisolated struct CreateKey: Sendable {
+  package nonisolated struct CreateKey: @unchecked Sendable {
     // SwiftProtobuf.Message conformance is added in an extension below. See the
     // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
     // methods supported on all messages.
 
     package var name: ProtoKeyNameRow {
-      get {_name ?? ProtoKeyNameRow()}
-      set {_name = newValue}
+      get {_storage._name ?? ProtoKeyNameRow()}
+      set {_uniqueStorage()._name = newValue}
     }
     /// Returns true if `name` has been explicitly set.
-    package var hasName: Bool {self._name != nil}
+    package var hasName: Bool {_storage._name != nil}
     /// Clears the value of `name`. Subsequent reads from it will return its default value.
-    package mutating func clearName() {self._name = nil}
+    package mutating func clearName() {_uniqueStorage()._name = nil}
 
-    package var algorithm: UInt32 = 0
+    package var algorithm: UInt32 {
+      get {_storage._algorithm}
+      set {_uniqueStorage()._algorithm = newValue}
+    }
 
     package var wrapped: ProtoWrappedRow {
-      get {_wrapped ?? ProtoWrappedRow()}
-      set {_wrapped = newValue}
+      get {_storage._wrapped ?? ProtoWrappedRow()}
+      set {_uniqueStorage()._wrapped = newValue}
     }
     /// Returns true if `wrapped` has been explicitly set.
-    package var hasWrapped: Bool {self._wrapped != nil}
+    package var hasWrapped: Bool {_storage._wrapped != nil}
     /// Clears the value of `wrapped`. Subsequent reads from it will return its default value.
-    package mutating func clearWrapped() {self._wrapped = nil}
+    package mutating func clearWrapped() {_uniqueStorage()._wrapped = nil}
 
-    package var tags: [ProtoTagRow] = []
+    package var tags: [ProtoTagRow] {
+      get {_storage._tags}
+      set {_uniqueStorage()._tags = newValue}
+    }
 
     /// From feature level 4 on.
     package var specification: ProtoSpecificationRow {
-      get {_specification ?? ProtoSpecificationRow()}
-      set {_specification = newValue}
+      get {_storage._specification ?? ProtoSpecificationRow()}
+      set {_uniqueStorage()._specification = newValue}
     }
     /// Returns true if `specification` has been explicitly set.
-    package var hasSpecification: Bool {self._specification != nil}
+    package var hasSpecification: Bool {_storage._specification != nil}
     /// Clears the value of `specification`. Subsequent reads from it will return its default value.
-    package mutating func clearSpecification() {self._specification = nil}
+    package mutating func clearSpecification() {_uniqueStorage()._specification = nil}
 
     package var expiresAt: Int64 {
-      get {_expiresAt ?? 0}
-      set {_expiresAt = newValue}
+      get {_storage._expiresAt ?? 0}
+      set {_uniqueStorage()._expiresAt = newValue}
     }
     /// Returns true if `expiresAt` has been explicitly set.
-    package var hasExpiresAt: Bool {self._expiresAt != nil}
+    package var hasExpiresAt: Bool {_storage._expiresAt != nil}
     /// Clears the value of `expiresAt`. Subsequent reads from it will return its default value.
-    package mutating func clearExpiresAt() {self._expiresAt = nil}
+    package mutating func clearExpiresAt() {_uniqueStorage()._expiresAt = nil}
 
-    /// from feature level 5 on
-    package var attachments: [ProtoKeyCommandRow.Attachment] = []
+    /// From feature level 5 on.
+    package var attachments: [ProtoKeyCommandRow.Attachment] {
+      get {_storage._attachments}
+      set {_uniqueStorage()._attachments = newValue}
+    }
+
+    package var object: ProtoObjectRow {
+      get {_storage._object ?? ProtoObjectRow()}
+      set {_uniqueStorage()._object = newValue}
+    }
+    /// Returns true if `object` has been explicitly set.
+    package var hasObject: Bool {_storage._object != nil}
+    /// Clears the value of `object`. Subsequent reads from it will return its default value.
+    package mutating func clearObject() {_uniqueStorage()._object = nil}
+
+    package var awaitsActivation: Bool {
+      get {_storage._awaitsActivation}
+      set {_uniqueStorage()._awaitsActivation = newValue}
+    }
 
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
     package init() {}
 
-    fileprivate var _name: ProtoKeyNameRow? = nil
-    fileprivate var _wrapped: ProtoWrappedRow? = nil
-    fileprivate var _specification: ProtoSpecificationRow? = nil
-    fileprivate var _expiresAt: Int64? = nil
+    fileprivate var _storage = _StorageClass.defaultInstance
   }
 
   package nonisolated struct Attachment: Sendable {
@@ -4561,7 +4600,7 @@ nonisolated extension ProtoTagRow: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}tenant\0\u{1}name\0\u{1}algorithm\0\u{3}created_at\0\u{1}generation\0\u{1}primary\0\u{1}versions\0\u{1}tags\0\u{1}enabled\0\u{1}specification\0\u{1}floor\0\u{1}rotation\0\u{1}transit\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}tenant\0\u{1}name\0\u{1}algorithm\0\u{3}created_at\0\u{1}generation\0\u{1}primary\0\u{1}versions\0\u{1}tags\0\u{1}enabled\0\u{1}specification\0\u{1}floor\0\u{1}rotation\0\u{1}transit\0\u{1}object\0")
 
   fileprivate class _StorageClass {
     var _id: Data = Data()
@@ -4579,6 +4618,7 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
     var _floor: UInt32 = 0
     var _rotation: ProtoRotationRow? = nil
     var _transit: ProtoTransitSettingsRow? = nil
+    var _object: ProtoObjectRow? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -4604,6 +4644,7 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
       _floor = source._floor
       _rotation = source._rotation
       _transit = source._transit
+      _object = source._object
     }
   }
 
@@ -4637,6 +4678,7 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
         case 13: try { try decoder.decodeSingularUInt32Field(value: &_storage._floor) }()
         case 14: try { try decoder.decodeSingularMessageField(value: &_storage._rotation) }()
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._transit) }()
+        case 16: try { try decoder.decodeSingularMessageField(value: &_storage._object) }()
         default: break
         }
       }
@@ -4694,6 +4736,9 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
       try { if let v = _storage._transit {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
       } }()
+      try { if let v = _storage._object {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -4718,6 +4763,7 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
         if _storage._floor != rhs_storage._floor {return false}
         if _storage._rotation != rhs_storage._rotation {return false}
         if _storage._transit != rhs_storage._transit {return false}
+        if _storage._object != rhs_storage._object {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -5504,7 +5550,7 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}initialize\0\u{3}admit_holder\0\u{3}remove_holder\0\u{3}update_placement\0\u{3}begin_epoch\0\u{3}record_receipt\0\u{3}activate_epoch\0\u{3}retire_epoch\0\u{3}put_tenant_key\0\u{3}create_key\0\u{3}rotate_key\0\u{3}activate_version\0\u{3}disable_key\0\u{3}enable_key\0\u{3}set_tags\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}raise_feature_level\0\u{3}assign_replicas\0\u{1}close\0\u{1}lifecycle\0\u{1}maintenance\0\u{1}backup\0\u{2}\u{10}access\0\u{4}\u{19}import_version\0\u{1}resources\0\u{3}change_tags\0\u{2}\u{3}transit\0\u{2}\u{a}secret\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}initialize\0\u{3}admit_holder\0\u{3}remove_holder\0\u{3}update_placement\0\u{3}begin_epoch\0\u{3}record_receipt\0\u{3}activate_epoch\0\u{3}retire_epoch\0\u{3}put_tenant_key\0\u{3}create_key\0\u{3}rotate_key\0\u{3}activate_version\0\u{3}disable_key\0\u{3}enable_key\0\u{3}set_tags\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}raise_feature_level\0\u{3}assign_replicas\0\u{1}close\0\u{1}lifecycle\0\u{1}maintenance\0\u{1}backup\0\u{2}\u{10}access\0\u{4}\u{19}import_version\0\u{1}resources\0\u{3}change_tags\0\u{2}\u{3}transit\0\u{2}\u{a}secret\0\u{1}object\0")
 
   fileprivate class _StorageClass {
     var _header: ProtoHeaderRow? = nil
@@ -5887,6 +5933,19 @@ nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._
             _storage._body = .secret(v)
           }
         }()
+        case 81: try {
+          var v: ProtoObjectCommandRow?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .object(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .object(v)
+          }
+        }()
         default: break
         }
       }
@@ -6018,6 +6077,10 @@ nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._
       case .secret?: try {
         guard case .secret(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 80)
+      }()
+      case .object?: try {
+        guard case .object(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 81)
       }()
       case nil: break
       }
@@ -6211,63 +6274,125 @@ nonisolated extension ProtoKeyCommandRow.PutTenantKey: SwiftProtobuf.Message, Sw
 
 nonisolated extension ProtoKeyCommandRow.CreateKey: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = ProtoKeyCommandRow.protoMessageName + ".CreateKey"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}algorithm\0\u{1}wrapped\0\u{1}tags\0\u{1}specification\0\u{3}expires_at\0\u{1}attachments\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}algorithm\0\u{1}wrapped\0\u{1}tags\0\u{1}specification\0\u{3}expires_at\0\u{1}attachments\0\u{1}object\0\u{3}awaits_activation\0")
+
+  fileprivate class _StorageClass {
+    var _name: ProtoKeyNameRow? = nil
+    var _algorithm: UInt32 = 0
+    var _wrapped: ProtoWrappedRow? = nil
+    var _tags: [ProtoTagRow] = []
+    var _specification: ProtoSpecificationRow? = nil
+    var _expiresAt: Int64? = nil
+    var _attachments: [ProtoKeyCommandRow.Attachment] = []
+    var _object: ProtoObjectRow? = nil
+    var _awaitsActivation: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _name = source._name
+      _algorithm = source._algorithm
+      _wrapped = source._wrapped
+      _tags = source._tags
+      _specification = source._specification
+      _expiresAt = source._expiresAt
+      _attachments = source._attachments
+      _object = source._object
+      _awaitsActivation = source._awaitsActivation
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._name) }()
-      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.algorithm) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._wrapped) }()
-      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.tags) }()
-      case 5: try { try decoder.decodeSingularMessageField(value: &self._specification) }()
-      case 6: try { try decoder.decodeSingularInt64Field(value: &self._expiresAt) }()
-      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.attachments) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeSingularUInt32Field(value: &_storage._algorithm) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._wrapped) }()
+        case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._tags) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._specification) }()
+        case 6: try { try decoder.decodeSingularInt64Field(value: &_storage._expiresAt) }()
+        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._attachments) }()
+        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._object) }()
+        case 9: try { try decoder.decodeSingularBoolField(value: &_storage._awaitsActivation) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._name {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if self.algorithm != 0 {
-      try visitor.visitSingularUInt32Field(value: self.algorithm, fieldNumber: 2)
-    }
-    try { if let v = self._wrapped {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
-    if !self.tags.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.tags, fieldNumber: 4)
-    }
-    try { if let v = self._specification {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    } }()
-    try { if let v = self._expiresAt {
-      try visitor.visitSingularInt64Field(value: v, fieldNumber: 6)
-    } }()
-    if !self.attachments.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.attachments, fieldNumber: 7)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._name {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if _storage._algorithm != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._algorithm, fieldNumber: 2)
+      }
+      try { if let v = _storage._wrapped {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      if !_storage._tags.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._tags, fieldNumber: 4)
+      }
+      try { if let v = _storage._specification {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      try { if let v = _storage._expiresAt {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 6)
+      } }()
+      if !_storage._attachments.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._attachments, fieldNumber: 7)
+      }
+      try { if let v = _storage._object {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      } }()
+      if _storage._awaitsActivation != false {
+        try visitor.visitSingularBoolField(value: _storage._awaitsActivation, fieldNumber: 9)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: ProtoKeyCommandRow.CreateKey, rhs: ProtoKeyCommandRow.CreateKey) -> Bool {
-    if lhs._name != rhs._name {return false}
-    if lhs.algorithm != rhs.algorithm {return false}
-    if lhs._wrapped != rhs._wrapped {return false}
-    if lhs.tags != rhs.tags {return false}
-    if lhs._specification != rhs._specification {return false}
-    if lhs._expiresAt != rhs._expiresAt {return false}
-    if lhs.attachments != rhs.attachments {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._algorithm != rhs_storage._algorithm {return false}
+        if _storage._wrapped != rhs_storage._wrapped {return false}
+        if _storage._tags != rhs_storage._tags {return false}
+        if _storage._specification != rhs_storage._specification {return false}
+        if _storage._expiresAt != rhs_storage._expiresAt {return false}
+        if _storage._attachments != rhs_storage._attachments {return false}
+        if _storage._object != rhs_storage._object {return false}
+        if _storage._awaitsActivation != rhs_storage._awaitsActivation {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

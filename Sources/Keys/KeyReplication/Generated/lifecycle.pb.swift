@@ -37,6 +37,9 @@ package nonisolated struct ProtoSpecificationRow: Sendable {
 
   package var imported: Bool = false
 
+  /// from feature level 5 on
+  package var releasable: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -221,6 +224,9 @@ package nonisolated struct ProtoUsageRow: Sendable {
     package var region: String = String()
 
     package var lastUsed: Int64 = 0
+
+    /// from feature level 5 on
+    package var lastReleased: Int64 = 0
 
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -512,7 +518,7 @@ fileprivate nonisolated let _protobuf_package = "claviger.keys.v1"
 
 nonisolated extension ProtoSpecificationRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SpecificationRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}purpose\0\u{1}exportable\0\u{1}imported\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}purpose\0\u{1}exportable\0\u{1}imported\0\u{1}releasable\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -523,6 +529,7 @@ nonisolated extension ProtoSpecificationRow: SwiftProtobuf.Message, SwiftProtobu
       case 1: try { try decoder.decodeSingularStringField(value: &self.purpose) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.exportable) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.imported) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.releasable) }()
       default: break
       }
     }
@@ -538,6 +545,9 @@ nonisolated extension ProtoSpecificationRow: SwiftProtobuf.Message, SwiftProtobu
     if self.imported != false {
       try visitor.visitSingularBoolField(value: self.imported, fieldNumber: 3)
     }
+    if self.releasable != false {
+      try visitor.visitSingularBoolField(value: self.releasable, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -545,6 +555,7 @@ nonisolated extension ProtoSpecificationRow: SwiftProtobuf.Message, SwiftProtobu
     if lhs.purpose != rhs.purpose {return false}
     if lhs.exportable != rhs.exportable {return false}
     if lhs.imported != rhs.imported {return false}
+    if lhs.releasable != rhs.releasable {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -898,7 +909,7 @@ nonisolated extension ProtoUsageRow: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension ProtoUsageRow.Caller: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = ProtoUsageRow.protoMessageName + ".Caller"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}principal\0\u{1}region\0\u{3}last_used\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}principal\0\u{1}region\0\u{3}last_used\0\u{3}last_released\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -910,6 +921,7 @@ nonisolated extension ProtoUsageRow.Caller: SwiftProtobuf.Message, SwiftProtobuf
       case 2: try { try decoder.decodeSingularStringField(value: &self.principal) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.region) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.lastUsed) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.lastReleased) }()
       default: break
       }
     }
@@ -928,6 +940,9 @@ nonisolated extension ProtoUsageRow.Caller: SwiftProtobuf.Message, SwiftProtobuf
     if self.lastUsed != 0 {
       try visitor.visitSingularInt64Field(value: self.lastUsed, fieldNumber: 4)
     }
+    if self.lastReleased != 0 {
+      try visitor.visitSingularInt64Field(value: self.lastReleased, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -936,6 +951,7 @@ nonisolated extension ProtoUsageRow.Caller: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.principal != rhs.principal {return false}
     if lhs.region != rhs.region {return false}
     if lhs.lastUsed != rhs.lastUsed {return false}
+    if lhs.lastReleased != rhs.lastReleased {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

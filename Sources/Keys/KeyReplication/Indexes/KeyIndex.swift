@@ -40,6 +40,11 @@ struct KeyIndex: Sendable {
     /// Leaves the cache as it is, so that a walk over all keys does not push out those in use.
     func found(at slot: Int) -> Found { cached(slot).map { .entry($0) } ?? .row(byID.rows[slot]) }
 
+    /// At most `limit` keys of a tenant that KMIP clients can find, the oldest first.
+    func objects(of tenant: TenantName, after last: Key?, limit: Int) -> [Found] {
+        summaries.objects.page(of: tenant, after: last, limit: limit).compactMap { byID.slot(of: $0) }.map(found)
+    }
+
     /// At most `limit` keys whose full names begin with `prefix`, after `after` where given.
     func page(prefix: SortName, after: SortName?, limit: Int) -> [Found] {
         var page: [Found] = []

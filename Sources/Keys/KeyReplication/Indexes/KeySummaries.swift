@@ -1,6 +1,6 @@
 import KeyModel
 
-/// What periodic work asks about all keys of a placement, kept up to date key by key.
+/// What periodic work and KMIP ask about all keys of a placement, kept up to date key by key.
 struct KeySummaries: Sendable {
     private struct TenantKeyName: Hashable {
         let tenant: TenantName
@@ -12,6 +12,7 @@ struct KeySummaries: Sendable {
     private(set) var versionsPendingDestruction = 0
     private(set) var hasRotationPolicies = false
     private(set) var deadlines = DeadlineIndex()
+    private(set) var objects = ObjectIndex()
     private var versionCounts: [TenantKeyName: Int] = [:]
 
     func versionCount(under number: TenantKeyNumber, of tenant: TenantName) -> Int {
@@ -21,6 +22,7 @@ struct KeySummaries: Sendable {
     /// Takes in that `key` stands in the slot where `old` stood.
     mutating func replace(_ old: Key?, with key: Key, at slot: Int) {
         if key.rotation != nil { hasRotationPolicies = true }
+        if key.object != nil { objects.replace(old, with: key) }
         if let old, old.primary == key.primary, old.versions == key.versions { return }
         if key.pendingVersion != nil { pending.insert(slot) } else if !pending.isEmpty { pending.remove(slot) }
         count(key, by: 1)

@@ -26,6 +26,8 @@ final class ApplyCache {
     private var resourceGrowth = ResourceCounts()
     /// Of new and renamed keys only. A key may have given up such a name again.
     private var names: [KeyName: KeyID] = [:]
+    /// Who took each Name last. That key may have given it up again.
+    private var objectNames: [ObjectName: KeyID] = [:]
     /// Kinds of rarely changed rows that were changed since the last commit: these are read from the transaction.
     private var changed: [RowKey.Kind] = []
     /// Whether keys, tenants, usage and resources were removed since the last commit. The view's count no longer then.
@@ -40,6 +42,7 @@ final class ApplyCache {
         hasDroppedContents = true
         keys = [:]
         names = [:]
+        objectNames = [:]
         tenants = [:]
         usage = [:]
         resources = [:]
@@ -57,10 +60,16 @@ final class ApplyCache {
         return changed.name == name ? changed : nil
     }
 
+    func holder(of name: ObjectName) -> KeyID? {
+        guard let id = objectNames[name] ?? contents?.holder(of: name) else { return nil }
+        return key(id)?.heldNames.contains(name) == true ? id : nil
+    }
+
     /// Gives back what the key was before; nil for a new one.
     func put(_ entry: KeyEntry) -> KeyEntry? {
         let old = keys.updateValue(entry, forKey: entry.key.id) ?? checked(contents?.key(entry.key.id))
         if old?.key.name != entry.key.name { names[entry.key.name] = entry.key.id }
+        for name in entry.key.heldNames { objectNames[name] = entry.key.id }
         return old
     }
 
@@ -104,6 +113,7 @@ final class ApplyCache {
     func committed() {
         keys.removeAll(keepingCapacity: true)
         names.removeAll(keepingCapacity: true)
+        objectNames = [:]
         tenants = [:]
         epochs = [:]
         usage = [:]

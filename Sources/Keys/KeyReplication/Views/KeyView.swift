@@ -45,6 +45,14 @@ package final class KeyView: Sendable {
         return keys(withPrefix: "\(placement)/\(tenant)/", after: after, limit: limit)
     }
 
+    /// At most `limit` keys of a tenant that KMIP clients can find, the oldest first, after `after` where given.
+    package func objects(of tenant: TenantName, after: Key?, limit: Int) -> [KeyEntry] {
+        entries { $0.objects(of: tenant, after: after, limit: limit) }
+    }
+
+    /// The key that has the name among its `heldNames`.
+    package func holder(of name: ObjectName) -> KeyID? { state.withLock { $0.keys.summaries.objects.holder(of: name) } }
+
     /// Finds keys under the lock, and decodes them outside.
     private func entries(_ find: (KeyIndex) -> [KeyIndex.Found]) -> [KeyEntry] {
         state.withLock { find($0.keys) }.compactMap(entry)

@@ -168,7 +168,8 @@ struct KeyOptions: ParsableArguments {
 
 /// What a new key is, for its whole life.
 struct KeyKindOptions: ParsableArguments {
-    @Option(help: "The algorithm, such as ecdsa-p256, ed25519, rsa-3072, hmac-sha256, ml-dsa-65 or x-wing.")
+    @Option(
+        help: "The algorithm, such as ecdsa-p256, ed25519, rsa-3072, hmac-sha256, ml-dsa-65, x-wing or raw-aes-256.")
     var algorithm = "aes-256"
 
     @Option(
@@ -180,6 +181,9 @@ struct KeyKindOptions: ParsableArguments {
 
     @Flag(help: "Allows the key to be exported with an approval.")
     var exportable = false
+
+    @Flag(help: "Allows KMIP clients with the right releaseKey to fetch a raw-aes key in the clear.")
+    var releasable = false
 }
 
 /// The generation that a change expects; 0 for any.

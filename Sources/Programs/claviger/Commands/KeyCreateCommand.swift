@@ -27,7 +27,8 @@ extension KeyCommand {
             guard file == nil || name == nil || firstTag != nil else {
                 throw ValidationError("--file cannot be combined with a key's name")
             }
-            if file != nil { try check(allTags()) }
+            // A node of 0.2 would ignore --releasable, and make an ordinary key.
+            if file != nil || kind.releasable { try check(allTags()) }
         }
 
         /// With `--file`, the parser takes the first tag for the name.
@@ -43,7 +44,7 @@ extension KeyCommand {
             let key = try await federation.use {
                 try await $0.createKey(
                     name ?? "", algorithm: kind.algorithm, purpose: kind.purpose ?? "", exportable: kind.exportable,
-                    tags: tags, timeout: federation.limit(making: kind.algorithm)
+                    releasable: kind.releasable, tags: tags, timeout: federation.limit(making: kind.algorithm)
                 ).key
             }
             let row = KeyRow(key)
@@ -53,7 +54,8 @@ extension KeyCommand {
         private func create(from path: String, tags: [String: String]) async throws {
             let names = try KeyNameFile(reading: path)
             let template = Claviger_V1_CreateKeyRequest(
-                "", algorithm: kind.algorithm, purpose: kind.purpose ?? "", exportable: kind.exportable, tags: tags)
+                "", algorithm: kind.algorithm, purpose: kind.purpose ?? "", exportable: kind.exportable,
+                releasable: kind.releasable, tags: tags)
             let timeout = TimeAmount.seconds(Int64(federation.seconds ?? 60))
             let summary = try await federation.use {
                 await BulkCreation(client: $0, template: template, timeout: timeout).run(names)
@@ -72,8 +74,10 @@ extension KeyCommand {
             let algorithm: Algorithm = try Self.word(kind.algorithm, of: "--algorithm") ?? .aes256
             let purpose: KeyPurpose? = try Self.word(kind.purpose ?? "", of: "--purpose")
             do throws(KMSError) {
-                try KeySpecification(algorithm, purpose: purpose, isExportable: kind.exportable)
-                    .check(featureLevel: FeatureLevel.highest)
+                try KeySpecification(
+                    algorithm, purpose: purpose, isExportable: kind.exportable, isReleasable: kind.releasable
+                )
+                .check(featureLevel: FeatureLevel.highest)
                 _ = try KeyTag.checked(tags.map { KeyTag(key: $0.key, value: $0.value) })
             } catch {
                 throw ValidationError(error.message)

@@ -75,7 +75,7 @@ final class AWSCall {
 
     /// Gives the call a minute in all if it has to find primes.
     func allowTime(toGenerate algorithm: Algorithm) {
-        if [.rsa2048, .rsa3072, .rsa4096].contains(algorithm) { context.deadline += Self.extraTimeForRSA }
+        if algorithm.rsaBits != nil { context.deadline += Self.extraTimeForRSA }
     }
 
     func account(of tenant: TenantName) throws(KMSError) -> AWSAccount {

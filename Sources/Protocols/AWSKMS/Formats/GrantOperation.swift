@@ -25,12 +25,13 @@ enum GrantOperation {
                     .encrypt, .decrypt, .reEncryptFrom, .reEncryptTo, .generateDataKey,
                     .generateDataKeyWithoutPlaintext, .generateDataKeyPair, .generateDataKeyPairWithoutPlaintext,
                 ]
+            case .encryptDecrypt where key.algorithm.isRaw: []
             case .encryptDecrypt: [.asymmetricEncrypt, .asymmetricDecrypt, .getPublicKey]
             case .signVerify: [.sign, .verify, .getPublicKey]
             case .mac: [.generateMac, .verifyMac]
             case .keyAgreement: [.deriveSharedSecret, .getPublicKey]
             case .encapsulation: [.encapsulate, .decapsulate, .getPublicKey]
-            case .keyImport: []
+            case .keyImport, .storage: []
             }
         return uses + [.describeKey]
     }

@@ -89,7 +89,7 @@ struct KeySpec: Sendable {
 
     private static func words(for purpose: KeyPurpose) -> (usage: String, member: String) {
         switch purpose {
-        case .encryptDecrypt, .keyImport: ("ENCRYPT_DECRYPT", "EncryptionAlgorithms")
+        case .encryptDecrypt, .keyImport, .storage: ("ENCRYPT_DECRYPT", "EncryptionAlgorithms")
         case .signVerify: ("SIGN_VERIFY", "SigningAlgorithms")
         case .mac: ("GENERATE_VERIFY_MAC", "MacAlgorithms")
         case .keyAgreement: ("KEY_AGREEMENT", "KeyAgreementAlgorithms")

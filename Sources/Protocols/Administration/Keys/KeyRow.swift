@@ -43,6 +43,7 @@ package struct KeyRow: Encodable {
     package let purpose: String
     package let exportable: Bool
     package let imported: Bool
+    package let releasable: Bool
     package let floor: UInt32
     @Nullable package var rotation: RotationRow?
     @Nullable package var created: String?
@@ -53,6 +54,11 @@ package struct KeyRow: Encodable {
     package var clusters: [ClusterRecordRow]?
     package var objectId: String?
     package var certificates: [KeyCertificateRow]?
+    let kmipId: String?
+    var kmipObjects: [ObjectRow]?
+    /// Nil where the answer does not say who has fetched the key.
+    var releases: [ReleaseRow]?
+    var releasesWithheld: Bool?
 
     package init(_ key: Claviger_V1_Key) {
         name = key.name
@@ -65,6 +71,8 @@ package struct KeyRow: Encodable {
         purpose = key.purpose
         exportable = key.exportable
         imported = key.imported
+        releasable = key.releasable
+        kmipId = key.kmipID.unlessEmpty
         floor = max(key.floor, 1)
         let limits = key.rotation
         rotation =
@@ -89,6 +97,10 @@ package struct KeyRow: Encodable {
         clusters = answer.clusterRecords.isEmpty ? nil : answer.clusterRecords.map(ClusterRecordRow.init)
         objectId = Hexadecimal.encode(answer.objectID).unlessEmpty
         certificates = answer.certificates.isEmpty ? nil : answer.certificates.map(KeyCertificateRow.init)
+        kmipObjects = answer.kmipObjects.isEmpty ? nil : answer.kmipObjects.map(ObjectRow.init)
+        if answer.releasesWithheld { releasesWithheld = true }
+        // Only a description has an ARN, and only it says who has fetched the key.
+        if releasable, arn != nil, !answer.releasesWithheld { releases = answer.releases.map(ReleaseRow.init) }
     }
 
     private static func text(_ state: Claviger_V1_KeyState) -> String {
@@ -119,6 +131,7 @@ package struct KeyRow: Encodable {
             "key         \(name)", "id          \(id)", "state       \(state)", "enabled     \(enabled ? "yes" : "no")",
             "generation  \(generation)", "algorithm   \(algorithm)", "purpose     \(purpose)",
             "exportable  \(exportable ? "yes" : "no")", "imported    \(imported ? "yes" : "no")",
+            kmipId.map { _ in "releasable  \(releasable ? "yes" : "no")" }, kmipId.map { "kmip id     \($0)" },
             "floor       \(floor)",
             "rotation    \(rotation?.text ?? (algorithm == "aes-256" && !imported ? "the tenant's default" : "never"))",
             "created     \(created ?? "-")",
@@ -128,6 +141,12 @@ package struct KeyRow: Encodable {
             Output.table(Self.versionColumns, of: versions),
             certificates.map { "\n" + Output.table(KeyCertificateRow.columns, of: $0) },
         ]
-        return lines.compactMap(\.self).joined(separator: "\n")
+        let sections = (kmipObjects ?? []).map(\.text) + (releaseText.map { [$0] } ?? [])
+        return ([lines.compactMap(\.self).joined(separator: "\n")] + sections).joined(separator: "\n\n")
+    }
+
+    private var releaseText: String? {
+        guard releasesWithheld == nil else { return "who has fetched the key is shown only with the right getKeyUsage" }
+        return releases.map { $0.isEmpty ? "no release is on record" : ReleaseRow.table($0) }
     }
 }

@@ -49,6 +49,9 @@ package struct ReceiptRow: Encodable {
     package let exportCount: UInt64
     package let exportSummary: String
     package let recordedExports: [Export]
+    package let releasable: Bool
+    package let released: String
+    let recordedReleases: [ReleaseRow]
 
     package init(_ receipt: Claviger_V1_Receipt) {
         name = receipt.name
@@ -63,6 +66,9 @@ package struct ReceiptRow: Encodable {
                 exportedAt: Timestamp.text($0.exportedAt), requester: $0.requester,
                 recipient: Hexadecimal.encode($0.recipient), approval: Hexadecimal.encode($0.approval).unlessEmpty)
         }
+        releasable = copies.releasable
+        released = copies.released.unlessEmpty ?? "no"
+        recordedReleases = copies.releases.map(ReleaseRow.init)
         holders = receipt.holders.map(WipeRow.init)
         custodians = receipt.custodians.map(CustodianWipeRow.init)
         unusableSince = Timestamp.text(receipt.unusableSince)
@@ -76,6 +82,7 @@ package struct ReceiptRow: Encodable {
         importedAt = Timestamp.text(copies.importedAt)
     }
 
+    private static let noRelease = "unknown: none is on record, and only the audit log has every release"
     private static let olderNode = "unknown: the node is older than 0.3, and does not report this"
 
     package var text: String { "\(progress)\n\n\(outsideCopies)" }
@@ -86,7 +93,11 @@ package struct ReceiptRow: Encodable {
             imported                          \(origin)
             exported                          \(exportSummary)
             """
-        if imported == true || exportCount > 0 {
+        if releasable {
+            text += "\nreleased in the clear             \(recordedReleases.isEmpty ? Self.noRelease : "yes")"
+            text += "\ncopies outside Claviger are not covered"
+            if !recordedReleases.isEmpty { text += "\n\n" + ReleaseRow.table(recordedReleases) }
+        } else if imported == true || exportCount > 0 {
             text += "\nthe destruction does not affect copies outside the placement"
         }
         guard !recordedExports.isEmpty else { return text }

@@ -2,12 +2,16 @@ import FoundationEssentials
 package import NIOCore
 
 extension Claviger_V1_CreateKeyRequest {
-    package init(_ name: String, algorithm: String, purpose: String, exportable: Bool, tags: [String: String]) {
+    package init(
+        _ name: String, algorithm: String, purpose: String, exportable: Bool, releasable: Bool = false,
+        tags: [String: String]
+    ) {
         self.init()
         self.name = name
         self.algorithm = algorithm
         self.purpose = purpose
         self.exportable = exportable
+        self.releasable = releasable
         self.tags = tags
     }
 }
@@ -16,11 +20,11 @@ extension FailoverClient {
     /// Makes a key. An empty `algorithm` or `purpose` means the default one.
     package func createKey(
         _ name: String, algorithm: String = "", purpose: String = "", exportable: Bool = false,
-        tags: [String: String] = [:], idempotencyKey: [UInt8]? = nil,
+        releasable: Bool = false, tags: [String: String] = [:], idempotencyKey: [UInt8]? = nil,
         timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_KeyResponse {
         var request = Claviger_V1_CreateKeyRequest(
-            name, algorithm: algorithm, purpose: purpose, exportable: exportable, tags: tags)
+            name, algorithm: algorithm, purpose: purpose, exportable: exportable, releasable: releasable, tags: tags)
         request.idempotencyKey = Data(idempotencyKey ?? Self.newIdempotencyKey())
         return try await send(
             KeyMethod.createKey, request, toKey: name, isWrite: true, timeout: timeout,

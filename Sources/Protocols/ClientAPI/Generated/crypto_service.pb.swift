@@ -447,42 +447,47 @@ package nonisolated struct Claviger_V1_ReEncryptRequest: Sendable {
   fileprivate var _source: Claviger_V1_DecryptRequest? = nil
 }
 
-package nonisolated struct Claviger_V1_ImportKeyRequest: Sendable {
+package nonisolated struct Claviger_V1_ImportKeyRequest: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// The key to be made.
   package var key: Claviger_V1_CreateKeyRequest {
-    get {_key ?? Claviger_V1_CreateKeyRequest()}
-    set {_key = newValue}
+    get {_storage._key ?? Claviger_V1_CreateKeyRequest()}
+    set {_uniqueStorage()._key = newValue}
   }
   /// Returns true if `key` has been explicitly set.
-  package var hasKey: Bool {self._key != nil}
+  package var hasKey: Bool {_storage._key != nil}
   /// Clears the value of `key`. Subsequent reads from it will return its default value.
-  package mutating func clearKey() {self._key = nil}
+  package mutating func clearKey() {_uniqueStorage()._key = nil}
 
   /// A key of the same placement whose purpose is import. Its consistency_token is not read.
   package var wrappingKey: Claviger_V1_KeyReference {
-    get {_wrappingKey ?? Claviger_V1_KeyReference()}
-    set {_wrappingKey = newValue}
+    get {_storage._wrappingKey ?? Claviger_V1_KeyReference()}
+    set {_uniqueStorage()._wrappingKey = newValue}
   }
   /// Returns true if `wrappingKey` has been explicitly set.
-  package var hasWrappingKey: Bool {self._wrappingKey != nil}
+  package var hasWrappingKey: Bool {_storage._wrappingKey != nil}
   /// Clears the value of `wrappingKey`. Subsequent reads from it will return its default value.
-  package mutating func clearWrappingKey() {self._wrappingKey = nil}
+  package mutating func clearWrappingKey() {_uniqueStorage()._wrappingKey = nil}
 
-  package var wrappedMaterial: Data = Data()
+  package var wrappedMaterial: Data {
+    get {_storage._wrappedMaterial}
+    set {_uniqueStorage()._wrappedMaterial = newValue}
+  }
 
   /// The material's end date; 0 for none.
-  package var expires: Int64 = 0
+  package var expires: Int64 {
+    get {_storage._expires}
+    set {_uniqueStorage()._expires = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _key: Claviger_V1_CreateKeyRequest? = nil
-  fileprivate var _wrappingKey: Claviger_V1_KeyReference? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Claviger_V1_ImportKeyVersionRequest: Sendable {
@@ -1310,46 +1315,88 @@ nonisolated extension Claviger_V1_ImportKeyRequest: SwiftProtobuf.Message, Swift
   package static let protoMessageName: String = _protobuf_package + ".ImportKeyRequest"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{3}wrapping_key\0\u{3}wrapped_material\0\u{1}expires\0")
 
+  fileprivate class _StorageClass {
+    var _key: Claviger_V1_CreateKeyRequest? = nil
+    var _wrappingKey: Claviger_V1_KeyReference? = nil
+    var _wrappedMaterial: Data = Data()
+    var _expires: Int64 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _key = source._key
+      _wrappingKey = source._wrappingKey
+      _wrappedMaterial = source._wrappedMaterial
+      _expires = source._expires
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._key) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._wrappingKey) }()
-      case 3: try { try decoder.decodeSingularBytesField(value: &self.wrappedMaterial) }()
-      case 4: try { try decoder.decodeSingularInt64Field(value: &self.expires) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._key) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._wrappingKey) }()
+        case 3: try { try decoder.decodeSingularBytesField(value: &_storage._wrappedMaterial) }()
+        case 4: try { try decoder.decodeSingularInt64Field(value: &_storage._expires) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._key {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    try { if let v = self._wrappingKey {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    if !self.wrappedMaterial.isEmpty {
-      try visitor.visitSingularBytesField(value: self.wrappedMaterial, fieldNumber: 3)
-    }
-    if self.expires != 0 {
-      try visitor.visitSingularInt64Field(value: self.expires, fieldNumber: 4)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._key {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      try { if let v = _storage._wrappingKey {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if !_storage._wrappedMaterial.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._wrappedMaterial, fieldNumber: 3)
+      }
+      if _storage._expires != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._expires, fieldNumber: 4)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Claviger_V1_ImportKeyRequest, rhs: Claviger_V1_ImportKeyRequest) -> Bool {
-    if lhs._key != rhs._key {return false}
-    if lhs._wrappingKey != rhs._wrappingKey {return false}
-    if lhs.wrappedMaterial != rhs.wrappedMaterial {return false}
-    if lhs.expires != rhs.expires {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._key != rhs_storage._key {return false}
+        if _storage._wrappingKey != rhs_storage._wrappingKey {return false}
+        if _storage._wrappedMaterial != rhs_storage._wrappedMaterial {return false}
+        if _storage._expires != rhs_storage._expires {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

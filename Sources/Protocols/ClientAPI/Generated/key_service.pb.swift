@@ -45,6 +45,9 @@ package nonisolated enum Claviger_V1_KeyState: SwiftProtobuf.Enum, Swift.CaseIte
 
   /// Imported, and past its end date.
   case expired // = 9
+
+  /// Made by a KMIP client, which has not activated it yet.
+  case preActive // = 10
   case UNRECOGNIZED(Int)
 
   package init() {
@@ -63,6 +66,7 @@ package nonisolated enum Claviger_V1_KeyState: SwiftProtobuf.Enum, Swift.CaseIte
     case 7: self = .compromised
     case 8: self = .archived
     case 9: self = .expired
+    case 10: self = .preActive
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -79,6 +83,7 @@ package nonisolated enum Claviger_V1_KeyState: SwiftProtobuf.Enum, Swift.CaseIte
     case .compromised: return 7
     case .archived: return 8
     case .expired: return 9
+    case .preActive: return 10
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -95,6 +100,7 @@ package nonisolated enum Claviger_V1_KeyState: SwiftProtobuf.Enum, Swift.CaseIte
     .compromised,
     .archived,
     .expired,
+    .preActive,
   ]
 
 }
@@ -451,6 +457,18 @@ package nonisolated struct Claviger_V1_Key: @unchecked Sendable {
   /// Clears the value of `rotation`. Subsequent reads from it will return its default value.
   package mutating func clearRotation() {_uniqueStorage()._rotation = nil}
 
+  /// Whether KMIP clients can fetch the material in the clear.
+  package var releasable: Bool {
+    get {_storage._releasable}
+    set {_uniqueStorage()._releasable = newValue}
+  }
+
+  /// The Unique Identifier under which KMIP clients know the key; empty for a key that does not exist for them.
+  package var kmipID: String {
+    get {_storage._kmipID}
+    set {_uniqueStorage()._kmipID = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   /// The key rotates when its primary version reaches one of these. 0: no such limit.
@@ -475,6 +493,58 @@ package nonisolated struct Claviger_V1_Key: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
+/// A key, or one half of a key pair, as KMIP clients see it.
+package nonisolated struct Claviger_V1_KmipObject: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var id: String = String()
+
+  package var publicHalf: Bool = false
+
+  /// KMIP's Cryptographic Usage Mask.
+  package var usageMask: UInt32 = 0
+
+  package var attributes: [Claviger_V1_KmipObject.Attribute] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated struct Attribute: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var name: String = String()
+
+    /// A text, or else the value's bytes in hexadecimal digits behind "0x".
+    package var value: String = String()
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  package init() {}
+}
+
+/// The last time that a caller fetched a key's material in the clear at the nodes of one region.
+package nonisolated struct Claviger_V1_KeyRelease: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var principal: String = String()
+
+  package var region: String = String()
+
+  package var lastReleased: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 package nonisolated struct Claviger_V1_CreateKeyRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -495,6 +565,9 @@ package nonisolated struct Claviger_V1_CreateKeyRequest: Sendable {
   package var purpose: String = String()
 
   package var exportable: Bool = false
+
+  /// For raw-aes keys only, from feature level 5 on. It cannot be changed later.
+  package var releasable: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -553,7 +626,8 @@ package nonisolated struct Claviger_V1_CreateKeysResponse: Sendable {
     /// Clears the value of `key`. Subsequent reads from it will return its default value.
     package mutating func clearKey() {self._key = nil}
 
-    /// With alreadyExists: the key of this name is destroyed, or differs in algorithm, purpose or exportability.
+    /// With alreadyExists: the key of this name is destroyed, or differs in algorithm, purpose, exportable or
+    /// releasable.
     package var differs: Bool = false
 
     package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -608,6 +682,14 @@ package nonisolated struct Claviger_V1_KeyResponse: Sendable {
 
   /// Only DescribeKey, DisableKey and the changes of a version's state set it, for a caller who has getKeyUsage.
   package var clusterRecords: [Claviger_V1_ClusterRecord] = []
+
+  /// Only DescribeKey and CancelDestruction set it.
+  package var kmipObjects: [Claviger_V1_KmipObject] = []
+
+  /// Only DescribeKey sets them, the latest first. releases_withheld says that the caller lacks getKeyUsage for that.
+  package var releases: [Claviger_V1_KeyRelease] = []
+
+  package var releasesWithheld: Bool = false
 
   /// Only DescribeKey sets these: see key_pair_service.proto. The certificates are those of the newest 16 versions that
   /// have one, newest first.
@@ -1064,7 +1146,7 @@ package nonisolated struct Claviger_V1_ExplainPolicyResponse: Sendable {
 fileprivate nonisolated let _protobuf_package = "claviger.v1"
 
 nonisolated extension Claviger_V1_KeyState: SwiftProtobuf._ProtoNameProviding {
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0KEY_STATE_UNSPECIFIED\0\u{1}KEY_STATE_PENDING\0\u{1}KEY_STATE_ACTIVE\0\u{1}KEY_STATE_DISABLED\0\u{1}KEY_STATE_PENDING_DESTRUCTION\0\u{1}KEY_STATE_DESTROYED\0\u{1}KEY_STATE_DEACTIVATED\0\u{1}KEY_STATE_COMPROMISED\0\u{1}KEY_STATE_ARCHIVED\0\u{1}KEY_STATE_EXPIRED\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0KEY_STATE_UNSPECIFIED\0\u{1}KEY_STATE_PENDING\0\u{1}KEY_STATE_ACTIVE\0\u{1}KEY_STATE_DISABLED\0\u{1}KEY_STATE_PENDING_DESTRUCTION\0\u{1}KEY_STATE_DESTROYED\0\u{1}KEY_STATE_DEACTIVATED\0\u{1}KEY_STATE_COMPROMISED\0\u{1}KEY_STATE_ARCHIVED\0\u{1}KEY_STATE_EXPIRED\0\u{1}KEY_STATE_PRE_ACTIVE\0")
 }
 
 nonisolated extension Claviger_V1_ContextEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -1602,7 +1684,7 @@ nonisolated extension Claviger_V1_KeyVersion: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Claviger_V1_Key: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Key"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}id\0\u{1}state\0\u{1}enabled\0\u{1}generation\0\u{3}primary_version\0\u{1}versions\0\u{1}tags\0\u{1}algorithm\0\u{1}created\0\u{1}purpose\0\u{1}exportable\0\u{1}imported\0\u{1}floor\0\u{1}rotation\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}id\0\u{1}state\0\u{1}enabled\0\u{1}generation\0\u{3}primary_version\0\u{1}versions\0\u{1}tags\0\u{1}algorithm\0\u{1}created\0\u{1}purpose\0\u{1}exportable\0\u{1}imported\0\u{1}floor\0\u{1}rotation\0\u{1}releasable\0\u{3}kmip_id\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -1620,6 +1702,8 @@ nonisolated extension Claviger_V1_Key: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _imported: Bool = false
     var _floor: UInt32 = 0
     var _rotation: Claviger_V1_Key.Rotation? = nil
+    var _releasable: Bool = false
+    var _kmipID: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1645,6 +1729,8 @@ nonisolated extension Claviger_V1_Key: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _imported = source._imported
       _floor = source._floor
       _rotation = source._rotation
+      _releasable = source._releasable
+      _kmipID = source._kmipID
     }
   }
 
@@ -1678,6 +1764,8 @@ nonisolated extension Claviger_V1_Key: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 13: try { try decoder.decodeSingularBoolField(value: &_storage._imported) }()
         case 14: try { try decoder.decodeSingularUInt32Field(value: &_storage._floor) }()
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._rotation) }()
+        case 16: try { try decoder.decodeSingularBoolField(value: &_storage._releasable) }()
+        case 17: try { try decoder.decodeSingularStringField(value: &_storage._kmipID) }()
         default: break
         }
       }
@@ -1735,6 +1823,12 @@ nonisolated extension Claviger_V1_Key: SwiftProtobuf.Message, SwiftProtobuf._Mes
       try { if let v = _storage._rotation {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
       } }()
+      if _storage._releasable != false {
+        try visitor.visitSingularBoolField(value: _storage._releasable, fieldNumber: 16)
+      }
+      if !_storage._kmipID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._kmipID, fieldNumber: 17)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1759,6 +1853,8 @@ nonisolated extension Claviger_V1_Key: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._imported != rhs_storage._imported {return false}
         if _storage._floor != rhs_storage._floor {return false}
         if _storage._rotation != rhs_storage._rotation {return false}
+        if _storage._releasable != rhs_storage._releasable {return false}
+        if _storage._kmipID != rhs_storage._kmipID {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1808,9 +1904,129 @@ nonisolated extension Claviger_V1_Key.Rotation: SwiftProtobuf.Message, SwiftProt
   }
 }
 
+nonisolated extension Claviger_V1_KmipObject: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".KmipObject"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{3}public_half\0\u{3}usage_mask\0\u{1}attributes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.publicHalf) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.usageMask) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.attributes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
+    }
+    if self.publicHalf != false {
+      try visitor.visitSingularBoolField(value: self.publicHalf, fieldNumber: 2)
+    }
+    if self.usageMask != 0 {
+      try visitor.visitSingularUInt32Field(value: self.usageMask, fieldNumber: 3)
+    }
+    if !self.attributes.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.attributes, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_KmipObject, rhs: Claviger_V1_KmipObject) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.publicHalf != rhs.publicHalf {return false}
+    if lhs.usageMask != rhs.usageMask {return false}
+    if lhs.attributes != rhs.attributes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_KmipObject.Attribute: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Claviger_V1_KmipObject.protoMessageName + ".Attribute"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}value\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.value) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.value.isEmpty {
+      try visitor.visitSingularStringField(value: self.value, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_KmipObject.Attribute, rhs: Claviger_V1_KmipObject.Attribute) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.value != rhs.value {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_KeyRelease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".KeyRelease"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}principal\0\u{1}region\0\u{3}last_released\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.principal) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.region) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.lastReleased) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.principal.isEmpty {
+      try visitor.visitSingularStringField(value: self.principal, fieldNumber: 1)
+    }
+    if !self.region.isEmpty {
+      try visitor.visitSingularStringField(value: self.region, fieldNumber: 2)
+    }
+    if self.lastReleased != 0 {
+      try visitor.visitSingularInt64Field(value: self.lastReleased, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_KeyRelease, rhs: Claviger_V1_KeyRelease) -> Bool {
+    if lhs.principal != rhs.principal {return false}
+    if lhs.region != rhs.region {return false}
+    if lhs.lastReleased != rhs.lastReleased {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Claviger_V1_CreateKeyRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CreateKeyRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}algorithm\0\u{1}tags\0\u{3}idempotency_key\0\u{3}consistency_token\0\u{1}purpose\0\u{1}exportable\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}algorithm\0\u{1}tags\0\u{3}idempotency_key\0\u{3}consistency_token\0\u{1}purpose\0\u{1}exportable\0\u{1}releasable\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1825,6 +2041,7 @@ nonisolated extension Claviger_V1_CreateKeyRequest: SwiftProtobuf.Message, Swift
       case 5: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.purpose) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.exportable) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.releasable) }()
       default: break
       }
     }
@@ -1852,6 +2069,9 @@ nonisolated extension Claviger_V1_CreateKeyRequest: SwiftProtobuf.Message, Swift
     if self.exportable != false {
       try visitor.visitSingularBoolField(value: self.exportable, fieldNumber: 7)
     }
+    if self.releasable != false {
+      try visitor.visitSingularBoolField(value: self.releasable, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1863,6 +2083,7 @@ nonisolated extension Claviger_V1_CreateKeyRequest: SwiftProtobuf.Message, Swift
     if lhs.consistencyToken != rhs.consistencyToken {return false}
     if lhs.purpose != rhs.purpose {return false}
     if lhs.exportable != rhs.exportable {return false}
+    if lhs.releasable != rhs.releasable {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2024,7 +2245,7 @@ nonisolated extension Claviger_V1_DescribeKeyRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Claviger_V1_KeyResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyResponse"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{3}consistency_token\0\u{3}key_description\0\u{1}arn\0\u{3}cluster_records\0\u{4}\u{f}object_id\0\u{1}certificates\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{3}consistency_token\0\u{3}key_description\0\u{1}arn\0\u{3}cluster_records\0\u{3}kmip_objects\0\u{1}releases\0\u{3}releases_withheld\0\u{4}\u{c}object_id\0\u{1}certificates\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2037,6 +2258,9 @@ nonisolated extension Claviger_V1_KeyResponse: SwiftProtobuf.Message, SwiftProto
       case 3: try { try decoder.decodeSingularStringField(value: &self.keyDescription) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.arn) }()
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.clusterRecords) }()
+      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.kmipObjects) }()
+      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.releases) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.releasesWithheld) }()
       case 20: try { try decoder.decodeSingularBytesField(value: &self.objectID) }()
       case 21: try { try decoder.decodeRepeatedMessageField(value: &self.certificates) }()
       default: break
@@ -2064,6 +2288,15 @@ nonisolated extension Claviger_V1_KeyResponse: SwiftProtobuf.Message, SwiftProto
     if !self.clusterRecords.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.clusterRecords, fieldNumber: 5)
     }
+    if !self.kmipObjects.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.kmipObjects, fieldNumber: 6)
+    }
+    if !self.releases.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.releases, fieldNumber: 7)
+    }
+    if self.releasesWithheld != false {
+      try visitor.visitSingularBoolField(value: self.releasesWithheld, fieldNumber: 8)
+    }
     if !self.objectID.isEmpty {
       try visitor.visitSingularBytesField(value: self.objectID, fieldNumber: 20)
     }
@@ -2079,6 +2312,9 @@ nonisolated extension Claviger_V1_KeyResponse: SwiftProtobuf.Message, SwiftProto
     if lhs.keyDescription != rhs.keyDescription {return false}
     if lhs.arn != rhs.arn {return false}
     if lhs.clusterRecords != rhs.clusterRecords {return false}
+    if lhs.kmipObjects != rhs.kmipObjects {return false}
+    if lhs.releases != rhs.releases {return false}
+    if lhs.releasesWithheld != rhs.releasesWithheld {return false}
     if lhs.objectID != rhs.objectID {return false}
     if lhs.certificates != rhs.certificates {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}

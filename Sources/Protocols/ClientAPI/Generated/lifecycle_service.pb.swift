@@ -248,6 +248,14 @@ package nonisolated struct Claviger_V1_OutsideCopies: Sendable {
   /// Whether every export is counted.
   package var complete: Bool = false
 
+  /// Whether KMIP clients could fetch the material in the clear.
+  package var releasable: Bool = false
+
+  /// "yes", "no" or "unknown". It is never "no" for a releasable key. Empty from nodes that know no such keys.
+  package var released: String = String()
+
+  package var releases: [Claviger_V1_KeyRelease] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated struct Export: Sendable {
@@ -316,6 +324,9 @@ package nonisolated struct Claviger_V1_KeyUsage: Sendable {
     package var region: String = String()
 
     package var lastUsed: Int64 = 0
+
+    /// When the caller last fetched the material in the clear; 0 for never.
+    package var lastReleased: Int64 = 0
 
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -980,7 +991,7 @@ nonisolated extension Claviger_V1_Receipt.Custodian: SwiftProtobuf.Message, Swif
 
 nonisolated extension Claviger_V1_OutsideCopies: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OutsideCopies"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}imported_at\0\u{1}exported\0\u{3}export_count\0\u{1}exports\0\u{3}export_summary\0\u{1}complete\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}imported_at\0\u{1}exported\0\u{3}export_count\0\u{1}exports\0\u{3}export_summary\0\u{1}complete\0\u{1}releasable\0\u{1}released\0\u{1}releases\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -994,6 +1005,9 @@ nonisolated extension Claviger_V1_OutsideCopies: SwiftProtobuf.Message, SwiftPro
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.exports) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.exportSummary) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.complete) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.releasable) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.released) }()
+      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.releases) }()
       default: break
       }
     }
@@ -1018,6 +1032,15 @@ nonisolated extension Claviger_V1_OutsideCopies: SwiftProtobuf.Message, SwiftPro
     if self.complete != false {
       try visitor.visitSingularBoolField(value: self.complete, fieldNumber: 6)
     }
+    if self.releasable != false {
+      try visitor.visitSingularBoolField(value: self.releasable, fieldNumber: 7)
+    }
+    if !self.released.isEmpty {
+      try visitor.visitSingularStringField(value: self.released, fieldNumber: 8)
+    }
+    if !self.releases.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.releases, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1028,6 +1051,9 @@ nonisolated extension Claviger_V1_OutsideCopies: SwiftProtobuf.Message, SwiftPro
     if lhs.exports != rhs.exports {return false}
     if lhs.exportSummary != rhs.exportSummary {return false}
     if lhs.complete != rhs.complete {return false}
+    if lhs.releasable != rhs.releasable {return false}
+    if lhs.released != rhs.released {return false}
+    if lhs.releases != rhs.releases {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1155,7 +1181,7 @@ nonisolated extension Claviger_V1_KeyUsage: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Claviger_V1_KeyUsage.Caller: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = Claviger_V1_KeyUsage.protoMessageName + ".Caller"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}principal\0\u{1}region\0\u{3}last_used\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}version\0\u{1}principal\0\u{1}region\0\u{3}last_used\0\u{3}last_released\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1167,6 +1193,7 @@ nonisolated extension Claviger_V1_KeyUsage.Caller: SwiftProtobuf.Message, SwiftP
       case 2: try { try decoder.decodeSingularStringField(value: &self.principal) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.region) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.lastUsed) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.lastReleased) }()
       default: break
       }
     }
@@ -1185,6 +1212,9 @@ nonisolated extension Claviger_V1_KeyUsage.Caller: SwiftProtobuf.Message, SwiftP
     if self.lastUsed != 0 {
       try visitor.visitSingularInt64Field(value: self.lastUsed, fieldNumber: 4)
     }
+    if self.lastReleased != 0 {
+      try visitor.visitSingularInt64Field(value: self.lastReleased, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1193,6 +1223,7 @@ nonisolated extension Claviger_V1_KeyUsage.Caller: SwiftProtobuf.Message, SwiftP
     if lhs.principal != rhs.principal {return false}
     if lhs.region != rhs.region {return false}
     if lhs.lastUsed != rhs.lastUsed {return false}
+    if lhs.lastReleased != rhs.lastReleased {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -35,6 +35,8 @@ enum KeyRoutes {
     private struct Kind: Encodable {
         let algorithm: String
         let purposes: [String]
+        /// Such a key can be releasable, and cannot be exportable.
+        let isRaw: Bool
     }
 
     private static let versions = 1...UInt32.max
@@ -68,16 +70,23 @@ enum KeyRoutes {
             return String(decoding: document, as: UTF8.self)
         },
         Route("keys/kinds") { _ in
-            Algorithm.allCases.map { Kind(algorithm: $0.rawValue, purposes: $0.purposes.map(\.rawValue)) }
+            // Only a KMIP client can make a secret.
+            Algorithm.allCases.filter { $0 != .secret }.map {
+                Kind(algorithm: $0.rawValue, purposes: $0.purposes.map(\.rawValue), isRaw: $0.isRaw)
+            }
         },
     ]
 
     private static let changes = [
-        Route("keys/create", fields: ["key", "algorithm", "purpose", "exportable", "tags", "idempotencyKey"]) { call in
+        Route(
+            "keys/create",
+            fields: ["key", "algorithm", "purpose", "exportable", "releasable", "tags", "idempotencyKey"]
+        ) { call in
             let algorithm = try call.optionalText("algorithm") ?? ""
             let answer = try await call.client.createKey(
                 call.text("key"), algorithm: algorithm, purpose: call.optionalText("purpose") ?? "",
-                exportable: call.flag("exportable"), tags: tags(call.texts("tags")),
+                exportable: call.flag("exportable"), releasable: call.flag("releasable"),
+                tags: tags(call.texts("tags")),
                 idempotencyKey: call.optionalText("idempotencyKey").map { Array($0.utf8) },
                 timeout: timeLimit(making: algorithm))
             return KeyRow(answer)

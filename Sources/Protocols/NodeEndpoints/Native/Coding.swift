@@ -34,7 +34,7 @@ extension Claviger_V1_CreateKeyRequest {
     func specification() throws(KMSError) -> KeySpecification {
         try KeySpecification(
             Algorithm(algorithm, as: "algorithm") ?? .aes256, purpose: KeyPurpose(purpose, as: "purpose"),
-            isExportable: exportable)
+            isExportable: exportable, isReleasable: releasable)
     }
 }
 
@@ -68,6 +68,8 @@ extension KeyModel.Key {
         message.exportable = isExportable
         message.imported = isImported
         message.floor = floor.rawValue
+        message.releasable = isReleasable
+        if object != nil { message.kmipID = id.uuid }
         if let rotation {
             message.rotation.ageMilliseconds = Int64(clamping: rotation.age)
             message.rotation.uses = rotation.uses

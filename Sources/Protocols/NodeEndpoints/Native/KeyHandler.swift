@@ -87,7 +87,7 @@ package struct KeyHandler: NativeHandler {
         let kind = try request.specification()
         return try await keys.createKey(
             request.name, algorithm: kind.algorithm, purpose: kind.purpose, isExportable: kind.isExportable,
-            tags: request.tags.keyTags,
+            isReleasable: kind.isReleasable, tags: request.tags.keyTags,
             idempotencyKey: Array(request.idempotencyKey), in: call.context(token: request.consistencyToken)
         )
     }
@@ -97,7 +97,12 @@ package struct KeyHandler: NativeHandler {
         let context = try call.context(token: request.consistencyToken)
         let details = try await keys.details(of: request.name, confirmed: request.confirmed, in: context)
         let records = keys.clusterRecords(of: details.key, in: context)
-        return try response(details.key, description: details.description).adding(records).addingPair(of: details)
+        var reply = try response(details.key, description: details.description).adding(records).addingPair(of: details)
+        let releases = await keys.releases(of: details.key, in: context)
+        reply.kmipObjects = details.key.objectMessages
+        reply.releases = releases?.map(\.releaseMessage) ?? []
+        reply.releasesWithheld = releases == nil
+        return reply
     }
 
     /// No record stops an emergency, so the answer names the clusters that it hits.

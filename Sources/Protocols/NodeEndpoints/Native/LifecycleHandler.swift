@@ -95,7 +95,10 @@ package struct LifecycleHandler: NativeHandler {
             of: request.name, version: request.hasVersion ? KeyVersionNumber(request.version) : nil, change,
             reason: request.reason, overriding: request.overrideClusters, expected: request.expectedGeneration,
             idempotencyKey: Array(request.idempotencyKey), in: context)
-        return written.message.adding(service.clusterRecords(of: written.value, in: context))
+        var reply = written.message.adding(service.clusterRecords(of: written.value, in: context))
+        // A key that comes back may have lost its Name.
+        if method == .cancelDestruction { reply.kmipObjects = written.value.objectMessages }
+        return reply
     }
 
     private func receipt(
@@ -171,6 +174,9 @@ extension VersionReceipt {
         message.exportCount = exports.history.count
         message.exportSummary = exports.summary
         message.complete = exports.isComplete
+        message.releasable = key.isReleasable
+        message.released = releaseAnswer.rawValue
+        message.releases = releases.map(\.releaseMessage)
         message.exports = exports.history.listed.map { export in
             var row = Claviger_V1_OutsideCopies.Export()
             row.exportedAt = export.exportedAt
@@ -204,6 +210,7 @@ extension UsageSurvey {
             .with {
                 $0.version = caller.version.rawValue
                 $0.lastUsed = caller.lastUsed
+                $0.lastReleased = caller.lastReleased
                 $0.principal = caller.principal
                 $0.region = caller.region
             }

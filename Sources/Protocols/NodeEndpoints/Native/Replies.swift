@@ -83,12 +83,15 @@ extension KeyModel.Key: ProtobufWritable {
         writer.flag(12, isExportable)
         writer.flag(13, isImported)
         writer.unsigned(14, UInt64(floor.rawValue))
-        guard let rotation else { return }
-        writer.message(15) {
-            $0.signed(1, Int64(clamping: rotation.age))
-            $0.unsigned(2, rotation.uses)
-            $0.unsigned(3, rotation.bytes)
+        if let rotation {
+            writer.message(15) {
+                $0.signed(1, Int64(clamping: rotation.age))
+                $0.unsigned(2, rotation.uses)
+                $0.unsigned(3, rotation.bytes)
+            }
         }
+        writer.flag(16, isReleasable)
+        if object != nil { writer.text(17, id.uuid) }
     }
 
     private func write(_ version: KeyVersion, to writer: inout ProtobufWriter) {

@@ -95,6 +95,11 @@ package final class KeyUses: Sendable {
         call.record.freshnessMilliseconds = try core.requireFresh(runtime, now: now) / 1_000_000
         let entries = pairs.map { ContextEntry(key: $0.key, value: $0.value) }
         let key = try core.authorizedKey(address, context: entries, retriesIfAbsent: true, call: &call)
+        // No requirement overrides this, because every version would give the transit engine a key for HMACs.
+        guard !key.algorithm.isRaw else {
+            throw KMSError(
+                reason: .wrongPurpose, "\(key.name) is \(key.algorithm.rawValue), which only KMIP clients can use")
+        }
         if let requirement {
             if let error = requirement(key) { throw error }
         } else if let needed = call.action.unmetRequirement(of: key) {

@@ -59,6 +59,10 @@ extension Algorithm {
         case .mlKEM768: .postQuantum(.mlKEM768)
         case .mlKEM1024: .postQuantum(.mlKEM1024)
         case .xWing: .postQuantum(.xWing)
+        case .rawAES128: .rawAES(bits: 128)
+        case .rawAES192: .rawAES(bits: 192)
+        case .rawAES256: .rawAES(bits: 256)
+        case .secret: .secret
         }
     }
 }
@@ -67,7 +71,7 @@ extension KeyType {
     /// An operation's weight in the fair queue: roughly its time in tenths of a millisecond.
     var cost: Int {
         switch self {
-        case .aes256, .hmac, .ed25519, .x25519, .ellipticCurve(.p256): 1
+        case .aes256, .hmac, .ed25519, .x25519, .ellipticCurve(.p256), .rawAES, .secret: 1
         case .ellipticCurve, .postQuantum: 8
         case .rsa(let bits): (bits / 1024) * (bits / 1024) * (bits / 1024)
         }

@@ -16,13 +16,15 @@ package struct KeyService: Sendable {
     /// the placement has forgotten the idempotency key.
     package func createKey(
         _ text: String, algorithm: Algorithm, purpose: KeyModel.KeyPurpose? = nil, isExportable: Bool = false,
-        tags: [KeyTag], annotations: [any KeyAnnotation] = [], id: KeyID? = nil, idempotencyKey: [UInt8],
+        isReleasable: Bool = false, tags: [KeyTag], annotations: [any KeyAnnotation] = [], id: KeyID? = nil,
+        idempotencyKey: [UInt8],
         in context: RequestContext
     ) async throws(KMSError) -> Written<Key> {
         try await core.serve(.createKey, in: context) { call in
             let name = try KeyName(parsing: text)
             let runtime = try await core.admit(to: .newKey(name, tags: tags), call: &call)
-            let specification = KeySpecification(algorithm, purpose: purpose, isExportable: isExportable)
+            let specification = KeySpecification(
+                algorithm, purpose: purpose, isExportable: isExportable, isReleasable: isReleasable)
             try specification.check(featureLevel: runtime.view.featureLevel)
             var key = KeyWriter.NewKey(name: name, specification: specification, tags: tags, id: id)
             if let earlier = earlierResult(for: key, at: runtime, call: &call) { return earlier }

@@ -22,12 +22,15 @@ package struct KeyWriter: Sendable {
         /// Nil for a random id.
         var id: KeyID?
         var attachments: [KeyAttachment] = []
+        var object: ObjectRecord?
+        var awaitsActivation = false
 
         /// What the idempotency key of the creation stands for.
         var request: String {
             var request = "create\0\(name)\0\(specification.algorithm.rawValue)\0\(tags.requestText)"
             for attachment in attachments { request += "\0\(attachment.kind) \(NoteText.digest(of: attachment.body))" }
             guard specification != KeySpecification(specification.algorithm) else { return request }
+            if specification.isReleasable { request += "\0releasable" }
             let purpose = specification.purpose.rawValue
             return request + "\0\(purpose) \(specification.isExportable) \(expiresAt ?? 0) \(detail)"
         }
@@ -46,6 +49,8 @@ package struct KeyWriter: Sendable {
             command.specification = specification
             command.expiresAt = expiresAt
             command.attachments = attachments
+            command.object = object
+            command.awaitsActivation = awaitsActivation
             let fitsEntry = attachments.isEmpty || variableBytes + wrapped.bytes.count <= ResourceLimits.entryBytes
             guard fitsEntry else {
                 throw KMSError(

@@ -37,14 +37,24 @@ package struct LifecycleService: Sendable {
                     of: key, version, isDestroying: change.action == .destroyKey, at: runtime, in: context)
             default: break
             }
-            call.record.effect = String(notes.dropFirst(2))
-            let written = try await write(
-                .changeState(key.name, version: version, change), overriding: overrides, expected: expected,
+            return try await changeState(
+                of: key, version: version, change, notes: notes, overriding: overrides, expected: expected,
                 idempotencyKey: idempotencyKey, call: &call)
-            core.materials.forget(key.id)
-            core.amend(&call, effect: written.value.changes(since: key) + notes)
-            return written
         }
+    }
+
+    /// As above for a call that has been admitted. Each of the `notes` for its record begins with a semicolon.
+    func changeState(
+        of key: Key, version: KeyVersionNumber?, _ change: LifecycleCommand.StateChange, notes: String,
+        overriding clusters: [String] = [], expected: UInt64, idempotencyKey: [UInt8], call: inout Call
+    ) async throws(KMSError) -> Written<Key> {
+        call.record.effect = String(notes.dropFirst(2))
+        let written = try await write(
+            .changeState(key.name, version: version, change), overriding: clusters, expected: expected,
+            idempotencyKey: idempotencyKey, call: &call)
+        core.materials.forget(key.id)
+        core.amend(&call, effect: written.value.changes(since: key) + notes)
+        return written
     }
 
     /// Cancels the destruction of a whole key, which stays unusable until somebody enables it.
@@ -163,7 +173,9 @@ package struct LifecycleService: Sendable {
             throw KMSError(
                 reason: .notDestroyed, "version \(number) is \(status.text), so it has no destruction receipt")
         }
-        return VersionReceipt(of: version, in: key, progress: progress, lifecycle: runtime.view.lifecycle)
+        var receipt = VersionReceipt(of: version, in: key, progress: progress, lifecycle: runtime.view.lifecycle)
+        receipt.releases = await core.releases(of: key, at: runtime, in: context)
+        return receipt
     }
 
     /// Admits a call about a tenant. Returns nil, and checks nothing, unless the text is `placement/tenant`.

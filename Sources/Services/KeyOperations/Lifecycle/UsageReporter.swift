@@ -88,6 +88,14 @@ struct UsageReporter: Sendable {
             }
             if time - (known?.lastUsed ?? 0) >= Self.precision { return true }
         }
+        let releases = unreported.lastReleases.isEmpty ? [] : logged.releases
+        for (caller, time) in unreported.lastReleases {
+            let known = releases.first {
+                releases.count >= KeyUsage.maximumCallers
+                    || $0.principal == caller.principal && $0.region == core.region.name
+            }
+            if time - (known?.lastReleased ?? 0) >= Self.precision { return true }
+        }
         guard let added = unreported.totals.first(where: { $0.version == key.primary }) else { return false }
         let policy = RotationPolicy(of: key, tenant: runtime.view.tenant(key.tenant))
         let total = logged.total(of: key.primary)
@@ -110,7 +118,7 @@ struct UsageReporter: Sendable {
         while !rest.isEmpty {
             var bytes = 0
             let batch = rest.prefix { part in
-                defer { bytes += part.callers.reduce(64) { $0 + $1.principal.utf8.count + $1.region.utf8.count + 20 } }
+                defer { bytes += part.callers.reduce(64) { $0 + $1.principal.utf8.count + $1.region.utf8.count + 30 } }
                 return bytes < Self.entryBytes
             }
             try await core.proposer.proposeOnce(.maintenance(.recordUsage(Array(batch))), at: runtime)
@@ -122,7 +130,9 @@ struct UsageReporter: Sendable {
     /// In parts that fit an entry whatever the names are.
     private func parts(of unreported: UsageTracker.Unreported) -> [KeyUsage] {
         let callers = unreported.lastUses.map {
-            KeyUsage.Caller(version: $0.version, principal: $0.principal, region: core.region.name, lastUsed: $1)
+            KeyUsage.Caller(
+                version: $0.version, principal: $0.principal, region: core.region.name, lastUsed: $1,
+                lastReleased: unreported.lastReleases[$0] ?? 0)
         }
         return stride(from: 0, to: max(1, callers.count), by: 8).map { start in
             KeyUsage(

@@ -41,6 +41,7 @@ package struct RotationService: Sendable {
         to key: Key, expected: UInt64, at runtime: PlacementRuntime, idempotencyKey: [UInt8],
         call: inout Call
     ) async throws(KMSError) -> Written<Key> {
+        try key.checkRotatable()
         let wrapGuard = runtime.view.wrapGuard
         let isAutomatic =
             call.context.authentication == .ownStep && runtime.view.featureLevel >= FeatureLevel.partialKeyChanges

@@ -41,6 +41,11 @@ package struct ImportService: Sendable {
         return try await uses.serve([.importKey, .importKey], in: context) { calls in
             let name = try KeyName(parsing: text)
             let runtime = try await core.admit(to: .newKey(name, tags: tags), call: &calls[0])
+            // A wrap is no secret, and whoever has kept that of an imported key must not make it readable.
+            guard !specification.algorithm.isRaw else {
+                let algorithm = specification.algorithm.rawValue
+                throw KMSError(.invalidRequest, "a key of \(algorithm) cannot be imported: a KMIP client registers it")
+            }
             try specification.check(featureLevel: runtime.view.featureLevel)
             let material = try await material(
                 of: wrapped, under: wrapping, for: name, as: specification, call: &calls[1])

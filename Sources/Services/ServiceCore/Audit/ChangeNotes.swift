@@ -19,6 +19,9 @@ extension KeyCommand.Body {
             ]
         case .rotateKey: return ["new version added"]
         case .transit(let command): return command.auditNotes
+        case .object(.activate): return ["activated"]
+        case .object(.setAttributes(_, let isPublicHalf, let attributes)):
+            return [NoteText.attributes(attributes) + (isPublicHalf ? " of the public half" : "")]
         case .importVersion(let version): return version.expiresAt.map { ["expires \(NoteText.date($0))"] } ?? []
         case .lifecycle(.changeState(_, _, .scheduleDestruction(let wait, _))):
             let isWholeDays = wait.isMultiple(of: Milliseconds.day)
@@ -62,8 +65,15 @@ extension KeyCommand.Body {
         var words = "algorithm \(kind.algorithm.rawValue), purpose \(kind.purpose.rawValue), "
         words += kind.isExportable ? "exportable" : "not exportable"
         if kind.isImported { words += ", imported" }
+        if kind.isReleasable { words += ", releasable" }
+        if creation.awaitsActivation { words += ", pre-active" }
         if let end = creation.expiresAt { words += ", expires \(NoteText.date(end))" }
-        return creation.tags.isEmpty ? [words] : [words, NoteText.tags(creation.tags)]
+        var notes = [words]
+        if !creation.tags.isEmpty { notes.append(NoteText.tags(creation.tags)) }
+        if let attributes = creation.object?.allAttributes, !attributes.isEmpty {
+            notes.append(NoteText.attributes(attributes))
+        }
+        return notes
     }
 
     private static func notes(on grant: Grant) -> [String] {
@@ -121,6 +131,11 @@ package enum NoteText {
     }
 
     static func tags(_ tags: [KeyTag]) -> String { "tags " + list(tags.map { pair($0.key, $0.value) }) }
+
+    /// Of the values only Names, because clients store all kinds of things in the others.
+    static func attributes(_ attributes: [KeyAttribute]) -> String {
+        "attributes " + list(attributes.map { $0.isObjectName ? pair($0.name, $0.text ?? "") : quoted($0.name) })
+    }
 
     /// The items in brackets.
     package static func list(_ items: [String]) -> String { "[\(items.joined(separator: ", "))]" }

@@ -15,6 +15,8 @@ package final class UsageTracker: Sendable {
         /// The first of these uses, in milliseconds since 1970.
         package var since: Int64
         package var lastUses: [Caller: Int64] = [:]
+        /// Those of `lastUses` who have fetched the material.
+        package var lastReleases: [Caller: Int64] = [:]
         package var totals: [KeyUsage.Total] = []
         /// Whether the key has changed since the last `look`.
         fileprivate var isChanged = false
@@ -55,6 +57,17 @@ package final class UsageTracker: Sendable {
             $0[key.placement, default: Table()].change(key.id, at: now) {
                 $0.lastUses[.init(version: version, principal: principal)] = now
                 if use == .protect { $0.add(.init(version: version, uses: 1, bytes: UInt64(clamping: bytes))) }
+            }
+        }
+    }
+
+    /// Counts a release of the key's material, which is also a use.
+    package func noteRelease(of key: Key, to principal: String, at now: Int64) {
+        let caller = Unreported.Caller(version: key.primary, principal: principal)
+        tables.withLock {
+            $0[key.placement, default: Table()].change(key.id, at: now) {
+                $0.lastUses[caller] = now
+                $0.lastReleases[caller] = now
             }
         }
     }
@@ -100,7 +113,12 @@ package final class UsageTracker: Sendable {
             var isEmpty = false
             tables[placement]?.change(report.key, at: now) { rest in
                 if isLogged {
-                    rest.lastUses = rest.lastUses.filter { report.lastUses[$0.key] != $0.value }
+                    rest.lastReleases = rest.lastReleases.filter { report.lastReleases[$0.key] != $0.value }
+                    // A release in the same millisecond as the reported use keeps its caller.
+                    let releases = rest.lastReleases
+                    rest.lastUses = rest.lastUses.filter {
+                        report.lastUses[$0.key] != $0.value || releases[$0.key] != nil
+                    }
                     rest.since = now
                 } else {
                     for total in report.totals { rest.add(total) }

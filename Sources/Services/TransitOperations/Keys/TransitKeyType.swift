@@ -67,5 +67,5 @@ extension Key {
     /// The name of the key's type in refusals.
     var typeName: String { TransitKeyType(of: specification)?.rawValue ?? algorithm.rawValue }
 
-    var isRSA: Bool { [.rsa2048, .rsa3072, .rsa4096].contains(algorithm) }
+    var isRSA: Bool { algorithm.rsaBits != nil }
 }

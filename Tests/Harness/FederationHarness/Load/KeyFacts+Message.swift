@@ -22,6 +22,7 @@ extension KeyState {
         switch version.state {
         case .pending: self = .preActive
         case .active: self = .active
+        case .preActive: self = .awaitingActivation
         case .disabled: self = .suspended
         case .deactivated, .archived, .expired: self = .deactivated
         case .compromised: self = .compromised

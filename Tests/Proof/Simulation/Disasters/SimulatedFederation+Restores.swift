@@ -142,7 +142,8 @@ extension SimulatedFederation {
             KeyFacts(loaded) == KeyFacts(saved) && loaded.versions.map(\.wrapped) == saved.versions.map(\.wrapped)
                 && loaded.versions.map(\.isAutomatic) == saved.versions.map(\.isAutomatic)
                 && loaded.versions.map(\.createdInVaultAt) == saved.versions.map(\.createdInVaultAt)
-                && loaded.name == saved.name && loaded.transit == saved.transit
+                && loaded.name == saved.name && loaded.transit == saved.transit && loaded.object == saved.object
+                && loaded.specification == saved.specification
         }
         checker.require(isEqual, "I38", "the restore of \(backup.name) has loaded other keys than the backup has")
         let saved = backup.image.resources.filter { $0.id.has(.backedUp) }
@@ -150,6 +151,7 @@ extension SimulatedFederation {
             view.image().resources.map(\.withoutReceiptEpoch) == saved.map(\.withoutReceiptEpoch), "I38",
             "the restore of \(backup.name) has loaded other resources")
         if !saved.isEmpty { events.note(.resourcesRestored) }
+        if backup.image.keys.contains(where: \.isPresentObject) { events.note(.objectRestored) }
         if !view.credentialPairs.isEmpty { events.note(.credentialRestored) }
         checker.require(
             view.grantsByKey == backup.image.grants, "I38", "the restore of \(backup.name) has loaded other grants")
@@ -171,7 +173,7 @@ extension SimulatedFederation {
             RepeatedChange.deleteResource($0.id, generation: $0.generation)
         }
         let changesOfKeys = keys.map { key in
-            key.name.key.hasPrefix("d")
+            key.name.key.hasPrefix("d") || key.object != nil
                 ? RepeatedChange.changeVersion(key.id, .first, .destroyed, at: 1) : .disableKey(key.id)
         }
         let changes = changesOfKeys + deletions + secretDestructions(toRedoIn: view)
@@ -208,7 +210,8 @@ extension SimulatedFederation {
     func restoreKeysNowAndThen() {
         guard phase == .trouble, let group = plan.placements.first?.group else { return }
         schedule(at: now + milliseconds(100..<900)) { self.restoreKeysNowAndThen() }
-        let prefix = random.draw(below: 3) == 0 ? Self.transitName : "d"
+        var prefix = random.draw(below: 3) == 0 ? Self.transitName : "d"
+        if plan.faults.contains(.objects), random.draw(below: 2) == 0 { prefix = Self.objectPrefix }
         guard checker.groups[group]?.mayLoseItsRows == false, let node = leader(of: group),
             let backup = anyBackup(of: group),
             let key = backup.image.keys.last(where: { $0.tenant.rawValue == "beta" && $0.name.key.hasPrefix(prefix) })

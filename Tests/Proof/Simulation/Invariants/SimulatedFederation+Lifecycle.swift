@@ -23,6 +23,7 @@ extension SimulatedFederation {
             history.checked.index = LogIndex(history.checked.index.rawValue + 1)
             follow(entryAt: history.checked.index, of: known)
             followTransit(entryAt: history.checked.index, of: known)
+            if plan.faults.contains(.objects) { followObjects(entryAt: history.checked.index, of: known) }
             if plan.faults.contains(.clusterRecords) { followClusterRecords(entryAt: history.checked.index, of: known) }
             if plan.faults.contains(.resources) { followResources(entryAt: history.checked.index, of: known) }
         }
@@ -43,6 +44,7 @@ extension SimulatedFederation {
         let keys = view.keys(limit: max(1, view.keyCount))
         checker.require(keys.count == history.versions.count, "I32", "group \(group.rawValue) has lost a key")
         checkTransitKeys(among: keys.map(\.key), in: history)
+        if plan.faults.contains(.objects) { checkObjects(among: keys.map(\.key), in: history) }
         for entry in keys {
             if entry.key.isExportable { checkExports(of: entry.key, in: history) }
             for place in (history.versions[entry.key.id] ?? []).indices { check(place, of: entry.key, group, wrapper) }

@@ -100,13 +100,15 @@ extension SimulatedFederation {
     }
 
     func request(
-        _ body: KeyCommand.Body, expecting key: KeyID? = nil, overriding clusters: [String] = [], of group: GroupID,
+        _ body: KeyCommand.Body, expecting key: KeyID? = nil, overriding clusters: [String] = [],
+        generation: UInt64 = 0, of group: GroupID,
         at node: SimulatedNode
     ) {
         record(.management, node, about: group, body.words)
         // The number tells equal requests apart in the log.
         var header = CommandHeader(proposedAt: node.clock.date(now), principal: "operator/\(lastOperation)")
         header.expectedKey = key
+        header.expectedGeneration = generation
         header.overriddenClusters = clusters
         let whole = KeyCommand(body, header: header)
         let payload = KeyCommandCodec.encode(whole)

@@ -184,6 +184,7 @@ extension KeyCommand.Body {
         case .lifecycle(.changeState(let name, _, let change)): "\(caseName(of: change)) \(name)"
         case .lifecycle(let command): caseName(of: command)
         case .transit(let command): "transit \(caseName(of: command.step))"
+        case .object(let command): caseName(of: command)
         default: caseName(of: self)
         }
     }

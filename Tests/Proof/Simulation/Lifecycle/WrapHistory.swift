@@ -78,6 +78,7 @@ final class WrapHistory {
     var approvals = ApprovalHistory()
     var resources = ResourceHistory()
     var transit = TransitHistory()
+    var objects = ObjectHistory()
     /// What the last check saw of them.
     var checked = (index: LogIndex.zero, epoch: EpochNumber.first, replicas: 1)
 

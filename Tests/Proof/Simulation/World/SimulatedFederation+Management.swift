@@ -65,6 +65,7 @@ extension SimulatedFederation {
             operateSecrets()
             if plan.faults.contains(.clusterRecords) { operateClusterRecords() }
         }
+        if plan.faults.contains([.objects, .turnover]) { operateObjects() }
         exportKeys()
         if plan.hasDisaster { prepareDisaster() }
     }

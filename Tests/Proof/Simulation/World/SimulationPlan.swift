@@ -94,7 +94,7 @@ package struct SimulationPlan: Hashable, Sendable {
         let share = 1 + random.draw(below: 8)
         let drawnLater: Faults = [
             .clouds, .reconfigurations, .lifecycle, .disasters, .auditRecords, .approvals, .resources,
-            .clusterRecords,
+            .clusterRecords, .objects,
         ]
         for (fault, _) in Faults.names where fault.isDisjoint(with: drawnLater) && random.draw(below: 8) < share {
             drawn.insert(fault)
@@ -115,6 +115,7 @@ package struct SimulationPlan: Hashable, Sendable {
         if faults.contains(.turnover), random.draw(below: 2) == 0 { faults.insert(.resources) }
         if faults.contains(.replicaChanges), random.draw(below: 3) == 0 { faults.insert(.clouds) }
         if faults.contains(.resources), random.draw(below: 2) == 0 { faults.insert(.clusterRecords) }
+        if faults.contains(.turnover), random.draw(below: 3) == 0 { faults.insert(.objects) }
     }
 
     private mutating func drawDisaster(_ random: inout Randomness) {

@@ -126,6 +126,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case versionExported
     case versionsFromVault, keyTrimmed, keyDeleted, nameReturned, nameNotReturned, formerKeyMeant
     case halfMovedKeyNotRotated
+    case objectActivated, objectNameRefused, objectNameDropped, rawKeyNotRotated, objectRestored
     case neededVersionRefused, clusterOverridden, destructionHeld
     case resourceConflict, resourcePartStored, uploadAbandoned, resourceExpired, dataKeyRewrapped, dataKeyErased
     case resourceWriteRepeated, resourcesRestored, resourceDeletionRedone

@@ -167,7 +167,10 @@ import Testing
             #expect(!group.actions.contains(.encrypt) && !group.actions.contains(.decrypt))
         }
         let groups = { (action: Action) in ActionGroup.allCases.filter { $0.actions.contains(action) } }
-        #expect(Action.decidedByPolicies.filter { groups($0).isEmpty } == [.exportKey, .manageMounts, .createSecretId])
+        #expect(
+            Action.decidedByPolicies.filter { groups($0).isEmpty } == [
+                .exportKey, .manageMounts, .createSecretId, .releaseKey,
+            ])
         #expect(groups(.destroyKey) == [.destroy] && groups(.scheduleDestruction) == [.destroy])
     }
 
@@ -177,7 +180,7 @@ import Testing
             (Action.encrypt, Action.generateDataKey), (.encrypt, .reEncryptTo), (.decrypt, .reEncryptFrom),
             (.decrypt, .asymmetricDecrypt), (.decrypt, .exportKey), (.createKey, .importKey),
             (.putPolicy, .createGrant),
-            (.disableKey, .compromiseKey),
+            (.disableKey, .compromiseKey), (.decrypt, .releaseKey), (.exportKey, .releaseKey),
         ])
     func equivalents(named: Action, asked: Action) throws {
         let request = AccessRequest(principal: "spiffe://d/eve", action: asked, target: .cluster)

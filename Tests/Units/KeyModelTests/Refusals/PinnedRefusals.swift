@@ -378,5 +378,16 @@ enum PinnedRefusals {
         2526 clusterNotRecorded(name,key) invalidRequest
         2527 malformedClusterName(count) invalidRequest
         2528 unexpectedOverride(count) invalidRequest
+        2529 algorithmNotReleasable(name) invalidRequest
+        2530 algorithmNotExportable(name) invalidRequest
+        2531 secretNotRegistered() invalidRequest
+        2532 keyNeverRotates(key) invalidKeyState
+        2533 preActiveKeyCannotRotate(key) invalidKeyState
+        2534 objectNameTaken(tenant) alreadyExists
+        2535 tooManyAttributes(count,count) invalidRequest
+        2536 malformedAttributes() invalidRequest
+        2537 objectDoesNotFitKey(name) invalidRequest
+        2538 statePreActive() invalidKeyState
+        2539 nothingToActivate() invalidKeyState
         """
 }

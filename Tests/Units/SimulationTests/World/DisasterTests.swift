@@ -26,6 +26,7 @@ struct DisasterTests {
             ]
         ),
         ([.restores, .turnover, .resources, .clusterRecords], [.resourcesRestored, .neededVersionRefused]),
+        ([.restores, .turnover, .objects], [.objectRestored]),
         ([.restores, .writeCrashes], [.crashInHistoryStart]),
     ]
 

@@ -38,7 +38,9 @@ struct SimulatedFederationTests {
     ]
 
     @Test("What was mended stays mended", arguments: regressions.map(\.seed)) func staysMended(seed: UInt64) {
-        let later: Faults = [.reconfigurations, .lifecycle, .disasters, .auditRecords, .resources, .clusterRecords]
+        let later: Faults = [
+            .reconfigurations, .lifecycle, .disasters, .auditRecords, .resources, .clusterRecords, .objects,
+        ]
         let result = SeedRun.result(of: seed, faults: SimulationPlan(seed: seed).faults.subtracting(later))
         #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation))")
     }
@@ -62,12 +64,12 @@ struct SimulatedFederationTests {
     @Test("A second machine moves only when the other nodes know where the first one went") func secondMove() {
         let result = SeedRun.result(
             of: 52955,
-            faults: SimulationPlan(seed: 52955).faults.subtracting([.auditRecords, .clouds, .clusterRecords]))
+            faults: SimulationPlan(seed: 52955).faults.subtracting([.auditRecords, .clouds, .clusterRecords, .objects]))
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
 
     @Test("No disk is lost while it alone can tell a node where another one went") func lossAfterMove() {
-        let faults = SimulationPlan(seed: 900_000_000_010).faults.subtracting([.clouds, .clusterRecords])
+        let faults = SimulationPlan(seed: 900_000_000_010).faults.subtracting([.clouds, .clusterRecords, .objects])
         let result = SeedRun.result(of: 900_000_000_010, faults: faults)
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
@@ -82,10 +84,10 @@ struct SimulatedFederationTests {
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
 
-    /// Records of clusters would give these seeds another course than the one that showed their mistake.
+    /// Records of clusters and KMIP objects would give these seeds another course than the one that showed the mistake.
     private static func resultWithoutClusters(of seed: UInt64) -> SimulationResult {
         var plan = SimulationPlan(seed: seed)
-        plan.faults.remove(.clusterRecords)
+        plan.faults.subtract([.clusterRecords, .objects])
         return SeedRun.result(of: plan)
     }
 
@@ -124,6 +126,10 @@ struct SimulatedFederationTests {
         ),
         ([.approvals, .crashes, .shortLogs], [.retentionShortened, .pruneApproved]),
         ([.approvals, .turnover, .crashes], [.versionExported]),
+        (
+            [.objects, .turnover, .crashes, .shortLogs],
+            [.objectActivated, .objectNameRefused, .objectNameDropped, .rawKeyNotRotated]
+        ),
         (
             [.clusterRecords, .resources, .turnover, .crashes],
             [.neededVersionRefused, .clusterOverridden, .destructionHeld]

@@ -15,7 +15,7 @@ import { keyURL, neededVersions, withoutPlacement } from "./words.js";
 /**
  * @param {string} placement
  * @param {string} start how the name begins
- * @param {{algorithm: string, purposes: string[]}[]} kinds
+ * @param {{algorithm: string, purposes: string[], isRaw: boolean}[]} kinds
  */
 export async function create(placement, start, kinds) {
   const name = input("name", { value: start, required: true, placeholder: "tenant/key" });
@@ -25,15 +25,23 @@ export async function create(placement, start, kinds) {
   );
   const purpose = select("purpose", []);
   const exportable = input("exportable", { type: "checkbox" });
+  const releasable = input("releasable", { type: "checkbox" });
   const tagLines = h("textarea", { name: "tags", rows: 2, spellcheck: "false", placeholder: "team=shop" });
-  const offerPurposes = () => fill(purpose, [...select("", kinds[algorithm.selectedIndex].purposes).options]);
-  offerPurposes();
-  algorithm.addEventListener("input", offerPurposes);
+  const offerChoices = () => {
+    const { purposes, isRaw } = kinds[algorithm.selectedIndex];
+    fill(purpose, [...select("", purposes).options]);
+    exportable.disabled = isRaw;
+    releasable.disabled = !isRaw;
+    (isRaw ? exportable : releasable).checked = false;
+  };
+  offerChoices();
+  algorithm.addEventListener("input", offerChoices);
   const wanted = () => ({
     key: `${placement}/${withoutPlacement(name.value.trim(), placement)}`,
     algorithm: algorithm.value,
     purpose: purpose.value,
     exportable: exportable.checked,
+    releasable: releasable.checked,
     tags: tagLines.value
       .split("\n")
       .map((line) => line.trim())
@@ -46,6 +54,7 @@ export async function create(placement, start, kinds) {
     h("div", { class: "pair" }, field("Algorithm", algorithm), field("Purpose", purpose)),
     field("Tags", tagLines, "One name=value on each line."),
     choice("Exportable", exportable, "Allows an export with approval. This cannot be changed later."),
+    choice("Releasable", releasable, "Allows KMIP clients to fetch a raw-aes key in the clear, for its whole life."),
   );
   // A retry of the same request gets the first one's answer.
   let idempotencyKey = crypto.randomUUID();
@@ -61,6 +70,7 @@ export async function create(placement, start, kinds) {
       ...["key", "create", wanted().key, "--algorithm", algorithm.value],
       ...(purpose.length > 1 ? ["--purpose", purpose.value] : []),
       ...(exportable.checked ? ["--exportable"] : []),
+      ...(releasable.checked ? ["--releasable"] : []),
       ...wanted().tags.map((tag) => `--tag=${tag}`),
     ],
     run: () => call("keys/create", { ...wanted(), idempotencyKey }),

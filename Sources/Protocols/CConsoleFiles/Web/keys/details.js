@@ -20,8 +20,9 @@ import {
 } from "../lib/ui.js";
 import { absent, caller, chips, fixed, moment, trail, unlessDenied } from "../lib/values.js";
 import { disable, enable, rotate } from "./changes.js";
+import { objectCards, releaseCard } from "./objects.js";
 import { receiptCard } from "./receipt.js";
-import { neededVersions, needs, rotationRule, stateBadge } from "./words.js";
+import { canRotate, neededVersions, needs, rotationRule, stateBadge } from "./words.js";
 
 /** @typedef {import("./types.js").Key} Key */
 /** @typedef {import("./types.js").Version} Version */
@@ -70,7 +71,7 @@ export async function showKey({ root, signal }, name) {
       [key.name, " ", stateBadge(key.state)],
       key.description,
       h("a", { href: records, class: "beside" }, "Audit records"),
-      !hasEnded && key.enabled && !key.imported && button("Rotate…", () => rotate(key)),
+      !hasEnded && key.enabled && canRotate(key) && button("Rotate…", () => rotate(key)),
       !hasEnded && key.enabled && button("Disable…", () => disable(key, knowsClusters)),
       !hasEnded && !key.enabled && button("Enable…", () => enable(key), "primary"),
     ),
@@ -83,6 +84,8 @@ export async function showKey({ root, signal }, name) {
     ),
     card({ title: "Versions" }, versionTable(key)),
     key.certificates && card({ title: "Certificates" }, certificateTable(key.certificates)),
+    objectCards(key),
+    releaseCard(key),
     card({ title: "Usage" }, usage),
     card({ title: "Grants" }, grants),
     receiptCard(key, signal),
@@ -121,6 +124,7 @@ function properties(key) {
   return facts([
     ["Algorithm", `${key.algorithm}, for the purpose ${key.purpose}`],
     ["Origin", `${key.imported ? "Imported" : "Generated here"}, ${key.exportable ? "exportable" : "not exportable"}`],
+    ["Releasable", key.kmipId && (key.releasable ? "Yes: KMIP clients can fetch it in the clear" : "No")],
     ["Rotation", rotationRule(key)],
     ["Oldest usable version", key.floor],
     ["Created", moment(key.created)],

@@ -7,6 +7,7 @@ import { select } from "../lib/forms.js";
 import { table } from "../lib/table.js";
 import { button, card, emptyState, errorState, facts, load, mark, notice, saveFile } from "../lib/ui.js";
 import { caller, moment } from "../lib/values.js";
+import { releaseTable } from "./objects.js";
 
 /** @typedef {import("./types.js").Receipt} Receipt */
 
@@ -52,6 +53,7 @@ export function receiptCard({ name, versions }, signal) {
 function describe(receipt) {
   const open = () => mark("unknown", "Not yet");
   const { broughtBack, destroyedBeforeRestore, destroyAfter, importedAt, imported } = receipt;
+  const wasReleased = receipt.recordedReleases.length > 0;
   const restored =
     broughtBack &&
     notice(
@@ -70,9 +72,10 @@ function describe(receipt) {
     ["Gone from every backup from", receipt.goneFromBackupsFrom ? moment(receipt.goneFromBackupsFrom) : open()],
     ["Imported", importedAt ? moment(importedAt) : imported === null ? mark("unknown", "Not known") : "No"],
     ["Exported", sentence(receipt.exportSummary).replace(/^no\.$/, "No")],
+    ["Released in the clear", receipt.releasable && (wasReleased ? "Yes" : mark("unknown", "None is on record"))],
     [
       "Other copies",
-      (imported || receipt.exportCount > 0) &&
+      (imported || receipt.exportCount > 0 || receipt.releasable) &&
         mark("warning", "The destruction does not affect copies outside the placement"),
     ],
   ]);
@@ -107,5 +110,6 @@ function describe(receipt) {
     restored && h("div", { class: "padded" }, restored),
     h("div", { class: "split" }, dates, wipes.length > 0 && wipeTable),
     receipt.recordedExports.length > 0 && exports,
+    wasReleased && releaseTable(receipt.recordedReleases),
   ];
 }

@@ -48,6 +48,7 @@
  * @property {number} generation
  * @property {boolean} exportable
  * @property {boolean} imported
+ * @property {boolean} releasable
  * @property {number} floor
  * @property {{ageSeconds: number, uses: number, bytes: number} | null} rotation
  * @property {Version[]} versions
@@ -56,8 +57,19 @@
  * @property {Cluster[]} [clusters]
  * @property {string} [objectId]
  * @property {Certificate[]} [certificates]
+ * @property {string} [kmipId]
+ * @property {KmipObject[]} [kmipObjects]
+ * @property {Release[]} [releases]
  */
 /** @typedef {Listed & Details} Key */
+/**
+ * @typedef {object} KmipObject
+ * @property {string} id
+ * @property {boolean} publicHalf
+ * @property {number} usageMask
+ * @property {{name: string, value: string}[]} attributes
+ */
+/** @typedef {{principal: string, region: string, lastReleased: Time}} Release */
 /**
  * @typedef {object} Usage
  * @property {{version: number, principal: string, region: string, lastUsed: string}[]} callers
@@ -96,6 +108,8 @@
  * @property {number} exportCount
  * @property {string} exportSummary
  * @property {{exportedAt: Time, requester: string, recipient: string}[]} recordedExports
+ * @property {boolean} releasable
+ * @property {Release[]} recordedReleases
  */
 
 export {};

@@ -8,6 +8,7 @@ import { badge } from "../lib/ui.js";
 const TONES = {
   active: "good",
   pending: "info",
+  "pre-active": "info",
   deactivated: "info",
   disabled: "warning",
   archived: "lock",
@@ -44,8 +45,19 @@ export function neededVersions({ foundVersions, neededFrom }) {
   return [...older, ...(neededFrom === null ? [] : [`${neededFrom} and later`])].join(", ");
 }
 
+/** @param {string} algorithm */
+function isRaw(algorithm) {
+  return algorithm === "secret" || algorithm.startsWith("raw-");
+}
+
+/** @param {import("./types.js").Key} key */
+export function canRotate({ algorithm, imported, state }) {
+  return !imported && !isRaw(algorithm) && state !== "pre-active";
+}
+
 /** @param {import("./types.js").Key} key */
 export function rotationRule({ rotation, algorithm, imported }) {
+  if (isRaw(algorithm)) return "Never";
   if (!rotation) return algorithm === "aes-256" && !imported ? "By the tenant's default" : "Only manually";
   const { ageSeconds, uses, bytes } = rotation;
   const age = ageSeconds % 86_400 === 0 ? count(ageSeconds / 86_400, "day") : count(ageSeconds, "second");

@@ -260,6 +260,7 @@ package struct KeyCallSpecification: SequentialSpecification {
         case .deactivated: "old"
         case .compromised: "compromised"
         case .pendingDestruction: "condemned"
+        case .awaitingActivation: "pre-active"
         case .destroyed: "destroyed"
         }
     }
@@ -321,7 +322,7 @@ package struct KeyRequest: Hashable, Sendable {
             key = name
         case .initialize, .admitHolder, .removeHolder, .updatePlacement, .beginEpoch, .recordReceipt, .activateEpoch,
             .retireEpoch, .putTenantKey, .putPolicy, .deletePolicy, .raiseFeatureLevel, .assignReplicas, .close,
-            .lifecycle, .maintenance, .access, .backup, .importVersion, .secret, .transit, .resources:
+            .lifecycle, .maintenance, .access, .backup, .importVersion, .secret, .transit, .resources, .object:
             return nil
         }
         self.init(action, of: key, principal: command.header.principal, idempotency: command.header.idempotency)

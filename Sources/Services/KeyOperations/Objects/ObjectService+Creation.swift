@@ -1,0 +1,123 @@
+import Audit
+package import KeyCrypto
+package import KeyModel
+import KeyReplication
+import ServiceCore
+
+/// Makes objects. The serving holder wraps all material, so none reaches the leader or the log in the clear.
+extension ObjectService {
+    private static let rawAlgorithms = Algorithm.allCases.filter { $0.rawAESBits != nil }
+
+    /// Generates a raw AES key.
+    package func createKey(bits: Int, _ template: ObjectTemplate, for caller: ObjectCaller) async throws(KMSError)
+        -> ManagedObject
+    {
+        try await create(ObjectRecord(template.part), isActive: template.isActive, material: nil, for: caller) { call in
+            try KeySpecification(
+                Self.rawAlgorithm(bits: bits), isReleasable: Self.isReleasable(template, for: caller, call: &call))
+        }
+    }
+
+    /// Generates an RSA key, and returns its private half. That half's usage mask decides the purpose.
+    package func createPair(
+        bits: Int, private main: ObjectTemplate, public half: ObjectTemplate, for caller: ObjectCaller
+    ) async throws(KMSError) -> ManagedObject {
+        let record = ObjectRecord(main.part, publicHalf: half.part)
+        return try await create(record, isActive: main.isActive || half.isActive, material: nil, for: caller) { call in
+            guard main.release != .required else { throw call.deny(by: "custody", Self.privateKeyStays) }
+            guard let algorithm = Algorithm.allCases.first(where: { $0.rsaBits == bits }) else {
+                throw KMSError(.invalidRequest, "an RSA key has 2048, 3072 or 4096 bits")
+            }
+            let signs = main.usageMask.contains(.sign)
+            guard signs != main.usageMask.contains(.decrypt) else {
+                throw KMSError(
+                    .invalidRequest, "a key pair has one purpose: its private key must allow either Sign or Decrypt")
+            }
+            return KeySpecification(algorithm, purpose: signs ? .signVerify : .encryptDecrypt)
+        }
+    }
+
+    /// Stores a raw AES key that has come in the clear.
+    package func registerKey(_ material: SharedSecret, _ template: ObjectTemplate, for caller: ObjectCaller)
+        async throws(KMSError) -> ManagedObject
+    {
+        let record = ObjectRecord(template.part)
+        return try await create(record, isActive: template.isActive, material: material, for: caller) { call in
+            try KeySpecification(
+                Self.rawAlgorithm(bits: material.count * 8), isImported: true,
+                isReleasable: Self.isReleasable(template, for: caller, call: &call))
+        }
+    }
+
+    /// Stores a secret that has come in the clear.
+    package func registerSecret(
+        _ material: SharedSecret, format: SecretFormat, _ template: ObjectTemplate, for caller: ObjectCaller
+    ) async throws(KMSError) -> ManagedObject {
+        let record = ObjectRecord(template.part, secretFormat: format)
+        return try await create(record, isActive: template.isActive, material: material, for: caller) { call in
+            guard try Self.isReleasable(template, for: caller, call: &call) else {
+                throw call.deny(
+                    by: "custody",
+                    "nobody could read this secret: it requires a releasable binding, and must be extractable")
+            }
+            _ = try KeyType.secret.validated(material)
+            return KeySpecification(.secret, isImported: true, isReleasable: true)
+        }
+    }
+
+    static let privateKeyStays = "the private half of a key pair never leaves Claviger"
+
+    /// `specify` runs after the authorization, so that its refusals are in the call's record.
+    private func create(
+        _ record: ObjectRecord, isActive: Bool, material given: SharedSecret?, for caller: ObjectCaller,
+        specify: (inout Call) throws -> KeySpecification
+    ) async throws(KMSError) -> ManagedObject {
+        try await uses.serve([given == nil ? .createKey : .importKey], in: caller.context) { calls in
+            let runtime = try await enter(for: caller, call: &calls[0])
+            let writer = KeyWriter(core: core)
+            let id = try writer.newKeyID().asRandomUUID
+            let name = try KeyName(placement: caller.placement, tenant: caller.tenant, key: "kmip-\(id)")
+            calls[0].record.describe(name)
+            if let given {
+                calls[0].record.effect = "received in the clear"
+                calls[0].record.bytesIn = UInt64(given.count)
+            }
+            try core.authorize(AccessTarget(name, tags: []), call: &calls[0])
+            try await core.requireFeatureLevel(FeatureLevel.managedObjects, at: runtime, in: caller.context)
+            let specification = try specify(&calls[0])
+            try record.check(for: specification)
+            let key = KeyWriter.NewKey(
+                name: name, specification: specification, tags: [], id: id, object: record, awaitsActivation: !isActive)
+            let material =
+                if let given { given } else { try await KeyMaterial.generate(specification.algorithm, for: name) }
+            let written = try await writer.create(key, of: material, at: runtime, idempotencyKey: [], call: &calls[0])
+            return try written.value.managedObject(isPublicHalf: false)
+        }
+    }
+
+    private static func rawAlgorithm(bits: Int) throws(KMSError) -> Algorithm {
+        guard let algorithm = rawAlgorithms.first(where: { $0.rawAESBits == bits }) else {
+            throw KMSError(.invalidRequest, "an AES key has 128, 192 or 256 bits")
+        }
+        return algorithm
+    }
+
+    private static func isReleasable(
+        _ template: ObjectTemplate, for caller: ObjectCaller, call: inout Call
+    ) throws(KMSError) -> Bool {
+        guard template.release != .required || caller.receivesMaterial else {
+            throw call.deny(by: "custody", "the caller's binding is not releasable, so its keys cannot be extractable")
+        }
+        return caller.receivesMaterial && template.release != .refused
+    }
+}
+
+extension Key {
+    /// The object that a command has made or changed.
+    func managedObject(isPublicHalf: Bool) throws(KMSError) -> ManagedObject {
+        guard let object = ManagedObject(self, isPublicHalf: isPublicHalf) else {
+            throw KMSError(.internalError, "the write had an unexpected outcome")
+        }
+        return object
+    }
+}
