@@ -31,7 +31,9 @@ extension ObjectService {
         try await core.serve(.describeKey, in: caller.context) { call in
             let (runtime, found) = try await admit(to: id, for: caller, call: &call)
             var object = found
-            if withDigest { object.digest = try await digest(of: object, at: runtime) }
+            if withDigest, showsDigest(of: object, to: caller, call: call) {
+                object.digest = try await digest(of: object, at: runtime)
+            }
             return object
         }
     }
@@ -97,6 +99,21 @@ extension ObjectService {
         }
         guard caller.receivesMaterial else {
             throw call.deny(by: "custody", "the caller's binding is not releasable, so it gets no secret material")
+        }
+    }
+
+    /// A program may encrypt with the hash of the key that it fetches. So only a caller who could fetch a key now gets
+    /// its digest.
+    private func showsDigest(of object: ManagedObject, to caller: ObjectCaller, call: Call) -> Bool {
+        guard object.kind != .publicKey else { return true }
+        // The copy keeps these decisions out of the call's record.
+        var probe = call
+        do {
+            try Self.requireReleasable(object, to: caller, call: &probe)
+            try core.authorize(AccessTarget(object.key.name, tags: object.key.tags), as: .releaseKey, call: &probe)
+            return object.obstacleToRelease(at: call.time) == nil
+        } catch {
+            return false
         }
     }
 
