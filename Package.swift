@@ -290,7 +290,7 @@ let package = Package(
             dependencies: [
                 "KeyModel", "ServiceCore", "Serving", nio,
                 "AccessOperations", "Addressing", "Cluster", "Identity", "KeyReplication", "Telemetry", "Transport",
-                "TTLV",
+                "TTLV", "Bytes", "KeyCrypto", "KeyOperations",
             ]),
         .target(
             name: "FailoverProxy",
@@ -408,7 +408,7 @@ let package = Package(
                 "LoginOperations", "MountOperations", "SecretOperations", "TransitOperations", "Sovereignty",
                 "VaultMigration", nioEmbedded, "KubernetesRewrite", "KubernetesStorage",
                 asn1,
-                "KMIPClient", "TTLV",
+                "KMIPClient", "TTLV", "KMIP",
             ]),
 
         .target(

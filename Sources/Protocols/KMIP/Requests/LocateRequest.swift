@@ -1,0 +1,94 @@
+import KeyModel
+import KeyOperations
+import TTLV
+
+/// What Locate searches for. An object must meet every condition, so an attribute that it lacks excludes it.
+struct LocateRequest: Sendable {
+    private enum Condition: Sendable {
+        case equals(TTLVItem)
+        /// The standard lets a request leave out fields of a Structure.
+        case hasFields([TTLVItem])
+        /// The standard compares a usage mask by the bits that the request has set.
+        case hasBits(Int32)
+        /// The standard makes a range of a date that the request has twice.
+        case within(ClosedRange<Int64>)
+
+        func isMet(by item: TTLVItem) -> Bool {
+            switch (self, item.value) {
+            case (.equals(let wanted), _): wanted == item
+            case (.hasFields(let wanted), .structure(let fields)): wanted.allSatisfy(fields.contains)
+            case (.hasBits(let wanted), .integer(let mask)): mask & wanted == wanted
+            case (.within(let range), .dateTime(let date)): range.contains(date)
+            default: false
+            }
+        }
+    }
+
+    /// Each condition is tried on every object of the tenant.
+    private static let maximumConditions = 128
+    private static let onlineStorage: Int32 = 1
+
+    private let version: KMIPVersion
+    private var conditions: [(name: AttributeName, condition: Condition)] = []
+    /// One Name Value of the request, by which the service can use its index.
+    private var name: [UInt8]?
+    private let offset: Int
+    private let maximumItems: Int
+    /// No object is ever archived, and a destroyed one is gone.
+    private let includesOnlineObjects: Bool
+
+    /// Offset Items is a field of KMIP 1.3, but libkmip sends it in 1.0 too, and pages for ever if it is ignored.
+    init(_ payload: TTLVItem, in version: KMIPVersion) throws {
+        guard try payload.optional(.objectGroupMember) == nil else {
+            throw KMIPFailure.unsupported("Object Group Member", instead: "locate by Object Group alone")
+        }
+        try payload.allowOnly(
+            [.maximumItems, .offsetItems, .storageStatusMask, version < .v20 ? .attribute : .attributes])
+        self.version = version
+        offset = Int(try payload.optional(.offsetItems)?.integer() ?? 0)
+        maximumItems = Int(try payload.optional(.maximumItems)?.integer() ?? .max)
+        let storage = try payload.optional(.storageStatusMask)?.integer() ?? 0
+        includesOnlineObjects = storage == 0 || storage & Self.onlineStorage != 0
+        guard offset >= 0, maximumItems >= 0 else {
+            throw KMIPFailure(.invalidField, "Offset Items or Maximum Items is negative")
+        }
+        let attributes = try Attribute.all(within: payload, in: version)
+        guard attributes.count <= Self.maximumConditions else {
+            throw KMIPFailure(.invalidField, "Locate accepts at most \(Self.maximumConditions) attributes")
+        }
+        for attribute in attributes { try add(attribute, of: attributes) }
+    }
+
+    private mutating func add(_ attribute: Attribute, of all: [Attribute]) throws {
+        var condition = Condition.equals(attribute.content)
+        switch attribute.value {
+        case .structure(let fields) where attribute.name.tag != nil:
+            guard !fields.isEmpty, fields.count <= Self.maximumConditions else {
+                throw KMIPFailure(.invalidField, "the value of \(attribute.name) has no fields, or too many")
+            }
+            condition = .hasFields(fields)
+            if attribute.name.tag == .name, let text = try attribute.read({ try $0.optional(.nameValue)?.text() }) {
+                name = Array(text.utf8)
+            }
+        case .integer(let mask) where attribute.name.tag == .cryptographicUsageMask: condition = .hasBits(mask)
+        case .dateTime where attribute.name.tag != nil:
+            let dates = all.filter { $0.name == attribute.name }.compactMap { try? $0.content.dateTime() }.sorted()
+            if dates.count == 2 { condition = .within(dates[0]...dates[1]) }
+        default: break
+        }
+        conditions.append((attribute.name, condition))
+    }
+
+    /// Whether the answer has Located Items.
+    var countsAll: Bool { version >= .v13 }
+
+    /// `limit` is the most identifiers that the answer has room for.
+    func query(limit: Int) -> ObjectQuery {
+        ObjectQuery(name: name, offset: offset, limit: min(maximumItems, limit), countsAll: countsAll) { object in
+            includesOnlineObjects
+                && conditions.allSatisfy { name, condition in
+                    object.instances(of: name, in: version).contains { condition.isMet(by: $0.content) }
+                }
+        }
+    }
+}
