@@ -41,7 +41,7 @@ export INSTALL ?= yes
 export DEBUG_INFO ?= no
 
 .PHONY: help deps deps-test deps-python deps-protos deps-lint deps-interop deps-aws deps-vault deps-chaos deps-bench
-.PHONY: screenshot deps-moto deps-key-services deps-kubernetes released
+.PHONY: screenshot deps-moto deps-key-services deps-kubernetes deps-kmip released
 .PHONY: build build-tests programs quick-programs quick-tests test demo demo-kubernetes up down status
 .PHONY: verify verify-all conformance sim mutants fuzz bench chaos compare-calls check fmt lint protos tidy clean
 .PHONY: deps-pkcs11
@@ -103,6 +103,9 @@ deps-pkcs11: deps-interop ## install the programs that load libclaviger-pkcs11.s
 $(NGINX)/usr/sbin/nginx:
 	rm -rf $(NGINX) && mkdir -p $(NGINX)
 	cd $(NGINX) && apt-get download -qq nginx && dpkg-deb --extract nginx_*.deb .
+
+deps-kmip: deps-interop ## install the clients of KMIP that the long tests run; needs micromamba
+	@tools/install-kmip-clients
 
 # The libraries of Google and Azure judge the fakes of their services.
 deps-key-services: deps-python deps-moto ## install OpenBao, moto and the libraries for the long tests of key services

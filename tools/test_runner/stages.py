@@ -96,16 +96,18 @@ LONG_STAGE = SwiftStage(
 )
 _LONG_FOLDER = "Tests/EndToEnd/long"
 LONG_PYTEST_STAGE = PytestStage("pytest-long", folders=(_LONG_FOLDER,), is_parallel=True, limit_seconds=3600)
-# The tests in these three folders need gigabytes of foreign clients.
+# The tests in these folders need gigabytes of foreign clients.
 _AWS_FOLDER = "Tests/EndToEnd/aws_clients"
 AWS_STAGE = PytestStage("aws-clients", folders=(_AWS_FOLDER,), is_parallel=True)
 _VAULT_FOLDER = "Tests/EndToEnd/vault_clients"
 VAULT_STAGE = PytestStage("vault-clients", folders=(_VAULT_FOLDER,), is_parallel=True)
+_KMIP_FOLDER = "Tests/EndToEnd/kmip_clients"
+KMIP_STAGE = PytestStage("kmip-clients", folders=(_KMIP_FOLDER,), is_parallel=True)
 _PKCS11_FOLDER = "Tests/EndToEnd/pkcs11_clients"
 PKCS11_STAGE = PytestStage("pkcs11-clients", folders=(_PKCS11_FOLDER,), is_parallel=True)
 _KUBERNETES_FOLDER = "Tests/EndToEnd/kubernetes_clusters"
 KUBERNETES_STAGE = PytestStage("kubernetes", folders=(_KUBERNETES_FOLDER,), is_parallel=True)
-LONG_STAGES = (LONG_STAGE, LONG_PYTEST_STAGE, AWS_STAGE, VAULT_STAGE, KUBERNETES_STAGE, PKCS11_STAGE)
+LONG_STAGES = (LONG_STAGE, LONG_PYTEST_STAGE, AWS_STAGE, VAULT_STAGE, KUBERNETES_STAGE, PKCS11_STAGE, KMIP_STAGE)
 
 # A stage is defined by what it leaves out. A second --filter would add to the user's filter instead of narrowing it.
 STAGES: tuple[Stage, ...] = (
@@ -123,11 +125,12 @@ STAGES: tuple[Stage, ...] = (
     PytestStage(
         "pytest",
         folders=("Tests/EndToEnd", "Tests/Tools"),
-        ignored=(_LONG_FOLDER, _AWS_FOLDER, _VAULT_FOLDER, _KUBERNETES_FOLDER, _PKCS11_FOLDER),
+        ignored=(_LONG_FOLDER, _AWS_FOLDER, _VAULT_FOLDER, _KUBERNETES_FOLDER, _PKCS11_FOLDER, _KMIP_FOLDER),
     ),
     LONG_PYTEST_STAGE,
     AWS_STAGE,
     VAULT_STAGE,
     KUBERNETES_STAGE,
     PKCS11_STAGE,
+    KMIP_STAGE,
 )

@@ -9,7 +9,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from aws_site import three_nodes
-from vault_guide import needs_clients, reader_variables, snippets, substituted
+from guide_snippets import substituted
+from vault_guide import needs_clients, reader_variables, snippets
 from vault_site import VaultSite
 from vault_source import Migration, OpenBao, Source, encoded, reasons, relay, total
 

@@ -5,7 +5,8 @@ from dataclasses import dataclass
 import pytest
 import yaml
 from aws_site import three_nodes
-from vault_guide import PROXY_IN_GUIDE, needs_clients, reader_variables, snippets, substituted, supervised
+from guide_snippets import substituted
+from vault_guide import PROXY_IN_GUIDE, needs_clients, reader_variables, snippets, supervised
 from vault_site import Caller, VaultSite
 
 from kubernetes_demo.api_server import APIServer

@@ -7,7 +7,8 @@ from contextlib import contextmanager
 
 import pytest
 from aws_site import three_nodes
-from vault_guide import PROXY_IN_GUIDE, needs_clients, reader_variables, snippets, substituted, supervised
+from guide_snippets import substituted
+from vault_guide import PROXY_IN_GUIDE, needs_clients, reader_variables, snippets, supervised
 from vault_logins import is_valid, secret_id
 from vault_site import VaultSite
 

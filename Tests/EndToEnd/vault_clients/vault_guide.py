@@ -1,10 +1,10 @@
 """The snippets of the guide to Vault's clients, and the environment in which its reader runs them."""
 
-import re
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
+import guide_snippets
 import pytest
 from vault_site import Caller
 
@@ -18,19 +18,7 @@ needs_clients = pytest.mark.skipif(
 
 
 def snippets(heading: str, page: str = "vault-clients.md") -> list[str]:
-    """Returns the blocks of code in a section of a guide."""
-    text = (ROOT / "docs/guides" / page).read_text(encoding="utf-8")
-    section = re.search(rf"^##+ {re.escape(heading)}\n(.*?)(?=^##+ |\Z)", text, re.MULTILINE | re.DOTALL)
-    assert section, f"{page} has no section {heading!r}"
-    return re.findall(r"^```\w*\n(.*?)^```$", section[1], re.MULTILINE | re.DOTALL)
-
-
-def substituted(text: str, replacements: dict[str, object]) -> str:
-    """Puts a test's addresses and paths in place of the guide's. Each of those must occur."""
-    for old, new in replacements.items():
-        assert old in text, f"the snippet lacks {old}"
-        text = text.replace(old, str(new))
-    return text
+    return guide_snippets.snippets(page, heading)
 
 
 def reader_variables(caller: Caller) -> dict[str, str]:
