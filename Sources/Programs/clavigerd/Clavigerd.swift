@@ -37,6 +37,7 @@ struct Clavigerd: AsyncParsableCommand {
     @OptionGroup var renewal: SignerOptions
     @OptionGroup var audit: AuditOptions
     @OptionGroup var threads: ThreadOptions
+    @OptionGroup var kmip: KMIPOptions
 
     static func main() async {
         if CommandLine.arguments.dropFirst() == [ModuleHost.argument] { ModuleHost.serve() }
@@ -67,7 +68,7 @@ struct Clavigerd: AsyncParsableCommand {
                 topologyPath: topology, node: node, data: data, identityPath: identity,
                 passphrasePath: sealPassphraseFile, sealsPath: seals, renewal: renewal, audit: audit,
                 threads: threads.plan, isProduction: profile == .production, descriptorLimit: DescriptorLimit.raise(),
-                httpCertificate: httpCertificate)
+                httpCertificate: httpCertificate, kmip: kmip)
         } catch {
             complain("\(error)")
             throw ExitCode(2)

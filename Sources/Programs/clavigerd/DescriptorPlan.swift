@@ -1,4 +1,5 @@
 import HTTPServer
+import KMIP
 import MetricsPort
 import NodeEndpoints
 import UnaryGRPC
@@ -11,6 +12,7 @@ struct DescriptorPlan: Sendable {
     let tables: Int?
     let server: UnaryServerConfiguration
     let http: HTTPServerConfiguration
+    let kmip: KMIPPortLimits
     /// Whether callers get fewer connections than usual.
     let isShort: Bool
 
@@ -25,7 +27,8 @@ struct DescriptorPlan: Sendable {
     ///   - nodes: how many the federation has: each holds up to four connections with this one.
     ///   - loops: the event loops for callers: each has three descriptors, and `files` counts one loop.
     ///   - httpLoops: zero without an HTTP port. That port gets at most a third of the sockets for callers.
-    init(limit: Int, nodes: Int, loops: Int, httpLoops: Int) {
+    ///   - kmipLoops: zero without KMIP ports. They get at most a quarter of those sockets.
+    init(limit: Int, nodes: Int, loops: Int, httpLoops: Int, kmipLoops: Int) {
         self.limit = limit
         let share = limit / 4
         tables = share < Self.allTables ? max(32, share) : nil
@@ -38,7 +41,12 @@ struct DescriptorPlan: Sendable {
         var http = HTTPServerConfiguration()
         http.fit(sockets: (limit - reserve) / 3)
         self.http = http
-        server.fit(sockets: limit - reserve - (httpLoops > 0 ? http.maximumSockets + 3 * httpLoops : 0))
+        var kmip = KMIPPortLimits()
+        kmip.fit(sockets: (limit - reserve) / 4)
+        self.kmip = kmip
+        let ofHTTP = httpLoops > 0 ? http.maximumSockets + 3 * httpLoops : 0
+        let ofKMIP = kmipLoops > 0 ? kmip.sockets + 3 * kmipLoops : 0
+        server.fit(sockets: limit - reserve - ofHTTP - ofKMIP)
         self.server = server
         isShort = server.maximumConnections < standard
     }

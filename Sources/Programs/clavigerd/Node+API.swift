@@ -44,16 +44,17 @@ extension Node {
         ]
     }
 
-    static func credentialHandler(_ settings: NodeSettings, core: NodeCore) -> any NativeHandler {
+    /// The handlers of the ways in which callers of other protocols prove who they are.
+    static func callerHandlers(_ settings: NodeSettings, core: NodeCore) -> [any NativeHandler] {
+        let trustDomain = settings.topology.trustDomain
         var endpoints: [String: String] = [:]
         for node in settings.topology.nodes { endpoints[node.name] = node.httpEndpoint }
-        return CredentialHandler(
-            service: CredentialService(core: core, trustDomain: settings.topology.trustDomain), core: core,
-            httpEndpoints: endpoints)
-    }
-
-    static func loginHandler(_ settings: NodeSettings, core: NodeCore) -> any NativeHandler {
-        LoginHandler(service: LoginService(core: core, trustDomain: settings.topology.trustDomain))
+        return [
+            CredentialHandler(
+                service: CredentialService(core: core, trustDomain: trustDomain), core: core, httpEndpoints: endpoints),
+            LoginHandler(service: LoginService(core: core, trustDomain: trustDomain)),
+            BindingHandler(service: BindingService(core: core, trustDomain: trustDomain)),
+        ]
     }
 
     static func federationHandler(

@@ -110,6 +110,7 @@ extension Node {
         facts.certificateEnds = certificateEnd.milliseconds
         facts.certificateProblem = identityReloader.problem
         facts.foreignAuthorities = identityReloader.foreignAuthorities
+        facts.kmip = kmip?.facts
         return facts
     }
 

@@ -46,6 +46,7 @@ final class Node: Sendable {
     let loops: MultiThreadedEventLoopGroup
     let server: UnaryServer
     let http: NodeHTTP?
+    let kmip: NodeKMIP?
     let endpoints: AssignedEndpoints
     /// What the server shows first; `identityReloader` replaces it.
     let credentials: TLSCredentials
@@ -99,7 +100,7 @@ final class Node: Sendable {
         certificateEnd = CertificateEnd(credentials)
         var handlers = Self.keyHandlers(keys, core: core) + backups.handlers + auditing.handlers + compliance.handlers
         handlers += [drills.handler, CertificateHandler(federation: federation, admission: admission)]
-        handlers += [Self.credentialHandler(settings, core: core), Self.loginHandler(settings, core: core)]
+        handlers += Self.callerHandlers(settings, core: core)
         handlers.append(
             Self.federationHandler(
                 settings, federation: federation, runner: runner, certificateEnd: certificateEnd, reporter: reporter))
@@ -111,8 +112,15 @@ final class Node: Sendable {
         http = try NodeHTTP(
             settings, core: core, keys: keys, runner: runner, identity: credentials, reporter: reporter,
             silence: silence, metrics: metrics, logger: logger)
+        kmip = try NodeKMIP(
+            settings, on: resources, core: core, keys: keys, runner: runner, identity: credentials, metrics: metrics,
+            logger: logger)
         identityReloader = Self.reloader(
-            settings, watch, on: resources, server: server, http: http, end: certificateEnd, logger: logger)
+            settings, watch, on: resources, server: server, http: http, kmip: kmip, end: certificateEnd, logger: logger)
+        startReporting()
+    }
+
+    private func startReporting() {
         reporter.attach(self)
         registerMetrics()
         warnOfFewDescriptors()
@@ -137,7 +145,7 @@ final class Node: Sendable {
     /// Gives all ports their renewed credentials.
     private static func reloader(
         _ settings: NodeSettings, _ watch: IdentityWatch, on resources: NodeResources, server: UnaryServer,
-        http: NodeHTTP?, end: CertificateEnd, logger: Logger
+        http: NodeHTTP?, kmip: NodeKMIP?, end: CertificateEnd, logger: Logger
     ) -> IdentityReloader {
         let admission = resources.admission
         let network = resources.network
@@ -151,10 +159,12 @@ final class Node: Sendable {
             try network.reload(identity: TLSIdentity(TLSCredentials(material, admission.peers)))
             try server.replaceCredentials(credentials)
             try http?.replaceIdentity(credentials)
+            try kmip?.replaceIdentity(credentials)
             end.change(to: credentials)
             for connection in distrusted { connection.drain() }
         } checkOtherFiles: {
             http?.reloadCertificate()
+            kmip?.reloadCertificate()
         }
     }
 

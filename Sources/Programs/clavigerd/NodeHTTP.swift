@@ -10,7 +10,6 @@ import NIOPosix
 import ProgramSupport
 import ServiceCore
 import Serving
-import Synchronization
 import Telemetry
 import Topology
 import Transport
@@ -18,28 +17,11 @@ import VaultAPI
 
 /// The HTTP port of a node. Anybody can keep it busy, so it has event loops and descriptors of its own.
 final class NodeHTTP: Sendable {
-    /// What TLS shows and trusts.
-    private struct Certificates {
-        var identity: TLSCredentials
-        /// Shown in place of the node's own certificate.
-        var foreign: ServerCertificate?
-
-        var credentials: TLSCredentials {
-            var credentials = foreign?.credentials ?? identity
-            credentials.trustRoots = identity.trustRoots
-            credentials.admission = identity.admission
-            credentials.admitsAnonymous = true
-            return credentials
-        }
-    }
-
     let server: HTTP1Server
     let failures: FailedAuthentications
     let loops: MultiThreadedEventLoopGroup
     let address: HostPort
-    private let certificateDirectory: String?
-    private let certificates: Mutex<Certificates>
-    private let logger: Logger
+    private let certificate: ShownCertificate
 
     /// Nil for a node without an `httpPort`.
     init?(
@@ -47,12 +29,11 @@ final class NodeHTTP: Sendable {
         reporter: HealthReporter, silence: Silence, metrics: MetricsRegistry, logger: Logger
     ) throws {
         guard let port = settings.node.httpPort else { return nil }
-        self.logger = logger
         address = HostPort(host: settings.node.listen ?? settings.node.host, port: Int(port))
-        certificateDirectory = settings.httpCertificate
-        let first = Certificates(
-            identity: identity, foreign: try settings.httpCertificate.map(ServerCertificate.init(directory:)))
-        failures = FailedAuthentications(core: core, metrics: metrics)
+        certificate = try ShownCertificate(of: "HTTP", in: settings.httpCertificate, identity: identity, logger: logger)
+        let counter = metrics.counter(
+            MetricName.failedAuthentications, help: "Requests at the HTTP port whose credentials were refused.")
+        failures = FailedAuthentications(core: core, counter: counter)
         let credentials = CredentialService(core: core, trustDomain: settings.topology.trustDomain)
         let aws = AWSEndpoint(core: core, keys: keys, credentials: credentials, runner: runner, failures: failures)
         let description = VaultEndpoint.NodeDescription(
@@ -65,31 +46,13 @@ final class NodeHTTP: Sendable {
         server = try HTTP1Server(
             service: HTTPPort(core: core, aws: aws, vault: vault) { reporter.serves($0) },
             configuration: configuration,
-            group: loops, credentials: first.credentials, onRefusal: { refusals.tell($0) })
-        certificates = Mutex(first)
+            group: loops, credentials: certificate.credentials, onRefusal: { refusals.tell($0) })
     }
 
     func replaceIdentity(_ identity: TLSCredentials) throws {
-        try certificates.withLock { certificates in
-            certificates.identity = identity
-            try server.replaceCredentials(certificates.credentials)
-        }
+        try certificate.replaceIdentity(identity, by: server.replaceCredentials)
     }
 
     /// Reads the directory of `--http-certificate` again. It blocks.
-    func reloadCertificate() {
-        guard let certificateDirectory else { return }
-        do {
-            let next = try ServerCertificate(directory: certificateDirectory)
-            try certificates.withLock { certificates in
-                guard certificates.foreign != next else { return }
-                certificates.foreign = next
-                try server.replaceCredentials(certificates.credentials)
-                logger.notice("new HTTP certificate in force")
-            }
-        } catch {
-            logger.error(
-                "HTTP certificate refused; the former one stays in force", metadata: [LogKey.errorReason: "\(error)"])
-        }
-    }
+    func reloadCertificate() { certificate.reload(by: server.replaceCredentials) }
 }

@@ -6,6 +6,7 @@ import FederationOperations
 import Glibc
 import HTTPEndpoints
 import HTTPServer
+import KMIP
 import KeyModel
 import KeyReplication
 import Logging
@@ -63,6 +64,7 @@ struct NodeService {
                 { await node.backups.run() },
                 { await node.auditing.run() }, { await node.drills.service.run() },
                 { await node.compliance.run() }, { await node.http?.failures.run() },
+                { await node.kmip?.run() },
             ]
             group.addTask { await membership.awaitReturnWithStores() ? .renewed : nil }
             for run in watches {
@@ -87,6 +89,7 @@ struct NodeService {
         node.audit.close()
         try? await node.loops.shutdownGracefully()
         try? await node.http?.loops.shutdownGracefully()
+        try? await node.kmip?.loops.shutdownGracefully()
         try? await probeLoop.shutdownGracefully()
         if ending == .renewed { ProcessRestart.begin() }
         logger.notice("node stopped")
@@ -108,6 +111,7 @@ struct NodeService {
             _ = try await node.server.listen(
                 host: host, port: Int(place.listenPorts?.api ?? place.apiPort), credentials: node.credentials)
             if let http = node.http { _ = try await http.server.listen(at: http.address) }
+            try await node.kmip?.listen()
             await node.endpoints.open()
             node.openFlag.set()
             return probes
@@ -184,8 +188,10 @@ struct NodeService {
         ServiceManager.notify(.stopping)
         await node.cluster.drain(timeout: .seconds(5))
         async let httpClosed: Void? = node.http?.server.shutdown()
+        async let kmipClosed: Void? = node.kmip?.server.shutdown()
         await node.server.shutdown()
         await httpClosed
+        await kmipClosed
         await node.runner.finishDrain(within: .seconds(1))
     }
 }

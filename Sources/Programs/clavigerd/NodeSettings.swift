@@ -15,6 +15,7 @@ struct NodeSettings: Sendable {
     var identity: IdentityDirectory
     /// The directory of the certificate that the HTTP port shows in place of the node's own.
     var httpCertificate: String?
+    var kmip: KMIPOptions
     var seals: SealSettings
     var renewal: SignerOptions
     var audit: AuditOptions
@@ -25,7 +26,7 @@ struct NodeSettings: Sendable {
     init(
         topologyPath: String, node name: String, data: String, identityPath: String, passphrasePath: String?,
         sealsPath: String?, renewal: SignerOptions, audit: AuditOptions, threads: ThreadPlan, isProduction: Bool,
-        descriptorLimit: Int, httpCertificate: String?
+        descriptorLimit: Int, httpCertificate: String?, kmip: KMIPOptions
     ) throws {
         topology = try FederationTopology.load(from: topologyPath)
         guard let node = topology.node(named: name) else {
@@ -48,7 +49,8 @@ struct NodeSettings: Sendable {
         self.threads = threads
         descriptors = DescriptorPlan(
             limit: descriptorLimit, nodes: topology.nodes.count, loops: threads.eventLoops,
-            httpLoops: node.httpPort == nil ? 0 : threads.httpLoops)
+            httpLoops: node.httpPort == nil ? 0 : threads.httpLoops,
+            kmipLoops: kmip.ports.isEmpty ? 0 : threads.httpLoops)
         identity = IdentityDirectory(identityPath)
         let material = try IdentityMaterial(reading: identity)
         _ = try material.check(expecting: topology.identity(of: node))
@@ -58,6 +60,8 @@ struct NodeSettings: Sendable {
             throw LocatedError(topologyPath, "--http-certificate requires that node \(name) has an httpPort")
         }
         _ = try httpCertificate.map(ServerCertificate.init(directory:))
+        self.kmip = kmip
+        _ = try kmip.identity.map(ServerCertificate.init(directory:))
     }
 
     /// The other nodes, as the topology file has them.

@@ -16,7 +16,8 @@ struct ThreadOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "The number of threads that serve callers. auto uses one for each usable core, at most 16, but only 1 on "
-                + "two cores. The HTTP port has threads of its own, also on two cores one for each. (default: auto)",
+                + "two cores. The HTTP port and the KMIP ports have threads of their own, also on two cores one for "
+                + "each. (default: auto)",
             valueName: "n|auto"), transform: { try ThreadCount(parsing: $0) })
     var eventLoops: ThreadCount?
 

@@ -9,19 +9,19 @@ package final class FailedAuthentications: Sendable {
     private static let interval = Duration.seconds(60)
 
     private let core: NodeCore
-    private let counter: Counter
+    private let counter: Counter?
     private let tally = Mutex(FailureTally())
     private let signals = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
-    package init(core: NodeCore, metrics: MetricsRegistry) {
+    /// `counter` is nil for a port that counts its refusals itself.
+    package init(core: NodeCore, counter: Counter?) {
         self.core = core
-        counter = metrics.counter(
-            MetricName.failedAuthentications, help: "Requests at the HTTP port whose credentials were refused.")
+        self.counter = counter
     }
 
     /// `cause` goes into the record, and must contain no text that the caller has chosen.
     package func note(from host: String, api: String, cause: String) {
-        counter.add()
+        counter?.add()
         tally.withLock { $0.note(from: host, api: api, cause: cause) }
         signals.continuation.yield()
     }
