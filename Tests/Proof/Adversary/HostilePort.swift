@@ -16,8 +16,10 @@ package enum HostilePort: String, CaseIterable, Sendable, Encodable {
     case vault
     /// TTLV over TLS, from a bound caller and from strangers.
     case kmip
+    /// The unix socket of the PKCS #11 daemon, which the run starts.
+    case pkcs11
 
     package var needsHTTPPort: Bool { [.http, .signatures, .vault].contains(self) }
-    /// Credentials and bindings need a feature level that a federation reaches only after all its nodes have run.
-    package var needsAllNodes: Bool { needsHTTPPort || self == .kmip }
+    /// These need a feature level that a federation reaches only after all its nodes have run.
+    package var needsAllNodes: Bool { needsHTTPPort || self == .kmip || self == .pkcs11 }
 }

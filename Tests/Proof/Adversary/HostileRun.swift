@@ -58,7 +58,7 @@ package struct HostileRun: Sendable {
             name: "hostile", title: "Malformed input on every port", topology: setup.federation.topologyPath,
             loads: loads, length: .zero)
         let session = ScenarioSession(scenario, on: try setup.system(), callers: healthy.callers)
-        let watch = ProcessWatch(setup.processes())
+        let watch = ProcessWatch(setup.processes() + (healthy.token.map { [("pkcs11", $0.process.pid)] } ?? []))
         var attacks: [AttackTally] = []
         let began = ContinuousClock.now
         let record = try await session.play {

@@ -24,6 +24,7 @@ extension HostileSetup {
         case .signatures: return healthy.aws?.volleys.forged() ?? []
         case .vault: return healthy.vault?.volleys.all() ?? []
         case .kmip: return healthy.kmip?.volleys.all() ?? []
+        case .pkcs11: return healthy.token?.volleys.all() ?? []
         case .plugin:
             let socket = try KMSSocket(placement: plugin.placement, path: plugin.files.socketPath)
             let sealed: V2_EncryptResponse

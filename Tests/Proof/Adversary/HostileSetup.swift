@@ -22,6 +22,8 @@ package struct HostileSetup: Sendable {
     /// What the healthy caller of the node encrypts with. The placement's operator and its workload `kms-PLACEMENT` may
     /// both use it.
     package let key: String
+    /// Is told of each process that the run starts, so that an interrupted program can end it.
+    package var didStart: @Sendable (DetachedProcess) -> Void = { _ in }
 
     package init(
         federation: LocalFederation, target: FederationTopology.Node, captured: FederationTopology.Node,
@@ -68,6 +70,7 @@ package struct HostileSetup: Sendable {
     /// Whether the attacked node has the port.
     func has(_ port: HostilePort) -> Bool {
         guard port != .kmip else { return (try? address(of: port)) != nil }
+        guard port != .pkcs11 else { return false }
         return !port.needsHTTPPort || target.httpPort != nil
     }
 
@@ -84,6 +87,7 @@ package struct HostileSetup: Sendable {
         case .http, .signatures, .vault: try SocketAddress(ipAddress: host, port: httpPort())
         case .kmip:
             try SocketAddress(ipAddress: host, port: federation.kmipAddress(of: target, for: plugin.placement).port)
+        case .pkcs11: try SocketAddress(unixDomainSocketPath: tokenSocketPath)
         case .plugin: try SocketAddress(unixDomainSocketPath: plugin.files.socketPath)
         }
     }

@@ -21,6 +21,9 @@ struct HostileTests {
     @Test("Malformed input and strangers at a KMIP port disturb nobody")
     func kmipVolleys() async throws { try await attack([.kmip], inputs: 2000, seed: 20_261_229) }
 
+    @Test("Malformed input and wrong PINs at the PKCS #11 daemon disturb nobody")
+    func tokenVolleys() async throws { try await attack([.pkcs11], inputs: 1000, seed: 20_261_229) }
+
     /// - Parameter ports: those that a node has only when asked, or nil for all others.
     private func attack(_ ports: [HostilePort]?, inputs: Int, seed: UInt64) async throws {
         let opensPorts = ports != nil

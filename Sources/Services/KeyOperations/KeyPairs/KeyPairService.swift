@@ -42,7 +42,7 @@ package struct KeyPairService: Sendable {
         }
         let written = try await KeyService(core: core).createKey(
             name, algorithm: specification.algorithm, purpose: specification.purpose,
-            isExportable: specification.isExportable, tags: tags,
+            isExportable: specification.isExportable, isReleasable: specification.isReleasable, tags: tags,
             annotations: [KeyObjectID(Hexadecimal.encode(objectID))], idempotencyKey: idempotencyKey, in: context)
         let pair = KeyPairDescription(key: written.value, objectID: objectID, certificate: nil)
         return Written(pair, token: written.token)

@@ -20,6 +20,8 @@ final class HealthyClients: Sendable {
     let vault: VaultAccess?
     /// Nil unless a KMIP port is attacked.
     let kmip: KMIPAccess?
+    /// Nil unless the PKCS #11 daemon is attacked.
+    let token: TokenAccess?
     private let setup: HostileSetup
     private let node: UnaryClient
     private let socket: KMSSocket
@@ -39,6 +41,8 @@ final class HealthyClients: Sendable {
         kmip = ports.contains(.kmip) ? try await KMIPAccess(setup, by: client) : nil
         node = try Self.connection(to: setup)
         socket = try KMSSocket(placement: setup.plugin.placement, path: setup.plugin.files.socketPath)
+        // It comes last, so that no other failure leaves its process behind.
+        token = ports.contains(.pkcs11) ? try await TokenAccess(setup, by: client) : nil
     }
 
     /// Those beside the one whose writes must be replicated.
@@ -49,6 +53,7 @@ final class HealthyClients: Sendable {
             Callers("GET /metrics", perSecond: 10) { _ in try await self.scrape() },
         ]
         if let kmip { always.append(kmip.callers(newcomer: Self.newcomer)) }
+        if let token { always.append(token.callers) }
         guard let aws else { return always }
         let overHTTP = Callers("encrypt and decrypt over HTTP", perSecond: 20) { try await Self.crypt($0, with: aws) }
         return always + [overHTTP] + (vault?.callers(newcomer: Self.newcomer) ?? [])
@@ -59,6 +64,7 @@ final class HealthyClients: Sendable {
         await aws?.client.close()
         await vault?.close()
         await kmip?.close()
+        token?.close()
         await node.close()
         await socket.close()
     }

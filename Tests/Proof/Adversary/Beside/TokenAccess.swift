@@ -51,6 +51,7 @@ struct TokenAccess: Sendable {
         process = try DetachedProcess.spawn(
             FederationPrograms().command, arguments: ["pkcs11", "serve", scope] + options,
             log: "\(layout.root)/pkcs11.log")
+        setup.didStart(process)
         do {
             try await retrying("the PKCS #11 daemon does not sign") { [self] in try await sign(0) }
         } catch {

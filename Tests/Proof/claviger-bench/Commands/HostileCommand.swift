@@ -24,7 +24,8 @@ struct HostileCommand: AsyncParsableCommand {
     var seed: UInt64 = 20_261_123
 
     @Option(
-        parsing: .upToNextOption, help: "What is attacked. http, signatures, vault and kmip need a run without peer."
+        parsing: .upToNextOption,
+        help: "What is attacked. http, signatures, vault, kmip and pkcs11 need a run without peer."
     )
     var ports: [HostilePort] = [.peer, .api, .metrics, .plugin]
 
@@ -49,7 +50,7 @@ struct HostileCommand: AsyncParsableCommand {
 
     func validate() throws {
         if needsAllNodes, ports.contains(.peer) {
-            throw ValidationError("--ports: peer excludes http, signatures, vault and kmip")
+            throw ValidationError("--ports: peer excludes http, signatures, vault, kmip and pkcs11")
         }
         guard (1...10_000_000).contains(inputs) else { throw ValidationError("--inputs is from 1 to 10000000") }
         guard target != captured else { throw ValidationError("--target and --captured are two nodes") }
@@ -65,7 +66,8 @@ struct HostileCommand: AsyncParsableCommand {
             options, topology: defaultTopology(), without: needsAllNodes ? nil : captured,
             servesKMIP: ports.contains(.kmip))
         let machine = Machine(directory: bench.directory)
-        let setup = try await setup(bench)
+        var setup = try await setup(bench)
+        setup.didStart = { process in Cleanup.add { process.stop() } }
         var promise = HostileReport.Promise()
         promise.longestCallMilliseconds = longestCall
         promise.growthMB = growth
