@@ -353,15 +353,14 @@ let package = Package(
                 "HTTPServer", "Identity", "KeyModel", "Sovereignty", "StrictJSON", "Verification", arguments, crypto,
                 nio, nioHTTP1, nioPosix,
             ]),
-        // Its hosts get no Swift runtime and no symbol but the standard's. It stays loaded, because it handles forks.
+        // Its hosts get no Swift runtime, no library but libc, and no symbol but the standard's.
         .target(
-            name: "CPKCS11Module", exclude: ["exports.map"],
+            name: "CPKCS11Module", exclude: ["exports.map", "link.cfg"],
             cSettings: [.unsafeFlags(["-fstack-protector-strong"])],
             linkerSettings: [
                 .unsafeFlags([
-                    "-nostartfiles", "-static-stdlib", "-Xlinker", "-Bsymbolic", "-Xlinker", "-znodelete", "-Xlinker",
-                    "-znow", "-Xlinker", "--as-needed", "-Xlinker",
-                    "--version-script=\(Context.packageDirectory)/Sources/Protocols/CPKCS11Module/exports.map",
+                    "-nostartfiles", "-static-stdlib", "-Xclang-linker",
+                    "--config=\(Context.packageDirectory)/Sources/Protocols/CPKCS11Module/link.cfg",
                 ])
             ]),
         .target(

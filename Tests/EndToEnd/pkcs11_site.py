@@ -31,7 +31,7 @@ UNAVAILABLE = 2**64 - 1
 def _standard(prefix: str) -> Any:
     """The numbers come from p11-kit's header, so a wrong one in the library's own header shows."""
     header = Path("/usr/include/p11-kit-1/p11-kit/pkcs11.h").read_text(encoding="utf-8")
-    found = re.findall(rf"#define {prefix}_(\w+)\s+\((0x[0-9a-fA-F]+|\d+)UL\)", header)
+    found = re.findall(rf"#define {prefix}_(\w+)\s+\(?(0x[0-9a-fA-F]+|\d+)UL\)?$", header, re.MULTILINE)
     return IntEnum(prefix, {name: int(number, 0) for name, number in found})
 
 

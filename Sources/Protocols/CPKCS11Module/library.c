@@ -11,9 +11,6 @@ static bool follows_forks;
 // Empty if the variable has a path that is too long for a socket.
 static char socket_path[sizeof((struct sockaddr_un){0}).sun_path];
 
-// pthread_atfork refers to this symbol of the start files, which are not linked. The library is never unloaded.
-__attribute__((weak, visibility("hidden"))) void *__dso_handle;
-
 void library_lock(void) { pthread_mutex_lock(&lock); }
 
 void library_unlock(void) { pthread_mutex_unlock(&lock); }
