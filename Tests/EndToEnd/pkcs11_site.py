@@ -66,12 +66,12 @@ def verify_ecdsa(key: Any, signature: bytes, digest: bytes) -> None:
     key.verify(encoded, digest, ec.ECDSA(utils.Prehashed(algorithm)))
 
 
-def certificate_for(key: Any, *, subject: str = "CN=shop.example", filler: int = 0) -> x509.Certificate:
+def certificate_for(key: Any, *, name: str = "shop.example", filler: int = 0) -> x509.Certificate:
     """Its issuer's key is thrown away. `filler` is the length of an extension that only makes it larger."""
     now = datetime.datetime.now(datetime.UTC)
     builder = x509.CertificateBuilder(
         issuer_name=x509.Name.from_rfc4514_string("CN=issuer"),
-        subject_name=x509.Name.from_rfc4514_string(subject),
+        subject_name=x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, name)]),
         public_key=key,
         serial_number=x509.random_serial_number(),
         not_valid_before=now - datetime.timedelta(days=1),

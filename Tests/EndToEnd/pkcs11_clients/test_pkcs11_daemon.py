@@ -4,7 +4,7 @@ import socket
 from contextlib import ExitStack
 
 import pytest
-from console_pages import MARKUP, assert_no_markup, column, create_keys
+from console_pages import MARKUP, assert_no_markup, call_as_operator, column, create_keys
 from cryptography.hazmat.primitives import serialization
 from pkcs11_site import CKM, CKO, CKR, PIN, Host, Refused, Token, certificate_for, der, verify_ecdsa
 from restore_site import RestoreSite
@@ -39,7 +39,7 @@ def request(kind: int, rest: bytes = b"", pin: str = PIN) -> bytes:
 
 @pytest.fixture(scope="module")
 def token(shared_federation):
-    with Token(shared_federation, "--keys", "web-*", "--keys", "mail", "--label", "Shop front") as running:
+    with Token(shared_federation, "--keys", "web-*", "--keys", "wiki", "--label", "Shop front") as running:
         yield running
 
 
@@ -50,8 +50,8 @@ def host(token, sanitized_library):
 
 
 def test_the_token_shows_only_its_own_keys_on_all_pages(token, host):
-    labels = [f"web-{number:03}" for number in range(130)] + ["mail"]
-    names = [f"{token.tenant}/{label}" for label in [*labels, "mail-2", "root"]]
+    labels = [f"web-{number:03}" for number in range(130)] + ["wiki"]
+    names = [f"{token.tenant}/{label}" for label in [*labels, "wiki-2", "root"]]
     create_keys(token.federation, names, "--algorithm", "ecdsa-p256")
     for label, algorithm in [("web-aes", "aes-256"), ("web-ed", "ed25519"), ("web-k1", "ecdsa-secp256k1")]:
         token.key("create", label, "--algorithm", algorithm)
@@ -60,7 +60,7 @@ def test_the_token_shows_only_its_own_keys_on_all_pages(token, host):
     assert host.find(LABEL="root") == host.find(LABEL="web-0") == host.find(LABEL=b"\xff") == []
     for name, arguments, private in [
         ("ATTRIBUTE_VALUE_INVALID", [], {"LABEL": "other"}),
-        ("ATTRIBUTE_VALUE_INVALID", [], {"LABEL": "mail"}),
+        ("ATTRIBUTE_VALUE_INVALID", [], {"LABEL": "wiki"}),
         ("TEMPLATE_INCOMPLETE", [], {}),
         ("MECHANISM_INVALID", [CKM.EC_EDWARDS_KEY_PAIR_GEN, {"EC_PARAMS": b"\6\3\x2b\x65\x70"}], {"LABEL": "web-new"}),
     ]:
@@ -70,11 +70,8 @@ def test_the_token_shows_only_its_own_keys_on_all_pages(token, host):
 
 def test_a_request_without_the_library_reaches_only_the_named_version_of_a_shown_key(token):
     def reference(label, of=None, *, shift=0):
-        shown = token.key("show", of or label)
-        created = int(token.federation.run("date", "+%s%3N", "-d", shown["versions"][0]["created"]).text)
-        return field(
-            bytes.fromhex(shown["id"]) + (1).to_bytes(4) + (created + shift).to_bytes(8) + b"\3" + label.encode()
-        )
+        key = call_as_operator(token.federation, "DescribeKey", name=f"{token.tenant}/{of or label}").key
+        return field(key.id + (1).to_bytes(4) + (key.created + shift).to_bytes(8) + b"\3" + label.encode())
 
     def sign(key, pin=PIN):
         return exchange(token, request(5, key + int(CKM.ECDSA).to_bytes(8) + bytes(9) + field(DIGEST), pin))
@@ -156,9 +153,9 @@ def test_a_wrong_setup_is_refused_with_its_cause(token, line, cause):
 
 def test_commands_and_the_console_show_the_certificates_of_versions(token, console, browser):
     federation, name = token.federation, f"{token.tenant}/shown"
-    first = certificate_for(token.create("shown"), subject="CN=" + MARKUP.translate({ord(c): f"\\{c}" for c in '<>"='}))
+    first = certificate_for(token.create("shown"), name=MARKUP)
     token.key("rotate", "shown")
-    second = certificate_for(token.public_key("shown"), subject="CN=\\1b[2Jsecond")
+    second = certificate_for(token.public_key("shown"), name="\x1b[2Jsecond")
     chain = b"".join(c.public_bytes(serialization.Encoding.PEM) for c in (first, second)).replace(b"\n", b"\r\n")
     (federation.folder / "first.pem").write_bytes(b"\xef\xbb\xbf" + chain)
     (federation.folder / "second.der").write_bytes(der(second))

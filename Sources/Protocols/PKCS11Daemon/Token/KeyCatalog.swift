@@ -40,8 +40,8 @@ final class KeyCatalog: Sendable {
         beginning: String, cursor: String, by deadline: NIODeadline
     ) async throws(ClientError) -> (pairs: [TokenPair], next: String) {
         do throws(ClientError) {
-            let page = try await client.listKeyPairs(
-                prefix: settings.keyName(beginning), pageToken: cursor, timeout: deadline - .now())
+            let prefix = settings.keyName(beginning.isEmpty ? settings.commonBeginning : beginning)
+            let page = try await client.listKeyPairs(prefix: prefix, pageToken: cursor, timeout: deadline - .now())
             return (page.pairs.compactMap(pair), page.nextPageToken)
         } catch {
             // A node also refuses an identity whose rights cover only some keys, when it has none of them to show.

@@ -48,6 +48,13 @@ package struct TokenSettings: Sendable {
         NameRules.isKeyPart(label) && (patterns.isEmpty || patterns.contains { $0.matches(label) })
     }
 
+    /// What the labels of all shown keys begin with, so that a list need not pass the tenant's other keys.
+    var commonBeginning: String {
+        var beginning = patterns.first?.text.prefix { $0 != "*" } ?? ""
+        while !patterns.allSatisfy({ $0.text.hasPrefix(beginning) }) { beginning.removeLast() }
+        return String(beginning)
+    }
+
     /// Nil for an algorithm that the token does not show.
     func kind(of algorithm: String) -> PairKind? {
         PairKind.all.first { $0.algorithm.rawValue == algorithm && (showsEd25519 || $0.algorithm != .ed25519) }
