@@ -19,6 +19,7 @@ from local_federation.topology import on_free_ports
 from local_federation.waiting import wait_for
 
 NAME = "eu-north"
+_ADDRESS_FIELDS = {"transit": ["address"], "kmip": ["endpoint"]}
 
 
 def write_seals(path: Path, seals: Mapping[str, Any]) -> None:
@@ -27,8 +28,9 @@ def write_seals(path: Path, seals: Mapping[str, Any]) -> None:
         for kind, fields in seal.items():
             if kind in ("pkcs11", "passphraseFile", "escrow"):
                 continue
-            for field in ["address"] if kind == "transit" else ["endpoint", "credentialsEndpoint"]:
-                if urllib.parse.urlsplit(fields.get(field, "")).hostname != HOST:
+            for field in _ADDRESS_FIELDS.get(kind, ["endpoint", "credentialsEndpoint"]):
+                scheme = "kmip://" if kind == "kmip" else ""
+                if urllib.parse.urlsplit(scheme + fields.get(field, "")).hostname != HOST:
                     raise RunError(f"The seal {name} must name {HOST} in {field}. Tests reach no other address.")
     # A running node may read the file at any moment.
     draft = path.with_suffix(".new")

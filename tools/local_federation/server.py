@@ -1,5 +1,7 @@
 """Runs a program in the background."""
 
+import os
+import signal
 import subprocess
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
@@ -11,7 +13,11 @@ from local_federation.waiting import wait_for
 class Server:
     """A child process that can be killed and started again. All its runs append to one log."""
 
-    def __init__(self, command: Sequence[str], *, log: Path, environment: Mapping[str, str]) -> None:
+    def __init__(
+        self, command: Sequence[str], *, log: Path, environment: Mapping[str, str], has_children: bool = False
+    ) -> None:
+        """`has_children` is for a program whose own processes would outlive it. They are killed with it."""
+        self._has_children = has_children
         self.log = log
         self._command = command
         self._environment = environment
@@ -50,6 +56,9 @@ class Server:
     def kill(self) -> None:
         """Ends the program as a crash would. Nothing happens if it does not run."""
         if self._process is not None:
+            # Until the process has been waited for, its id names its own group and no other.
+            if self._has_children and self._process.returncode is None:
+                os.killpg(self._process.pid, signal.SIGKILL)
             self._process.kill()
             self._process.wait()
             self._process = None

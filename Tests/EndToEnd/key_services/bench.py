@@ -8,11 +8,12 @@ from typing import Any
 import pytest
 
 from key_services import azure, google, real
-from key_services.front import KeyService, Reply, Request
+from key_services.front import Reply
 from local_federation import ROOT, wait_for
 from local_federation.sealed_node import SealedNode
 
 HELPERS = ROOT / "Tests/EndToEnd/key_services"
+# The services that speak HTTP. The kind "kmip" has requests and errors of its own.
 CLASSES = {"aws": real.AWS, "transit": real.Transit, "google": google.Google, "azure": azure.Azure}
 
 
@@ -68,9 +69,7 @@ class Node(SealedNode):
 
 
 @contextmanager
-def answering(
-    service: KeyService, reply: Reply, when: Callable[[Request], Any] = lambda r: r.operation
-) -> Iterator[None]:
+def answering(service: Any, reply: Reply | bytes, when: Callable[[Any], Any] = lambda r: r.operation) -> Iterator[None]:
     former = service.intercept
     service.intercept = lambda request: reply if when(request) else None
     yield

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from vault_site import BAO
 
-from key_services import real
+from key_services import kmip, real
 from key_services.bench import CLASSES, Node, require
 from key_services.front import KeyService
 from local_federation import Federation
@@ -27,8 +27,20 @@ def bao(tmp_path_factory) -> Iterator[real.Backend]:
         yield backend
 
 
+@pytest.fixture(scope="session")
+def pykmip(tmp_path_factory, shared_federation: Federation) -> Iterator[kmip.PyKMIP]:
+    require(kmip.PYKMIP)
+    authority = shared_federation.directory / "nodes/eu-north/identity/ca.pem"
+    with kmip.running(tmp_path_factory.mktemp("pykmip"), authority) as backend:
+        yield backend
+
+
 @pytest.fixture
-def service(request, tmp_path: Path) -> Iterator[KeyService]:
+def service(request, tmp_path: Path) -> Iterator[KeyService | kmip.KMIP]:
+    if request.param == "kmip":
+        with kmip.KMIP(request.getfixturevalue("pykmip")) as front:
+            yield front
+        return
     arguments = []
     if request.param == "aws":
         arguments = [request.getfixturevalue("moto")]
@@ -40,7 +52,7 @@ def service(request, tmp_path: Path) -> Iterator[KeyService]:
 
 
 @pytest.fixture
-def node(shared_federation: Federation, service: KeyService) -> Iterator[Node]:
+def node(shared_federation: Federation, service: KeyService | kmip.KMIP) -> Iterator[Node]:
     # The path of the control socket may have only 107 bytes.
     with tempfile.TemporaryDirectory(prefix="claviger-") as folder:
         node = Node(shared_federation, Path(folder))

@@ -68,13 +68,13 @@ def decoded(text: str) -> bytes:
     return base64.urlsafe_b64decode(text + "==")
 
 
-def write_certificate(path: Path) -> None:
-    """Writes a self-signed certificate for 127.0.0.1, and its key beside it with the suffix .key."""
+def write_certificate(path: Path, host: str = HOST) -> None:
+    """Writes a self-signed certificate for an address, and its key beside it with the suffix .key."""
     key = ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, secrets.token_hex(4))])
     now, day = datetime.datetime.now(datetime.UTC), datetime.timedelta(days=1)
     builder = x509.CertificateBuilder(name, name, key.public_key(), 1, now - day, now + day)
-    builder = builder.add_extension(x509.SubjectAlternativeName([x509.IPAddress(ipaddress.ip_address(HOST))]), False)
+    builder = builder.add_extension(x509.SubjectAlternativeName([x509.IPAddress(ipaddress.ip_address(host))]), False)
     builder = builder.add_extension(x509.BasicConstraints(ca=True, path_length=None), True)
     pem = serialization.Encoding.PEM
     path.write_bytes(builder.sign(key, hashes.SHA256()).public_bytes(pem))

@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor, as_completed
 
 import pytest
 from key_services import azure, google
-from key_services.bench import Node, answering, kinds
+from key_services.bench import CLASSES, Node, answering, kinds
 from key_services.front import Reply, Request, write_certificate
 
 from local_federation import RunError, wait_for
@@ -114,7 +114,7 @@ def test_a_refused_identity_is_named_and_its_file_is_read_anew(node: Node, servi
     node.wait_until_open()
 
 
-@kinds()
+@kinds(*CLASSES, "kmip")
 def test_a_keyring_does_not_open_in_another_federation(node: Node) -> None:
     node.start()
     topology = node.folder / "topology.yaml"

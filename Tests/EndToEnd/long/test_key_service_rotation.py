@@ -6,7 +6,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from key_services.bench import HELPERS, Node, answering, kinds
+from key_services.bench import CLASSES, HELPERS, Node, answering, kinds
 from key_services.front import KeyService, Reply, Request
 
 from local_federation import wait_for
@@ -67,7 +67,7 @@ def killer(tmp_path_factory) -> Path:
     return library
 
 
-@kinds()
+@kinds(*CLASSES, "kmip")
 def test_a_kill_at_each_step_of_a_rewrap_loses_no_root_key(node: Node, service, killer: Path) -> None:
     plan = node.folder / "plan"
     node.variables = {"LD_PRELOAD": str(killer), "KILL_PLAN": str(plan)}
@@ -87,6 +87,10 @@ def test_a_kill_at_each_step_of_a_rewrap_loses_no_root_key(node: Node, service, 
                 r"^arn:[^:]+", "arn:aws" if "arn:aws:" not in service.key else "arn:aws-cn", service.key
             )
             node.configure(kms=service.seal())
+        elif service.kind == "kmip":
+            # Nor has a KMIP key, whose slot is replaced when the server gets a new address.
+            service.move()
+            node.configure(kms=service.seal())
         else:
             service.rotate()
         before = node.keyrings()
@@ -102,7 +106,7 @@ def test_a_kill_at_each_step_of_a_rewrap_loses_no_root_key(node: Node, service, 
         node.start_and_settle()
         first, second = node.keyrings()
         assert first == second != before[0]
-        if service.kind != "awsKMS":
+        if service.kind not in ("awsKMS", "kmip"):
             service.destroy_old_versions()
     node.start()
 
