@@ -6,6 +6,8 @@ struct ThreeNodes {
     let placements: [String]
     /// Whether each node has an HTTP port.
     var servesHTTP = false
+    /// Whether each node has a KMIP port for the first placement.
+    var servesKMIP = false
     private let spreadsLeaders: Bool
     private static let nodes = ["eu-west", "eu-central", "eu-north"]
 
@@ -57,7 +59,7 @@ struct ThreeNodes {
     /// Starts the nodes, and returns when the first placement serves and every placement has a policy and its preferred
     /// leader.
     func open(_ options: FederationOptions) async throws -> BenchFederation {
-        let bench = try await BenchFederation.open(options, topology: text)
+        let bench = try await BenchFederation.open(options, topology: text, servesKMIP: servesKMIP)
         for placement in placements.dropFirst() { try await bench.allowCaller(in: placement) }
         let wanted = placements.indices.map { Self.nodes[spreadsLeaders ? $0 % Self.nodes.count : 0] }
         try await bench.lead(by: Dictionary(uniqueKeysWithValues: zip(placements, wanted)))

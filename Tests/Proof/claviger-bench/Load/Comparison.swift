@@ -1,7 +1,7 @@
 /// One load on Claviger and on another system, twice each. The order (ours, theirs, theirs, ours) cancels a steady
 /// drift of the machine's speed.
 struct Comparison {
-    /// Claviger's figures over OpenBao's, or the AWS KMS API's over gRPC's, each the mean of two measurements.
+    /// Claviger's figures over another system's, or the AWS KMS API's over gRPC's, each the mean of two measurements.
     struct Ratios: Encodable {
         let operation: String
         let shape: String

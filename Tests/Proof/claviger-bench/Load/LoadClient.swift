@@ -41,12 +41,15 @@ enum LoadTarget: Sendable {
     case http2(HTTP2Target)
     /// A server of HTTP/1.1, and the path at which it says that it serves.
     case http1(HTTP1Target, healthPath: String)
+    case kmip(KMIPTarget)
 
     /// Returns when the connection carries calls.
     func connect(on loop: any EventLoop) async throws -> any LoadClient {
         switch self {
         case .http2(let target):
             return try await HTTP2Client(target, on: loop)
+        case .kmip(let target):
+            return try await target.connect(on: loop)
         case .http1(let target, let healthPath):
             let connection = try await HTTP1Connection(target, on: loop)
             let check = "GET \(healthPath) HTTP/1.1\r\nhost: localhost\r\n\r\n"

@@ -4,7 +4,7 @@ import Synchronization
 
 /// Loads one server over its own connections and says what came of it.
 struct LoadGenerator: Sendable {
-    /// Name of what is measured: `claviger`, `claviger-aws`, `claviger-vault`, `etcd` or `openbao`.
+    /// Name of what is measured, such as `claviger`, `claviger-aws`, `etcd` or `openbao`.
     let subject: String
     let target: LoadTarget
     /// The process that serves the calls, and all that work for it, if known.

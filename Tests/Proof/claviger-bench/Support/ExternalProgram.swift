@@ -15,10 +15,10 @@ enum ExternalProgram {
         return found
     }
 
-    /// Throws unless six ports from `first` on are free: what answers there would be measured instead.
-    static func checkPorts(from first: Int, option: String) throws {
+    /// Throws unless so many ports from `first` on are free: what answers there would be measured instead.
+    static func checkPorts(from first: Int, count: Int = 6, option: String) throws {
         guard (1...65_530).contains(first) else { throw BenchFailure("\(option) is from 1 to 65530") }
-        for port in first..<first + 6 where !LoopbackProbe.isFree(host: "127.0.0.1", port: UInt16(port)) {
+        for port in first..<first + count where !LoopbackProbe.isFree(host: "127.0.0.1", port: UInt16(port)) {
             throw BenchFailure("port \(port) is in use by another program; \(option) names others")
         }
     }
