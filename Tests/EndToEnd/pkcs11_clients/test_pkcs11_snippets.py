@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import padding
 from pkcs11_host import Number, Room
 from pkcs11_programs import GUIDE, Reader, Website, needs_programs, snippets
-from pkcs11_site import CKM, PIN, Host, Token
+from pkcs11_site import CKM, CKO, PIN, Host, Token, verify_ecdsa
 
 from local_federation import ROOT
 
@@ -74,3 +74,17 @@ def test_the_table_of_mechanisms_is_the_library_s(reader, sanitized_library):
         listed, count = host.start().call("C_GetMechanismList", 0, Room(8 * 64), Number(64))
     documented = {CKM[name] for name in re.findall(r"`CKM_(\w+)`", GUIDE)}
     assert sorted(memoryview(listed).cast("Q")[:count]) == sorted(documented)
+
+
+def test_the_policy_for_systemd_suffices_to_sign_and_shows_no_other_key(reader, sanitized_library):
+    federation = reader.token.federation
+    with Token(federation, rights=["verify"]) as token, Host(sanitized_library, token.socket) as host:
+        policy = re.search(r"<<END\n(.*?)END\n", snippets("Under systemd")[0], re.DOTALL)[1]
+        policy = policy.replace("$URI", token.principal).replace("acme", token.tenant.removeprefix("eu/"))
+        (federation.folder / "web.yaml").write_text(policy, encoding="utf-8")
+        federation.claviger("policy", "put", "eu", "web", "web.yaml")
+        public = token.create("web")
+        token.create("other")
+        (key,) = host.start().find(CLASS=CKO.PRIVATE_KEY)
+        assert host.private_key("web") == key and host.find(LABEL="other") == host.find(LABEL="web-2") == []
+        verify_ecdsa(public, host.sign(key, bytes(32)), bytes(32))
