@@ -217,7 +217,9 @@ class KMIPPorts(unittest.TestCase):
         self.assertIn({"ports": [{"port": 5696}]}, render("NetworkPolicy", values)["claviger-nodes"]["spec"]["ingress"])
 
     def test_a_node_can_have_its_own_certificate(self) -> None:
-        values = nodes(2) | {"kmip": {"ports": {"eu": 5696}, "certificateSecret": "common", "ipv6": True}}
+        values: dict[str, Any] = nodes(2) | {
+            "kmip": {"ports": {"eu": 5696}, "certificateSecret": "common", "ipv6": True}
+        }
         values["nodes"][0]["kmipCertificateSecret"] = "own"
         pods = [pod(workload) for workload in render("StatefulSet", values).values()]
         secrets = [named(one["volumes"], "kmip-certificate")["secret"]["secretName"] for one in pods]

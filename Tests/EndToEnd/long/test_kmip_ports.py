@@ -60,7 +60,7 @@ def test_a_wrong_binding_is_refused_with_its_cause(site, tmp_path):
         (f"wide one {pin} --jurisdiction EU --jurisdiction US", "serves no plaintext in US"),
         (f"eu one {pin} --jurisdiction europe", "a code such as EU"),
         (f"eu a/b {pin}", "the name of a binding"),
-        (f"mars one {pin}", "no placement mars"),
+        (f"mars one {pin}", "no such placement"),
         (f"eu one --tenant Acme! --cert {good}/cert.pem", "tenant"),
         (f"eu one --tenant acme --cert {good}/key.pem", "not a certificate, but a private key"),
         (f"eu one --tenant acme --cert {tmp_path}/none.pem", "cannot be opened"),
