@@ -366,7 +366,7 @@ let package = Package(
         .target(
             name: "PKCS11Daemon",
             dependencies: [
-                "Bytes", "CPKCS11", "ClientAPI", "KeyCrypto", "KeyFormats", "KeyModel", "Sovereignty", "Telemetry",
+                "Bytes", "CPKCS11", "ClientAPI", "KeyFormats", "KeyModel", "Sovereignty", "Telemetry",
                 "Transport", asn1, crypto, logging, nio,
             ]),
         .target(name: "SealControl", dependencies: ["UnaryGRPC", nio, nioPosix, protobuf], exclude: ["Protos"]),
