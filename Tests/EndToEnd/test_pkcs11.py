@@ -106,13 +106,14 @@ def test_rsa_signs_by_every_mechanism_and_asking_for_a_length_costs_nothing(host
     assert host.result("C_SignFinal", host.session, None, Number())[0] == "OPERATION_NOT_INITIALIZED"
 
 
-def test_oaep_decrypts_into_a_buffer_that_just_fits(host):
+def test_oaep_decrypts_into_a_buffer_that_just_fits_also_after_a_rotation(host, token):
     key, public = generated(host, "oaep", CKM.RSA_PKCS_KEY_PAIR_GEN, {"MODULUS_BITS": 2048}, SIGN=False)
     box = public.encrypt(TEXT, padding.OAEP(padding.MGF1(hashes.SHA384()), hashes.SHA384(), None))
     start = ("C_DecryptInit", host.session, mechanism(CKM.RSA_PKCS_OAEP, CKM.SHA384, CKG.MGF1_SHA384, 1, 0, 0), key)
     host.call(*start)
     assert host.result("C_Decrypt", host.session, box, 256, Room(6), Number(6)) == ["BUFFER_TOO_SMALL", bytes(6), 7]
     assert host.call("C_Decrypt", host.session, box, 256, Room(7), Number(7)) == [TEXT, 7]
+    token.key("rotate", "oaep")
     host.call(*start)
     for part in (box[:100], box[100:]):
         assert host.call("C_DecryptUpdate", host.session, part, len(part), Room(1), Number(1))[1] == 0
