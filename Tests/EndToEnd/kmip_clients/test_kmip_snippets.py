@@ -1,6 +1,7 @@
 """Runs the snippets of the KMIP guide with the real clients, behind HAProxy, before and after the loss of a region."""
 
 import json
+import re
 import socket
 from contextlib import ExitStack, contextmanager
 
@@ -39,8 +40,8 @@ class Reader:
         variables |= environment(self.federation)
         return run_command([str(word) for word in command], folder=self.folder, environment=variables, check=check)
 
-    def python(self, program, check=True):
-        return self.run(PYTHON, "-c", substituted(program, {"5696": self.port}), check=check)
+    def python(self, program):
+        return self.run(PYTHON, "-c", re.sub(r"\b5696\b", str(self.port), program))
 
     @contextmanager
     def server(self, program, *arguments, port):
@@ -116,9 +117,10 @@ def test_openbao_unseals_after_the_loss_of_a_region_and_not_with_a_disabled_key(
     creation, seal = snippets("OpenBao's seal")
     [line] = [line for line in reader.run("bash", "-euc", creation).text.splitlines() if line.startswith("kmip id")]
     port = reader.federation.ports.reserve()
-    configuration = substituted(seal, {"KMIP-ID": line.split()[-1], "5696": reader.port})
+    configuration = substituted(seal, {"KMIP-ID": line.split()[-1], ":5696": f":{reader.port}"})
     configuration += 'storage "pebbledb" { path = "bao" }\ndisable_clustering = true\n'
     configuration += f'listener "tcp" {{\n  address = "127.0.0.1:{port}"\n  tls_disable = true\n}}\n'
+    (reader.folder / "bao").mkdir()
     (reader.folder / "bao.hcl").write_text(configuration)
 
     def bao(*arguments, token="", check=True):
@@ -142,10 +144,7 @@ def test_openbao_unseals_after_the_loss_of_a_region_and_not_with_a_disabled_key(
 
     reader.federation.claviger("key", "disable", "eu/acme/openbao")
     with running():
-        wait_for(
-            "OpenBao is refused",
-            lambda: "disabled" in (reader.folder / "bao.log").read_text().rpartition("==> OpenBao server started")[2],
-        )
+        wait_for("OpenBao is refused", lambda: "the key may not" in (reader.folder / "bao.log").read_text())
         assert json.loads(bao("status", "-format=json", check=False).text)["sealed"]
         reader.federation.claviger("key", "enable", "eu/acme/openbao")
         wait_until_unsealed()
