@@ -225,6 +225,7 @@ def test_locate_compares_as_the_standard_says(client):
         ([("x-é", "e\u0301")], []),
         ([("x-e\u0301", "é")], []),
         ([("x-é", "é".encode())], []),
+        ([("x-é", "é" * 100_000)], []),
         ([("Usage Limits", fields(State=Enum(1)))], []),
     ]:
         assert client.locate(group, *conditions) == expected, conditions

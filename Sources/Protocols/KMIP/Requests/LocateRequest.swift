@@ -34,8 +34,8 @@ struct LocateRequest: Sendable {
     private var name: [UInt8]?
     private let offset: Int
     private let maximumItems: Int
-    /// No object is ever archived, and a destroyed one is gone.
-    private let includesOnlineObjects: Bool
+    /// False if the request asks only for archived or destroyed objects, or for a value that is too long to be stored.
+    private var canMatch: Bool
 
     /// Offset Items is a field of KMIP 1.3, but libkmip sends it in 1.0 too, and pages for ever if it is ignored.
     init(_ payload: TTLVItem, in version: KMIPVersion) throws {
@@ -48,7 +48,7 @@ struct LocateRequest: Sendable {
         offset = Int(try payload.optional(.offsetItems)?.integer() ?? 0)
         maximumItems = Int(try payload.optional(.maximumItems)?.integer() ?? .max)
         let storage = try payload.optional(.storageStatusMask)?.integer() ?? 0
-        includesOnlineObjects = storage == 0 || storage & Self.onlineStorage != 0
+        canMatch = storage == 0 || storage & Self.onlineStorage != 0
         guard offset >= 0, maximumItems >= 0 else {
             throw KMIPFailure(.invalidField, "Offset Items or Maximum Items is negative")
         }
@@ -60,6 +60,8 @@ struct LocateRequest: Sendable {
     }
 
     private mutating func add(_ attribute: Attribute, of all: [Attribute]) throws {
+        // Comparing a long value with every object would be costly. The factor leaves room for tags and lengths.
+        if attribute.content.encodedSize > 2 * KeyAttribute.maximumBytes { canMatch = false }
         var condition = Condition.equals(attribute.content)
         switch attribute.value {
         case .structure(let fields) where attribute.name.tag != nil:
@@ -85,7 +87,7 @@ struct LocateRequest: Sendable {
     /// `limit` is the most identifiers that the answer has room for.
     func query(limit: Int) -> ObjectQuery {
         ObjectQuery(name: name, offset: offset, limit: min(maximumItems, limit), countsAll: countsAll) { object in
-            includesOnlineObjects
+            canMatch
                 && conditions.allSatisfy { name, condition in
                     object.instances(of: name, in: version).contains { condition.isMet(by: $0.content) }
                 }
