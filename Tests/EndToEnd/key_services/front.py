@@ -16,7 +16,7 @@ from urllib.parse import parse_qsl, urlsplit
 
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.asymmetric import ec, rsa
 
 from local_federation.ports import HOST
 
@@ -68,9 +68,9 @@ def decoded(text: str) -> bytes:
     return base64.urlsafe_b64decode(text + "==")
 
 
-def write_certificate(path: Path, host: str = HOST) -> None:
+def write_certificate(path: Path, host: str = HOST, *, is_rsa: bool = False) -> None:
     """Writes a self-signed certificate for an address, and its key beside it with the suffix .key."""
-    key = ec.generate_private_key(ec.SECP256R1())
+    key = rsa.generate_private_key(65537, 2048) if is_rsa else ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, secrets.token_hex(4))])
     now, day = datetime.datetime.now(datetime.UTC), datetime.timedelta(days=1)
     builder = x509.CertificateBuilder(name, name, key.public_key(), 1, now - day, now + day)

@@ -65,7 +65,8 @@ class PyKMIP:
         self.port = port
         self.certificate = folder / "server.pem"
         self.client_certificate = folder / "client.pem"
-        write_certificate(self.certificate)
+        # With an RSA key, the server offers only ciphers with CBC.
+        write_certificate(self.certificate, is_rsa=True)
         write_certificate(self.client_certificate)
 
     def connect(self, certificate: Path | None = None, key: Path | None = None) -> ssl.SSLSocket:

@@ -154,7 +154,7 @@ def test_no_request_reaches_a_server_unless_both_certificates_are_right(
     # The server's alert may be lost when it closes the connection with the request unread.
     assert "certificate" in refusal_of_second(node, service, certificateFile=other, keyFile=key)
     elsewhere = tmp_path / "elsewhere.pem"
-    write_certificate(elsewhere, host="127.0.0.2")
+    write_certificate(elsewhere, host="127.0.0.2", is_rsa=True)
     service.show(elsewhere)
     assert "does not name this host" in refusal_of_second(node, service, caFile=elsewhere)
     assert service.requests == []

@@ -132,6 +132,8 @@ package struct TLSCredentials: Sendable {
         var configuration = TLSConfiguration.makeClientConfiguration()
         configuration.certificateChain = chain.map { .certificate($0) }
         configuration.privateKey = privateKey.map { .privateKey($0) }
+        // With an RSA certificate, PyKMIP offers no other cipher that the library has. It is the last choice.
+        configuration.cipherSuites += ":ECDHE-RSA-AES128-SHA256"
         return try makeContext(&configuration, protocols: protocols, minimumVersion: .tlsv12, mayTrustSystem: true)
     }
 
