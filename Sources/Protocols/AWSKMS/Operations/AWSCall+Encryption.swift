@@ -138,10 +138,9 @@ extension AWSCall {
 
     func spec(of named: NamedKey) async throws -> KeySpec {
         if let spec = KeySpec(of: named.key) { return spec }
-        try await refuse(
-            named,
-            with: .notOffered("A key of this algorithm and purpose", instead: "Use it with `claviger` or through gRPC.")
-        )
+        let advice =
+            named.key.algorithm.isRaw ? "Only KMIP clients can use it." : "Use it with `claviger` or through gRPC."
+        try await refuse(named, with: .notOffered("A key of this algorithm and purpose", instead: advice))
     }
 
     func reference(to key: NamedKey) -> KeyReference { KeyReference(key.name, context: encryptionContext) }
