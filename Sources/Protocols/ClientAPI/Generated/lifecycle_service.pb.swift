@@ -201,6 +201,28 @@ package nonisolated struct Claviger_V1_Receipt: @unchecked Sendable {
   /// Clears the value of `outsideCopies`. Subsequent reads from it will return its default value.
   package mutating func clearOutsideCopies() {_uniqueStorage()._outsideCopies = nil}
 
+  /// Fields 4, 7 and 8 wait for all of them.
+  package var partners: [Claviger_V1_Receipt.Partner] {
+    get {_storage._partners}
+    set {_uniqueStorage()._partners = newValue}
+  }
+
+  /// The same three dates for this federation alone.
+  package var unusableHereSince: Int64 {
+    get {_storage._unusableHereSince}
+    set {_uniqueStorage()._unusableHereSince = newValue}
+  }
+
+  package var goneFromOwnStoresSince: Int64 {
+    get {_storage._goneFromOwnStoresSince}
+    set {_uniqueStorage()._goneFromOwnStoresSince = newValue}
+  }
+
+  package var goneFromOwnBackupsFrom: Int64 {
+    get {_storage._goneFromOwnBackupsFrom}
+    set {_uniqueStorage()._goneFromOwnBackupsFrom = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   /// Who was given a share that opens a backup with the version.
@@ -214,6 +236,40 @@ package nonisolated struct Claviger_V1_Receipt: @unchecked Sendable {
     package var confirmed: Int64 = 0
 
     /// Empty where the custodian confirmed.
+    package var attestedBy: String = String()
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  /// A partner that was given the version. Its last two dates are its own word, unless an operator has attested them.
+  package nonisolated struct Partner: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var name: String = String()
+
+    package var trustDomain: String = String()
+
+    package var delivered: Int64 = 0
+
+    /// Whether the delivery is not on record and cannot be ruled out, as after a restore.
+    package var assumed: Bool = false
+
+    /// 0 unless the partner may have a lease.
+    package var leaseEnds: Int64 = 0
+
+    package var unusableSince: Int64 = 0
+
+    /// Whether that is the end of the lease, and not the partner's confirmation.
+    package var unusableByLease: Bool = false
+
+    package var goneFromStoresSince: Int64 = 0
+
+    package var goneFromBackupsFrom: Int64 = 0
+
     package var attestedBy: String = String()
 
     package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -255,6 +311,17 @@ package nonisolated struct Claviger_V1_OutsideCopies: Sendable {
   package var released: String = String()
 
   package var releases: [Claviger_V1_KeyRelease] = []
+
+  /// Whether a partner was given the version: "yes", "no" or "unknown". Empty from nodes that know no partners.
+  package var published: String = String()
+
+  /// The answer in a sentence, with the reason for which partners may be missing.
+  package var publicationSummary: String = String()
+
+  /// Set if the key is a copy: the partner that owns it, and its name there.
+  package var copyFrom: String = String()
+
+  package var copyOf: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -797,7 +864,7 @@ nonisolated extension Claviger_V1_WipeConfirmation: SwiftProtobuf.Message, Swift
 
 nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Receipt"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}key_id\0\u{1}version\0\u{3}unusable_since\0\u{3}destroy_after\0\u{1}destroyed\0\u{3}gone_from_stores_since\0\u{3}gone_from_backups_from\0\u{1}holders\0\u{1}custodians\0\u{3}destroyed_before_restore\0\u{3}brought_back\0\u{3}outside_copies\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}key_id\0\u{1}version\0\u{3}unusable_since\0\u{3}destroy_after\0\u{1}destroyed\0\u{3}gone_from_stores_since\0\u{3}gone_from_backups_from\0\u{1}holders\0\u{1}custodians\0\u{3}destroyed_before_restore\0\u{3}brought_back\0\u{3}outside_copies\0\u{1}partners\0\u{3}unusable_here_since\0\u{3}gone_from_own_stores_since\0\u{3}gone_from_own_backups_from\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -813,6 +880,10 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
     var _destroyedBeforeRestore: Int64 = 0
     var _broughtBack: Int64 = 0
     var _outsideCopies: Claviger_V1_OutsideCopies? = nil
+    var _partners: [Claviger_V1_Receipt.Partner] = []
+    var _unusableHereSince: Int64 = 0
+    var _goneFromOwnStoresSince: Int64 = 0
+    var _goneFromOwnBackupsFrom: Int64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -836,6 +907,10 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
       _destroyedBeforeRestore = source._destroyedBeforeRestore
       _broughtBack = source._broughtBack
       _outsideCopies = source._outsideCopies
+      _partners = source._partners
+      _unusableHereSince = source._unusableHereSince
+      _goneFromOwnStoresSince = source._goneFromOwnStoresSince
+      _goneFromOwnBackupsFrom = source._goneFromOwnBackupsFrom
     }
   }
 
@@ -867,6 +942,10 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
         case 11: try { try decoder.decodeSingularInt64Field(value: &_storage._destroyedBeforeRestore) }()
         case 12: try { try decoder.decodeSingularInt64Field(value: &_storage._broughtBack) }()
         case 13: try { try decoder.decodeSingularMessageField(value: &_storage._outsideCopies) }()
+        case 14: try { try decoder.decodeRepeatedMessageField(value: &_storage._partners) }()
+        case 15: try { try decoder.decodeSingularInt64Field(value: &_storage._unusableHereSince) }()
+        case 16: try { try decoder.decodeSingularInt64Field(value: &_storage._goneFromOwnStoresSince) }()
+        case 17: try { try decoder.decodeSingularInt64Field(value: &_storage._goneFromOwnBackupsFrom) }()
         default: break
         }
       }
@@ -918,6 +997,18 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
       try { if let v = _storage._outsideCopies {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
       } }()
+      if !_storage._partners.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._partners, fieldNumber: 14)
+      }
+      if _storage._unusableHereSince != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._unusableHereSince, fieldNumber: 15)
+      }
+      if _storage._goneFromOwnStoresSince != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._goneFromOwnStoresSince, fieldNumber: 16)
+      }
+      if _storage._goneFromOwnBackupsFrom != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._goneFromOwnBackupsFrom, fieldNumber: 17)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -940,6 +1031,10 @@ nonisolated extension Claviger_V1_Receipt: SwiftProtobuf.Message, SwiftProtobuf.
         if _storage._destroyedBeforeRestore != rhs_storage._destroyedBeforeRestore {return false}
         if _storage._broughtBack != rhs_storage._broughtBack {return false}
         if _storage._outsideCopies != rhs_storage._outsideCopies {return false}
+        if _storage._partners != rhs_storage._partners {return false}
+        if _storage._unusableHereSince != rhs_storage._unusableHereSince {return false}
+        if _storage._goneFromOwnStoresSince != rhs_storage._goneFromOwnStoresSince {return false}
+        if _storage._goneFromOwnBackupsFrom != rhs_storage._goneFromOwnBackupsFrom {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -989,9 +1084,84 @@ nonisolated extension Claviger_V1_Receipt.Custodian: SwiftProtobuf.Message, Swif
   }
 }
 
+nonisolated extension Claviger_V1_Receipt.Partner: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Claviger_V1_Receipt.protoMessageName + ".Partner"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}trust_domain\0\u{1}delivered\0\u{1}assumed\0\u{3}lease_ends\0\u{3}unusable_since\0\u{3}unusable_by_lease\0\u{3}gone_from_stores_since\0\u{3}gone_from_backups_from\0\u{3}attested_by\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.trustDomain) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.delivered) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.assumed) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.leaseEnds) }()
+      case 6: try { try decoder.decodeSingularInt64Field(value: &self.unusableSince) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.unusableByLease) }()
+      case 8: try { try decoder.decodeSingularInt64Field(value: &self.goneFromStoresSince) }()
+      case 9: try { try decoder.decodeSingularInt64Field(value: &self.goneFromBackupsFrom) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.attestedBy) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.trustDomain.isEmpty {
+      try visitor.visitSingularStringField(value: self.trustDomain, fieldNumber: 2)
+    }
+    if self.delivered != 0 {
+      try visitor.visitSingularInt64Field(value: self.delivered, fieldNumber: 3)
+    }
+    if self.assumed != false {
+      try visitor.visitSingularBoolField(value: self.assumed, fieldNumber: 4)
+    }
+    if self.leaseEnds != 0 {
+      try visitor.visitSingularInt64Field(value: self.leaseEnds, fieldNumber: 5)
+    }
+    if self.unusableSince != 0 {
+      try visitor.visitSingularInt64Field(value: self.unusableSince, fieldNumber: 6)
+    }
+    if self.unusableByLease != false {
+      try visitor.visitSingularBoolField(value: self.unusableByLease, fieldNumber: 7)
+    }
+    if self.goneFromStoresSince != 0 {
+      try visitor.visitSingularInt64Field(value: self.goneFromStoresSince, fieldNumber: 8)
+    }
+    if self.goneFromBackupsFrom != 0 {
+      try visitor.visitSingularInt64Field(value: self.goneFromBackupsFrom, fieldNumber: 9)
+    }
+    if !self.attestedBy.isEmpty {
+      try visitor.visitSingularStringField(value: self.attestedBy, fieldNumber: 10)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_Receipt.Partner, rhs: Claviger_V1_Receipt.Partner) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.trustDomain != rhs.trustDomain {return false}
+    if lhs.delivered != rhs.delivered {return false}
+    if lhs.assumed != rhs.assumed {return false}
+    if lhs.leaseEnds != rhs.leaseEnds {return false}
+    if lhs.unusableSince != rhs.unusableSince {return false}
+    if lhs.unusableByLease != rhs.unusableByLease {return false}
+    if lhs.goneFromStoresSince != rhs.goneFromStoresSince {return false}
+    if lhs.goneFromBackupsFrom != rhs.goneFromBackupsFrom {return false}
+    if lhs.attestedBy != rhs.attestedBy {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Claviger_V1_OutsideCopies: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".OutsideCopies"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}imported_at\0\u{1}exported\0\u{3}export_count\0\u{1}exports\0\u{3}export_summary\0\u{1}complete\0\u{1}releasable\0\u{1}released\0\u{1}releases\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}imported_at\0\u{1}exported\0\u{3}export_count\0\u{1}exports\0\u{3}export_summary\0\u{1}complete\0\u{1}releasable\0\u{1}released\0\u{1}releases\0\u{1}published\0\u{3}publication_summary\0\u{3}copy_from\0\u{3}copy_of\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1008,6 +1178,10 @@ nonisolated extension Claviger_V1_OutsideCopies: SwiftProtobuf.Message, SwiftPro
       case 7: try { try decoder.decodeSingularBoolField(value: &self.releasable) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self.released) }()
       case 9: try { try decoder.decodeRepeatedMessageField(value: &self.releases) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.published) }()
+      case 11: try { try decoder.decodeSingularStringField(value: &self.publicationSummary) }()
+      case 12: try { try decoder.decodeSingularStringField(value: &self.copyFrom) }()
+      case 13: try { try decoder.decodeSingularStringField(value: &self.copyOf) }()
       default: break
       }
     }
@@ -1041,6 +1215,18 @@ nonisolated extension Claviger_V1_OutsideCopies: SwiftProtobuf.Message, SwiftPro
     if !self.releases.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.releases, fieldNumber: 9)
     }
+    if !self.published.isEmpty {
+      try visitor.visitSingularStringField(value: self.published, fieldNumber: 10)
+    }
+    if !self.publicationSummary.isEmpty {
+      try visitor.visitSingularStringField(value: self.publicationSummary, fieldNumber: 11)
+    }
+    if !self.copyFrom.isEmpty {
+      try visitor.visitSingularStringField(value: self.copyFrom, fieldNumber: 12)
+    }
+    if !self.copyOf.isEmpty {
+      try visitor.visitSingularStringField(value: self.copyOf, fieldNumber: 13)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1054,6 +1240,10 @@ nonisolated extension Claviger_V1_OutsideCopies: SwiftProtobuf.Message, SwiftPro
     if lhs.releasable != rhs.releasable {return false}
     if lhs.released != rhs.released {return false}
     if lhs.releases != rhs.releases {return false}
+    if lhs.published != rhs.published {return false}
+    if lhs.publicationSummary != rhs.publicationSummary {return false}
+    if lhs.copyFrom != rhs.copyFrom {return false}
+    if lhs.copyOf != rhs.copyOf {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
