@@ -1,6 +1,4 @@
 import Bytes
-import Crypto
-import FoundationEssentials
 
 /// Carries an epoch key from one holder to another: HPKE in base mode (RFC 9180) with X-Wing, bound to who sends, who
 /// receives and for which epoch. Both sides build the same value; a difference in any field makes the message
@@ -31,30 +29,16 @@ package struct EpochDelivery: Sendable, Hashable {
         self.receiverCertificate = receiverCertificate
     }
 
-    static let ciphersuite = HPKE.Ciphersuite.XWingMLKEM768X25519_SHA256_AES_GCM_256
     private static let magic: [UInt8] = Array("CLVD".utf8)
     private static let format: UInt8 = 1
     /// IANA HPKE KEM identifier of X-Wing.
     private static let kem: UInt16 = 0x647A
-    private static let encapsulatedSize = 1120
 
     /// Encrypts the epoch key to the receiver. Layout: `docs/reference/formats.md`.
     package func seal(_ epochKey: borrowing SecretBytes) throws(CryptoError) -> [UInt8] {
-        guard receiverPublicKey.count == NodeKeys.publicKeySize else { throw .invalidInput("receiver public key") }
         let check = try EpochCheck.value(of: epochKey, cluster: cluster, placement: placement, epoch: epoch)
         let header = Self.header(check)
-        let info = try info()
-        do {
-            var sender = try HPKE.Sender(
-                recipientKey: XWingMLKEM768X25519.PublicKey(rawRepresentation: receiverPublicKey),
-                ciphersuite: Self.ciphersuite, info: Data(info))
-            let ciphertext = try epochKey.withUnsafeBytes { key in
-                try sender.seal(key.bindMemory(to: UInt8.self), authenticating: header)
-            }
-            return header + [UInt8](sender.encapsulatedKey) + [UInt8](ciphertext)
-        } catch {
-            throw .libraryFailure("HPKE")
-        }
+        return try header + RecipientKey.seal(epochKey, to: receiverPublicKey, info: info(), associatedData: header)
     }
 
     /// Decrypts a delivery to this node and proves that the key is the one its check value names. Every failure is
@@ -79,7 +63,7 @@ package struct EpochDelivery: Sendable, Hashable {
             var reader = ByteReader(bytes)
             guard reader.expect(magic), reader.integer(UInt8.self) == format, reader.integer(UInt16.self) == kem,
                 let check = reader.take(KeyHierarchy.checkValueSize),
-                let encapsulated = reader.take(encapsulatedSize),
+                let encapsulated = reader.take(RecipientKey.encapsulatedSize),
                 let ciphertext = reader.take(KeyHierarchy.keySize + AES256GCM.tagSize), reader.isAtEnd
             else { return nil }
             return (check, encapsulated, ciphertext)

@@ -1,21 +1,17 @@
-import Crypto
-import FoundationEssentials
-
-/// The key pair by which this node receives epoch keys: X-Wing (ML-KEM-768 with X25519), HPKE KEM id 0x647A. Kept
-/// sealed in one file; the seed lives in locked memory and is expanded for each use.
+/// The key pair by which this node receives epoch keys. It is kept sealed in one file.
 package final class NodeKeys: Sendable, Redacted {
     /// Inside the directory given to `init`.
     package static let fileName = "node-key.sealed"
     /// Length of a public key in bytes.
-    package static let publicKeySize = 1216
+    package static let publicKeySize = RecipientKey.publicKeySize
 
     private static let label = "claviger/node key/1"
-    private static let seedSize = 32
+    private static let seedSize = RecipientKey.seedSize
 
     private let path: String
-    private let seed: SecretBytes
+    private let pair: RecipientKey
     /// To be certified by the cluster's directory.
-    package let publicKey: [UInt8]
+    package var publicKey: [UInt8] { pair.publicKey }
 
     /// Loads the pair, or makes and stores one when there is no file. Throws `sealedFileRejected` for damage or a wrong
     /// seal.
@@ -28,57 +24,33 @@ package final class NodeKeys: Sendable, Redacted {
         if let record = try SecretFile.read(path, limit: limit) {
             let content = try seal.unseal(record, label: Self.label, of: path)
             guard content.count == Self.seedSize + 32 else { throw .sealedFileRejected(path: path) }
-            seed = try content.withUnsafeBytes { (bytes) throws(CryptoError) in
+            let seed = try content.withUnsafeBytes { (bytes) throws(CryptoError) in
                 try SecretBytes(copying: UnsafeRawBufferPointer(rebasing: bytes[..<Self.seedSize]))
             }
-            publicKey = try Self.publicKey(of: seed)
-            let hash = try SHA256Digest.hash(publicKey)
+            pair = try RecipientKey(seed: seed)
+            let hash = try SHA256Digest.hash(pair.publicKey)
             let expected = content.withUnsafeBytes { $0[Self.seedSize...].elementsEqual(hash) }
             guard expected else { throw .sealedFileRejected(path: path) }
         } else {
-            seed = try random.secret(Self.seedSize)
-            publicKey = try Self.publicKey(of: seed)
+            pair = try RecipientKey(random: random)
             try store(under: seal)
         }
     }
 
     /// Writes the file anew with the seal's present key.
     package func store(under seal: any Seal) throws(CryptoError) {
-        let content = try Self.join(seed, try SHA256Digest.hash(publicKey))
+        let content = try Self.join(pair.seed, try SHA256Digest.hash(publicKey))
         try SecretFile.replaceAndOverwrite(path, with: try seal.seal(content, label: Self.label))
     }
 
     /// The key with which this node signs audit heads and reports. It follows from the seed, and so needs no file.
-    package func signingKey() throws(CryptoError) -> HybridSigningKey { try HybridSigningKey(seed: seed) }
+    package func signingKey() throws(CryptoError) -> HybridSigningKey { try HybridSigningKey(seed: pair.seed) }
 
     /// Opens an HPKE message to this node (RFC 9180, base mode), or throws `deliveryRejected`.
     package func open(
         encapsulated: [UInt8], ciphertext: [UInt8], info: [UInt8], associatedData: [UInt8]
     ) throws(CryptoError) -> SecretBytes {
-        do {
-            var recipient = try HPKE.Recipient(
-                privateKey: Self.privateKey(seed), ciphersuite: EpochDelivery.ciphersuite, info: Data(info),
-                encapsulatedKey: Data(encapsulated))
-            var opened = try recipient.open(ciphertext, authenticating: associatedData)
-            defer { opened.resetBytes(in: opened.startIndex..<opened.endIndex) }
-            return try SecretBytes(count: opened.count) { $0.copyBytes(from: opened) }
-        } catch {
-            throw .deliveryRejected
-        }
-    }
-
-    private static func privateKey(_ seed: borrowing SecretBytes) throws -> XWingMLKEM768X25519.PrivateKey {
-        try seed.withUnsafeBytes { bytes in
-            try XWingMLKEM768X25519.PrivateKey(seedRepresentation: bytes.bindMemory(to: UInt8.self), publicKey: nil)
-        }
-    }
-
-    private static func publicKey(of seed: borrowing SecretBytes) throws(CryptoError) -> [UInt8] {
-        do {
-            return try [UInt8](privateKey(seed).publicKey.rawRepresentation)
-        } catch {
-            throw .libraryFailure("X-Wing key pair")
-        }
+        try pair.open(encapsulated: encapsulated, ciphertext: ciphertext, info: info, associatedData: associatedData)
     }
 
     private static func join(_ seed: borrowing SecretBytes, _ hash: [UInt8]) throws(CryptoError) -> SecretBytes {
