@@ -33,6 +33,29 @@ package struct KeyRow: Encodable {
         }
     }
 
+    /// Where the copy of a partner's key comes from.
+    package struct OriginRow: Encodable {
+        let partner: String
+        let source: String
+        let actions: [String]
+        @Nullable var leaseEnds: String?
+
+        init(_ origin: Claviger_V1_Key.Origin) {
+            partner = origin.partner
+            source = origin.source
+            actions = origin.actions
+            leaseEnds = Timestamp.text(origin.leaseEnd)
+        }
+
+        var text: String {
+            """
+            copy of     \(source), from partner \(partner)
+            actions     \(actions.joined(separator: ", "))
+            lease ends  \(leaseEnds ?? "-")
+            """
+        }
+    }
+
     package let name: String
     package let id: String
     package let state: String
@@ -54,6 +77,9 @@ package struct KeyRow: Encodable {
     package var clusters: [ClusterRecordRow]?
     package var objectId: String?
     package var certificates: [KeyCertificateRow]?
+    package let origin: OriginRow?
+    /// Nil unless the pending version waits for a partner.
+    package let awaitsPartners: Bool?
     let kmipId: String?
     var kmipObjects: [ObjectRow]?
     /// Nil where the answer does not say who has fetched the key.
@@ -73,6 +99,8 @@ package struct KeyRow: Encodable {
         imported = key.imported
         releasable = key.releasable
         kmipId = key.kmipID.unlessEmpty
+        origin = key.hasOrigin ? OriginRow(key.origin) : nil
+        awaitsPartners = key.awaitsPartners ? true : nil
         floor = max(key.floor, 1)
         let limits = key.rotation
         rotation =
@@ -132,8 +160,7 @@ package struct KeyRow: Encodable {
             "generation  \(generation)", "algorithm   \(algorithm)", "purpose     \(purpose)",
             "exportable  \(exportable ? "yes" : "no")", "imported    \(imported ? "yes" : "no")",
             kmipId.map { _ in "releasable  \(releasable ? "yes" : "no")" }, kmipId.map { "kmip id     \($0)" },
-            "floor       \(floor)",
-            "rotation    \(rotation?.text ?? (algorithm == "aes-256" && !imported ? "the tenant's default" : "never"))",
+            origin?.text, "floor       \(floor)", "rotation    \(rotationText)",
             "created     \(created ?? "-")",
             "tags        \(tags.isEmpty ? "-" : tagText)", arn.map { "arn         \($0)" },
             objectId.map { "object id   \($0)" },
@@ -143,6 +170,11 @@ package struct KeyRow: Encodable {
         ]
         let sections = (kmipObjects ?? []).map(\.text) + (releaseText.map { [$0] } ?? [])
         return ([lines.compactMap(\.self).joined(separator: "\n")] + sections).joined(separator: "\n\n")
+    }
+
+    private var rotationText: String {
+        guard origin == nil else { return "by its owner" }
+        return rotation?.text ?? (algorithm == "aes-256" && !imported ? "the tenant's default" : "never")
     }
 
     private var releaseText: String? {

@@ -28,19 +28,20 @@ extension FailoverClient {
             mayHedge: false, timeout: timeout, asksOnce: true)
     }
 
-    /// Decrypts at a holder of the placement that the ciphertext names.
+    /// Decrypts at a holder of the placement of `key`, or else of `placement`, or else of the ciphertext.
     package func decrypt(
-        ciphertext: [UInt8], context: [String: String] = [:], key: String = "", allowCompromised: Bool = false,
-        token: [UInt8] = [],
+        ciphertext: [UInt8], context: [String: String] = [:], key: String = "", placement: String = "",
+        allowCompromised: Bool = false, token: [UInt8] = [],
         timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_DecryptResponse {
         var request = Claviger_V1_DecryptRequest()
         request.ciphertext = Data(ciphertext)
         request.context = Self.entries(context)
         request.key = key
+        request.placement = placement
         request.allowCompromised = allowCompromised
         request.consistencyToken = Data(token)
-        let route = try route(toCiphertext: ciphertext)
+        let route = try route(toDecrypt: request)
         return try await send(KeyMethod.decrypt, request, route: route, mayHedge: true, timeout: timeout)
     }
 
@@ -66,8 +67,8 @@ extension FailoverClient {
         _ items: [Claviger_V1_DecryptRequest], token: [UInt8] = [], timeout: TimeAmount? = nil
     ) async throws(ClientError) -> [Claviger_V1_DecryptBatchResponse.Item] {
         guard let first = items.first else { return [] }
-        let route = try route(toCiphertext: Array(first.ciphertext))
-        for item in items where try self.route(toCiphertext: Array(item.ciphertext)) != route {
+        let route = try route(toDecrypt: first)
+        for item in items where try self.route(toDecrypt: item) != route {
             throw ClientError(.invalidRequest, "all ciphertexts of a batch must belong to one placement")
         }
         var request = Claviger_V1_DecryptBatchRequest()

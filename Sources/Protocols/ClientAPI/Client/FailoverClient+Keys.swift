@@ -65,10 +65,12 @@ extension FailoverClient {
     /// Makes a new version the primary one. `expectedGeneration` 0 means whatever it is. `algorithm`, where it is
     /// known, tells how long a node may take.
     package func rotateKey(
-        _ name: String, expectedGeneration: UInt64 = 0, algorithm: String = "", timeout: TimeAmount? = nil
+        _ name: String, expectedGeneration: UInt64 = 0, withoutPartners: Bool = false, algorithm: String = "",
+        timeout: TimeAmount? = nil
     ) async throws(ClientError) -> Claviger_V1_KeyResponse {
         var request = Claviger_V1_RotateKeyRequest()
         request.name = name
+        request.withoutPartners = withoutPartners
         request.expectedGeneration = expectedGeneration
         request.idempotencyKey = Data(Self.newIdempotencyKey())
         return try await send(

@@ -177,7 +177,7 @@ extension FailoverClient {
         request.source.key = source
         request.source.allowCompromised = key.allowCompromised
         var route = try route(toKey: key.name, isWrite: false)
-        if case .holders(let old, _) = try self.route(toCiphertext: ciphertext), case .holders(let new, _) = route,
+        if case .holders(let old, _) = try self.route(toDecrypt: request.source), case .holders(let new, _) = route,
             old != new
         {
             route = .commonHolders(old, new)

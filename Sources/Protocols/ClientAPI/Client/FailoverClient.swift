@@ -1,3 +1,4 @@
+import FoundationEssentials
 package import NIOCore
 import NIOPosix
 import SwiftProtobuf
@@ -143,11 +144,13 @@ package final class FailoverClient: Sendable {
         return .holders(placement: placement, isWrite: isWrite)
     }
 
-    func route(toCiphertext bytes: [UInt8]) throws(ClientError) -> CallRoute {
-        guard let placement = CiphertextRoute.placement(ofCiphertext: bytes) else {
+    /// The placement that the request names comes first, because the ciphertexts of a copy name its owner's.
+    func route(toDecrypt request: Claviger_V1_DecryptRequest) throws(ClientError) -> CallRoute {
+        guard let own = CiphertextRoute.placement(ofCiphertext: request.ciphertext) else {
             throw ClientError(.ciphertextRejected, "this is not a ciphertext of this service")
         }
-        return .holders(placement: placement, isWrite: false)
+        let named = request.key.isEmpty ? request.placement + "/" : request.key
+        return .holders(placement: CiphertextRoute.placement(ofKey: named) ?? own, isWrite: false)
     }
 
     /// 16 random bytes: all attempts of one write carry the same, so that they have one outcome.

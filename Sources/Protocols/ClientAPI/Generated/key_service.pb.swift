@@ -43,7 +43,7 @@ package nonisolated enum Claviger_V1_KeyState: SwiftProtobuf.Enum, Swift.CaseIte
   /// Below the key's floor: unusable until that is lowered.
   case archived // = 8
 
-  /// Imported, and past its end date.
+  /// Imported and past its end date, or a copy whose lease has ended.
   case expired // = 9
 
   /// Made by a KMIP client, which has not activated it yet.
@@ -171,11 +171,15 @@ package nonisolated struct Claviger_V1_DecryptRequest: Sendable {
 
   package var consistencyToken: Data = Data()
 
-  /// If set, a ciphertext of another key is refused.
+  /// If set, a ciphertext of another key is refused. The holders of its placement serve the call, so a ciphertext of a
+  /// partner's key opens with the name of its copy.
   package var key: String = String()
 
   /// Lets a compromised version decrypt.
   package var allowCompromised: Bool = false
+
+  /// Without key: the placement that has a copy of the ciphertext's key. Empty: the one that the ciphertext names.
+  package var placement: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -469,6 +473,22 @@ package nonisolated struct Claviger_V1_Key: @unchecked Sendable {
     set {_uniqueStorage()._kmipID = newValue}
   }
 
+  /// Absent unless the key is a copy: see publication_service.proto.
+  package var origin: Claviger_V1_Key.Origin {
+    get {_storage._origin ?? Claviger_V1_Key.Origin()}
+    set {_uniqueStorage()._origin = newValue}
+  }
+  /// Returns true if `origin` has been explicitly set.
+  package var hasOrigin: Bool {_storage._origin != nil}
+  /// Clears the value of `origin`. Subsequent reads from it will return its default value.
+  package mutating func clearOrigin() {_uniqueStorage()._origin = nil}
+
+  /// Whether the pending version waits until a partner has it.
+  package var awaitsPartners: Bool {
+    get {_storage._awaitsPartners}
+    set {_uniqueStorage()._awaitsPartners = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   /// The key rotates when its primary version reaches one of these. 0: no such limit.
@@ -482,6 +502,27 @@ package nonisolated struct Claviger_V1_Key: @unchecked Sendable {
     package var uses: UInt64 = 0
 
     package var bytes: UInt64 = 0
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+  }
+
+  /// Where the copy of a partner's key comes from.
+  package nonisolated struct Origin: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var partner: String = String()
+
+    /// The name of the key at its owner.
+    package var source: String = String()
+
+    package var actions: [String] = []
+
+    /// 0 before the first lease, and after the copy was wiped.
+    package var leaseEnd: Int64 = 0
 
     package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -852,6 +893,9 @@ package nonisolated struct Claviger_V1_RotateKeyRequest: Sendable {
   package var idempotencyKey: Data = Data()
 
   package var consistencyToken: Data = Data()
+
+  /// The new version encrypts although a partner with a lease lacks it, and so cannot open its ciphertexts yet.
+  package var withoutPartners: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1276,7 +1320,7 @@ nonisolated extension Claviger_V1_EncryptResponse: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Claviger_V1_DecryptRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DecryptRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ciphertext\0\u{1}context\0\u{3}consistency_token\0\u{1}key\0\u{3}allow_compromised\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ciphertext\0\u{1}context\0\u{3}consistency_token\0\u{1}key\0\u{3}allow_compromised\0\u{1}placement\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1289,6 +1333,7 @@ nonisolated extension Claviger_V1_DecryptRequest: SwiftProtobuf.Message, SwiftPr
       case 3: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.key) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.allowCompromised) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.placement) }()
       default: break
       }
     }
@@ -1310,6 +1355,9 @@ nonisolated extension Claviger_V1_DecryptRequest: SwiftProtobuf.Message, SwiftPr
     if self.allowCompromised != false {
       try visitor.visitSingularBoolField(value: self.allowCompromised, fieldNumber: 5)
     }
+    if !self.placement.isEmpty {
+      try visitor.visitSingularStringField(value: self.placement, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1319,6 +1367,7 @@ nonisolated extension Claviger_V1_DecryptRequest: SwiftProtobuf.Message, SwiftPr
     if lhs.consistencyToken != rhs.consistencyToken {return false}
     if lhs.key != rhs.key {return false}
     if lhs.allowCompromised != rhs.allowCompromised {return false}
+    if lhs.placement != rhs.placement {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1684,7 +1733,7 @@ nonisolated extension Claviger_V1_KeyVersion: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Claviger_V1_Key: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Key"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}id\0\u{1}state\0\u{1}enabled\0\u{1}generation\0\u{3}primary_version\0\u{1}versions\0\u{1}tags\0\u{1}algorithm\0\u{1}created\0\u{1}purpose\0\u{1}exportable\0\u{1}imported\0\u{1}floor\0\u{1}rotation\0\u{1}releasable\0\u{3}kmip_id\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}id\0\u{1}state\0\u{1}enabled\0\u{1}generation\0\u{3}primary_version\0\u{1}versions\0\u{1}tags\0\u{1}algorithm\0\u{1}created\0\u{1}purpose\0\u{1}exportable\0\u{1}imported\0\u{1}floor\0\u{1}rotation\0\u{1}releasable\0\u{3}kmip_id\0\u{2}\u{d}origin\0\u{3}awaits_partners\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -1704,6 +1753,8 @@ nonisolated extension Claviger_V1_Key: SwiftProtobuf.Message, SwiftProtobuf._Mes
     var _rotation: Claviger_V1_Key.Rotation? = nil
     var _releasable: Bool = false
     var _kmipID: String = String()
+    var _origin: Claviger_V1_Key.Origin? = nil
+    var _awaitsPartners: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1731,6 +1782,8 @@ nonisolated extension Claviger_V1_Key: SwiftProtobuf.Message, SwiftProtobuf._Mes
       _rotation = source._rotation
       _releasable = source._releasable
       _kmipID = source._kmipID
+      _origin = source._origin
+      _awaitsPartners = source._awaitsPartners
     }
   }
 
@@ -1766,6 +1819,8 @@ nonisolated extension Claviger_V1_Key: SwiftProtobuf.Message, SwiftProtobuf._Mes
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._rotation) }()
         case 16: try { try decoder.decodeSingularBoolField(value: &_storage._releasable) }()
         case 17: try { try decoder.decodeSingularStringField(value: &_storage._kmipID) }()
+        case 30: try { try decoder.decodeSingularMessageField(value: &_storage._origin) }()
+        case 31: try { try decoder.decodeSingularBoolField(value: &_storage._awaitsPartners) }()
         default: break
         }
       }
@@ -1829,6 +1884,12 @@ nonisolated extension Claviger_V1_Key: SwiftProtobuf.Message, SwiftProtobuf._Mes
       if !_storage._kmipID.isEmpty {
         try visitor.visitSingularStringField(value: _storage._kmipID, fieldNumber: 17)
       }
+      try { if let v = _storage._origin {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
+      } }()
+      if _storage._awaitsPartners != false {
+        try visitor.visitSingularBoolField(value: _storage._awaitsPartners, fieldNumber: 31)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1855,6 +1916,8 @@ nonisolated extension Claviger_V1_Key: SwiftProtobuf.Message, SwiftProtobuf._Mes
         if _storage._rotation != rhs_storage._rotation {return false}
         if _storage._releasable != rhs_storage._releasable {return false}
         if _storage._kmipID != rhs_storage._kmipID {return false}
+        if _storage._origin != rhs_storage._origin {return false}
+        if _storage._awaitsPartners != rhs_storage._awaitsPartners {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1899,6 +1962,51 @@ nonisolated extension Claviger_V1_Key.Rotation: SwiftProtobuf.Message, SwiftProt
     if lhs.ageMilliseconds != rhs.ageMilliseconds {return false}
     if lhs.uses != rhs.uses {return false}
     if lhs.bytes != rhs.bytes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Claviger_V1_Key.Origin: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = Claviger_V1_Key.protoMessageName + ".Origin"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}partner\0\u{1}source\0\u{1}actions\0\u{3}lease_end\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.partner) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.source) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.actions) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.leaseEnd) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.partner.isEmpty {
+      try visitor.visitSingularStringField(value: self.partner, fieldNumber: 1)
+    }
+    if !self.source.isEmpty {
+      try visitor.visitSingularStringField(value: self.source, fieldNumber: 2)
+    }
+    if !self.actions.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.actions, fieldNumber: 3)
+    }
+    if self.leaseEnd != 0 {
+      try visitor.visitSingularInt64Field(value: self.leaseEnd, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Claviger_V1_Key.Origin, rhs: Claviger_V1_Key.Origin) -> Bool {
+    if lhs.partner != rhs.partner {return false}
+    if lhs.source != rhs.source {return false}
+    if lhs.actions != rhs.actions {return false}
+    if lhs.leaseEnd != rhs.leaseEnd {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2614,7 +2722,7 @@ nonisolated extension Claviger_V1_ListKeysResponse: SwiftProtobuf.Message, Swift
 
 nonisolated extension Claviger_V1_RotateKeyRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RotateKeyRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}expected_generation\0\u{3}idempotency_key\0\u{3}consistency_token\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}expected_generation\0\u{3}idempotency_key\0\u{3}consistency_token\0\u{3}without_partners\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2626,6 +2734,7 @@ nonisolated extension Claviger_V1_RotateKeyRequest: SwiftProtobuf.Message, Swift
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.expectedGeneration) }()
       case 3: try { try decoder.decodeSingularBytesField(value: &self.idempotencyKey) }()
       case 4: try { try decoder.decodeSingularBytesField(value: &self.consistencyToken) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.withoutPartners) }()
       default: break
       }
     }
@@ -2644,6 +2753,9 @@ nonisolated extension Claviger_V1_RotateKeyRequest: SwiftProtobuf.Message, Swift
     if !self.consistencyToken.isEmpty {
       try visitor.visitSingularBytesField(value: self.consistencyToken, fieldNumber: 4)
     }
+    if self.withoutPartners != false {
+      try visitor.visitSingularBoolField(value: self.withoutPartners, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2652,6 +2764,7 @@ nonisolated extension Claviger_V1_RotateKeyRequest: SwiftProtobuf.Message, Swift
     if lhs.expectedGeneration != rhs.expectedGeneration {return false}
     if lhs.idempotencyKey != rhs.idempotencyKey {return false}
     if lhs.consistencyToken != rhs.consistencyToken {return false}
+    if lhs.withoutPartners != rhs.withoutPartners {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

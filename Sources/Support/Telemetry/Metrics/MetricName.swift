@@ -81,6 +81,17 @@ package enum MetricName {
     /// 1 per seal that gave the root key back when it was last asked.
     package static let sealUp = "claviger_seal_up"
 
+    /// Active publications of a placement.
+    package static let publications = "claviger_publications"
+    /// Key versions that this node has sealed for partners.
+    package static let deliveredVersions = "claviger_versions_delivered_total"
+    /// Subscriptions of a placement, by state.
+    package static let subscriptions = "claviger_subscriptions"
+    /// Seconds until the first lease of a placement's copies ends.
+    package static let leaseLeft = "claviger_subscription_lease_seconds"
+    /// Pulls that this node has sent, by result.
+    package static let pulls = "claviger_pulls_total"
+
     /// Days until this node's certificate ends.
     package static let certificateDays = "claviger_certificate_days_left"
     /// Days until the authority of that certificate ends.
