@@ -93,7 +93,9 @@ let package = Package(
         .target(name: "KeyModel", dependencies: ["Bytes", "Sovereignty", "Raft"]),
         .target(
             name: "ClientAPI",
-            dependencies: ["Sovereignty", "Addressing", "Transport", "UnaryGRPC", nio, nioPosix, protobuf],
+            dependencies: [
+                "Sovereignty", "Addressing", "Files", "StrictJSON", "Transport", "UnaryGRPC", nio, nioPosix, protobuf,
+            ],
             exclude: ["Protos"]),
         .target(name: "EtcdAPI", dependencies: [protobuf], exclude: ["Protos"]),
         .target(name: "EtcdClient", dependencies: ["EtcdAPI", "Transport", "UnaryGRPC", nio, protobuf]),
@@ -184,6 +186,7 @@ let package = Package(
             dependencies: [
                 "Audit", "Bytes", "Cluster", "KeyModel", "KeyReplication", "Raft", "ServiceCore", "Sovereignty",
                 "YAMLGuard", "KeyCrypto", "MountOperations", "Topology",
+                "Addressing", "Files", "Identity", crypto,
             ]),
         .target(
             name: "LoginOperations",
@@ -249,7 +252,7 @@ let package = Package(
         .target(
             name: "Serving",
             dependencies: [
-                "Bytes",
+                "Bytes", "Cluster", "KeyReplication",
                 "KeyModel", "ServiceCore", "Telemetry", "Files", "Identity", "Topology", "Transport", deque, nio,
             ]),
         .target(
@@ -261,6 +264,7 @@ let package = Package(
                 "AuditOperations", "ComplianceOperations", "DrillOperations", "EpochOperations", "FederationOperations",
                 "RecoveryOperations", "ServiceCore", "Serving", "MetricsPort", "LoginOperations", "MountOperations",
                 "SecretOperations", "TransitOperations", nio, protobuf, deque,
+                "Transport",
             ]),
         .target(
             name: "HTTPFormats", dependencies: ["HTTPServer", "StrictJSON", "TimeFormats", "Transport", nio, nioHTTP1]),

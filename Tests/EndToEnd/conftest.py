@@ -9,6 +9,7 @@ import pytest
 from aws_site import three_nodes
 from console_people import govern, two_placements
 from kmip_site import KMIPSite, four_nodes
+from partner_site import PartnerSite, topologies
 from pkcs11_site import build_sanitized
 from vault_site import Caller, VaultSite
 
@@ -113,6 +114,25 @@ def start_kmip_site(programs, request) -> Callable[[Path], KMIPSite]:
 def own_kmip_site(start_kmip_site, tmp_path) -> KMIPSite:
     """The nodes of `kmip_site`, for this test alone."""
     return start_kmip_site(four_nodes(tmp_path))
+
+
+def start_partners(programs: Programs, folder: Path, request: pytest.FixtureRequest) -> PartnerSite:
+    shop, bank = (start(programs, topology, request) for topology in topologies(folder))
+    site = PartnerSite(shop, bank)
+    site.introduce()
+    return site
+
+
+@pytest.fixture(scope="session")
+def partners(programs, request, tmp_path_factory) -> PartnerSite:
+    """Two federations that know each other, for all tests that leave nodes and both partners alone."""
+    return start_partners(programs, tmp_path_factory.mktemp("partners"), request)
+
+
+@pytest.fixture
+def own_partners(programs, request, tmp_path) -> PartnerSite:
+    """The federations of `partners`, for this test alone."""
+    return start_partners(programs, tmp_path, request)
 
 
 @pytest.fixture(scope="session")

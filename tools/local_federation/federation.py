@@ -1,6 +1,7 @@
 """A federation of real processes in a temporary folder."""
 
 import json
+import re
 import shutil
 import tempfile
 from collections.abc import Sequence
@@ -32,6 +33,7 @@ class Federation:
         # The name is short because the path of a plugin's socket may have only 107 bytes.
         self.folder = Path(tempfile.mkdtemp(prefix="claviger-")).resolve()
         self.directory = self.folder / ".local"
+        self.trust_domain = TRUST_DOMAIN
         self.ports = Ports()
         self._plugin_count = 0
         self._cleanup = ExitStack()
@@ -48,8 +50,15 @@ class Federation:
     def up(self, topology: Path = ROOT / "topology/three.yaml") -> None:
         """Starts the nodes of the file on free ports, and waits until keys can be used."""
         moved = self.folder / "topology.yaml"
-        moved.write_text(on_free_ports(topology, self.ports), encoding="utf-8")
+        text = on_free_ports(topology, self.ports)
+        moved.write_text(text, encoding="utf-8")
+        if named := re.search(r"^trustDomain: ([\w.-]+)", text, re.MULTILINE):
+            self.trust_domain = named[1]
         self.claviger("local", "up", "--topology", str(moved), "--timeout", str(PATIENCE_SECONDS))
+
+    @property
+    def operator(self) -> str:
+        return f"spiffe://{self.trust_domain}/operator/admin"
 
     def run(self, *command: str, stdin: bytes = b"", check: bool = True) -> Result:
         """Runs any command in the folder, with the programs under test first on PATH."""
@@ -63,8 +72,12 @@ class Federation:
         """Runs `claviger` with `--output json`, and returns the parsed result."""
         return json.loads(self.claviger(*arguments, "--output", "json").stdout)
 
-    def allow(self, *, placement: str, tenant: str, actions: Sequence[str], principal: str = OPERATOR) -> None:
-        """Stores a policy that allows the actions on the tenant's keys. It replaces the principal's earlier one."""
+    def allow(self, *, placement: str, tenant: str, actions: Sequence[str], principal: str = "") -> None:
+        """Stores a policy that allows the actions on the tenant's keys. It replaces the principal's earlier one.
+
+        The default principal is the operator.
+        """
+        principal = principal or self.operator
         name = f"{tenant}-{principal.rpartition('/')[2]}"
         statement = {
             "id": name,
@@ -101,13 +114,15 @@ class Federation:
         """Starts a plugin for an existing key, with an identity and a policy of its own. `regions` is nearest first."""
         self._plugin_count += 1
         name = f"plugin-{self._plugin_count}"
-        principal = f"spiffe://{TRUST_DOMAIN}/workload/{name}"
+        principal = f"spiffe://{self.trust_domain}/workload/{name}"
         identity = self.directory / "identities" / name
         self.claviger("ca", "issue", "--ca", str(self.directory / "ca"), "--uri", principal, "--out", str(identity))
         placement, tenant, _ = key.split("/", 2)
         actions = ["encrypt", "decrypt", "describeKey"]
         self.allow(placement=placement, tenant=tenant, actions=actions, principal=principal)
         configuration = {"key": key, "identity": str(identity), "endpoints": list(self.endpoints().values())}
+        if self.trust_domain != TRUST_DOMAIN:
+            configuration["trustDomain"] = self.trust_domain
         if regions:
             configuration["regions"] = list(regions)
         plugin = Plugin(self.programs, stem=self.folder / name, configuration=configuration)

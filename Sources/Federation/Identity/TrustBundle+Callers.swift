@@ -5,6 +5,13 @@ extension TrustBundle {
     /// The key of the authority that vouches for a TLS client's certificate now (RFC 5280, section 6), or nil.
     /// It is for a port at which the TLS library verifies nothing. The certificates are in DER.
     package func authority(ofClient leaf: [UInt8], through intermediates: [[UInt8]]) async -> String? {
+        await path(ofClient: leaf, through: intermediates)?.key
+    }
+
+    /// As above, with the scope that the authority and the intermediates leave.
+    package func path(ofClient leaf: [UInt8], through intermediates: [[UInt8]]) async
+        -> (key: String, scope: AuthorityScope)?
+    {
         guard let leaf = try? Certificate(derEncoded: leaf) else { return nil }
         var verifier = Verifier(rootCertificates: CertificateStore(certificates)) {
             RFC5280Policy()
@@ -13,7 +20,9 @@ extension TrustBundle {
         let others = CertificateStore(intermediates.compactMap { try? Certificate(derEncoded: $0) })
         let result = await verifier.validate(leaf: leaf, intermediates: others)
         guard case .validCertificate(let path) = result else { return nil }
-        return KeyFingerprint.of(path.root.publicKey)
+        let key = KeyFingerprint.of(path.root.publicKey)
+        let scopes = anchors.filter { $0.key == key }.map(\.scope) + path.dropFirst().map(AuthorityScope.init)
+        return (key, scopes.reduce(.federation) { $0.narrowed(by: $1) })
     }
 }
 

@@ -20,14 +20,14 @@ extension TrustBundle {
         throw LocatedError(
             source,
             "the authority \(foreign) does not belong to \(trustDomain), and could issue any identity here, including "
-                + "an operator's; give its callers identities of this trust domain with 'claviger ca issue' or "
-                + "'claviger ca sign'")
+                + "an operator's; admit its callers with 'claviger partner add', or give them identities of this trust "
+                + "domain with 'claviger ca issue' or 'claviger ca sign'")
     }
 }
 
 extension TrustBundle.Anchor {
     /// The trust domains of its SPIFFE URIs. Scheme and host have no case (RFC 3986, section 6.2.2.1).
-    fileprivate var namedDomains: [String] {
+    var namedDomains: [String] {
         let scheme = "spiffe://"
         return certificate.alternativeNames.compactMap { name in
             guard case .uniformResourceIdentifier(let uri) = name, uri.lowercased().hasPrefix(scheme) else {

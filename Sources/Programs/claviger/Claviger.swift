@@ -20,6 +20,7 @@ struct Claviger: AsyncParsableCommand {
         ] + CryptoCommands.all + [PolicyCommand.self] + AccessCommands.all + [
             CredentialCommand.self, LoginCommand.self, ProxyCommand.self, MigrateCommand.self, KubernetesCommand.self,
             KMIPCommand.self,
+            PartnerCommand.self,
             NodeCommand.self, SealCommand.self, LeadershipCommand.self, DoctorCommand.self, DrillCommand.self,
             PKCS11Command.self,
             BackupCommand.self, CustodianCommand.self, RestoreCommand.self,
@@ -40,6 +41,12 @@ struct GlobalOptions: ParsableArguments {
 
     @Option(help: ArgumentHelp("The directory with ca.pem, cert.pem and key.pem.", valueName: "dir"))
     var identity: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Calls another federation as its partner. The file is the output of its 'claviger partner describe'.",
+            valueName: "file"))
+    var trust: String?
 
     @Option(help: "The output format: table or json.")
     var output: OutputFormat = .table

@@ -17,11 +17,14 @@ extension Node {
     /// What finds keys by other names than their own.
     static let keyNameResolvers: [KeyNameResolver] = [.aliases]
 
-    /// The limits of the API port, and what it answers in a hard drill.
-    static func api(_ settings: NodeSettings, under silence: Silence) -> UnaryServerConfiguration {
+    /// The limits of the API port, and what it answers in a hard drill. It is the only port that admits partners.
+    static func api(_ settings: NodeSettings, under silence: Silence, admitting partners: PartnerAdmission)
+        -> UnaryServerConfiguration
+    {
         var configuration = settings.descriptors.server
         configuration.silence = silence
         configuration.methodsDuringSilence = DrillHandler.methodsDuringSilence
+        configuration.verifier = partners
         return configuration
     }
 
@@ -44,8 +47,10 @@ extension Node {
         ]
     }
 
-    /// The handlers of the ways in which callers of other protocols prove who they are.
-    static func callerHandlers(_ settings: NodeSettings, core: NodeCore) -> [any NativeHandler] {
+    /// The handlers of the ways in which callers of other protocols and other trust domains prove who they are.
+    static func callerHandlers(_ settings: NodeSettings, core: NodeCore, admission: CertificateAdmission)
+        -> [any NativeHandler]
+    {
         let trustDomain = settings.topology.trustDomain
         var endpoints: [String: String] = [:]
         for node in settings.topology.nodes { endpoints[node.name] = node.httpEndpoint }
@@ -54,6 +59,7 @@ extension Node {
                 service: CredentialService(core: core, trustDomain: trustDomain), core: core, httpEndpoints: endpoints),
             LoginHandler(service: LoginService(core: core, trustDomain: trustDomain)),
             BindingHandler(service: BindingService(core: core, trustDomain: trustDomain)),
+            PartnerHandler(service: PartnerService(core: core, trustDomain: trustDomain) { admission.inForce.bundle }),
         ]
     }
 

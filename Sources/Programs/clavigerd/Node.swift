@@ -31,9 +31,9 @@ final class Node: Sendable {
     let network: TLSPeerNetwork
     let cluster: ClusterNode
     let fence: NodeFence
-    let directory: DirectoryView
-    let placements: PlacementTable
     let core: NodeCore
+    var directory: DirectoryView { core.directory }
+    var placements: PlacementTable { core.placements }
     let keys: KeyServices
     let runner: CallRunner
     let controllers: NodeControllers
@@ -45,6 +45,7 @@ final class Node: Sendable {
     let silence: Silence
     let loops: MultiThreadedEventLoopGroup
     let server: UnaryServer
+    let partners: PartnerAdmission
     let http: NodeHTTP?
     let kmip: NodeKMIP?
     let endpoints: AssignedEndpoints
@@ -75,8 +76,6 @@ final class Node: Sendable {
         network = resources.network
         cluster = resources.cluster
         fence = resources.fence
-        directory = resources.directory
-        placements = resources.placements
         core = try resources.serviceCore(settings, logger: logger)
         keys = KeyServices(core: core)
         controllers = NodeControllers(settings, on: resources, core: core, rotations: keys.rotations, logger: logger)
@@ -100,13 +99,15 @@ final class Node: Sendable {
         certificateEnd = CertificateEnd(credentials)
         var handlers = Self.keyHandlers(keys, core: core) + backups.handlers + auditing.handlers + compliance.handlers
         handlers += [drills.handler, CertificateHandler(federation: federation, admission: admission)]
-        handlers += Self.callerHandlers(settings, core: core)
+        handlers += Self.callerHandlers(settings, core: core, admission: admission)
         handlers.append(
             Self.federationHandler(
                 settings, federation: federation, runner: runner, certificateEnd: certificateEnd, reporter: reporter))
+        partners = PartnerAdmission(trustDomain: expected.trustDomain, core: core, certificates: admission)
+        let api = Self.api(settings, under: silence, admitting: partners)
         server = UnaryServer(
             services: Self.services(handlers, crypto: keys.crypto, core: core, runner: runner, reporter: reporter),
-            configuration: Self.api(settings, under: silence), group: loops, onRefusal: { refusals.tell($0) })
+            configuration: api, group: loops, onRefusal: { refusals.tell($0) })
         endpoints = AssignedEndpoints(
             of: settings.node, directory: controllers.directory, network: network, server: server, logger: logger)
         http = try NodeHTTP(

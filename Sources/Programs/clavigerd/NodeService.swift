@@ -65,6 +65,7 @@ struct NodeService {
                 { await node.auditing.run() }, { await node.drills.service.run() },
                 { await node.compliance.run() }, { await node.http?.failures.run() },
                 { await node.kmip?.run() },
+                { await node.partners.run(at: node.core) },
             ]
             group.addTask { await membership.awaitReturnWithStores() ? .renewed : nil }
             for run in watches {

@@ -25,6 +25,33 @@ public struct KeyClient: Sendable {
     ///   - preferredRegions: the regions to ask first, nearest first.
     public init(endpoints: [String], identity: String, preferredRegions: [String] = []) async throws(ClientError) {
         guard !endpoints.isEmpty else { throw ClientError(.invalidRequest, "at least one endpoint is required") }
+        let configuration = try Self.configuration(endpoints, identity: identity, preferredRegions: preferredRegions)
+        client = try await ClientAPI.FailoverClient(configuration)
+    }
+
+    /// Connects to another federation, which has this program's trust domain as a partner.
+    ///
+    /// - Parameters:
+    ///   - trust: the file that the other federation has made with `claviger partner describe`. Only its authorities
+    ///     are trusted. It is read once.
+    ///   - endpoints: as above. Those of the file are the default.
+    ///   - identity: as above.
+    ///   - preferredRegions: as above.
+    public init(trust: String, endpoints: [String] = [], identity: String, preferredRegions: [String] = [])
+        async throws(ClientError)
+    {
+        var configuration = try Self.configuration(endpoints, identity: identity, preferredRegions: preferredRegions)
+        do {
+            try configuration.trust(file: trust)
+        } catch {
+            throw ClientError(.invalidRequest, "\(error)")
+        }
+        client = try await ClientAPI.FailoverClient(configuration)
+    }
+
+    private static func configuration(_ endpoints: [String], identity: String, preferredRegions: [String])
+        throws(ClientError) -> ClientConfiguration
+    {
         var configuration: ClientConfiguration
         do {
             let places = try endpoints.map { try HostPort(parsing: $0) }
@@ -37,7 +64,7 @@ public struct KeyClient: Sendable {
         // Nodes are of the trust domain of this program's own name, `spiffe://domain/path`.
         let name = configuration.credentials.chain.first.flatMap { PeerCertificate.uri(of: $0) } ?? ""
         configuration.trustDomain = name.split(separator: "/").dropFirst().first.map(String.init) ?? ""
-        client = try await ClientAPI.FailoverClient(configuration)
+        return configuration
     }
 
     /// Ends all connections, those of copies too.

@@ -16,6 +16,8 @@ package final class CertificateAdmission: Sendable {
         let scope: AuthorityScope
         /// The key of the authority at the end of its path, where that was not left to TLS.
         var anchor: String?
+        /// The keys of a partner's authorities that have vouched for it.
+        var foreignAuthorities: [String] = []
 
         /// The jurisdiction that its authority is confined to, if any.
         package var jurisdiction: String? { scope.jurisdiction }
@@ -29,6 +31,9 @@ package final class CertificateAdmission: Sendable {
         func refusal(of subject: Subject) -> AdmissionRefusal? {
             if revocations.contains(where: { $0.subject == subject.key || $0.subject == subject.uri }) {
                 return AdmissionRefusal("the certificate of \(subject.uri) is revoked", isFinal: true)
+            }
+            if subject.foreignAuthorities.contains(where: revocations.lists) {
+                return AdmissionRefusal("the authority of \(subject.uri) is revoked", isFinal: true)
             }
             let problem = subject.scope.problem(vouchingFor: subject.uri) { name in
                 regions.first { $0.name == name }?.jurisdictions
@@ -180,8 +185,19 @@ package final class CertificateAdmission: Sendable {
             scope: issuer == nil && hasSeenScopes ? .nobody : bundle.scope(behind: issuer))
     }
 
+    /// `PartnerAdmission` has judged the authority of a foreign certificate, so only revocations are left for it.
+    private func subject(of connection: SecuredConnection) -> Subject {
+        guard let voucher = connection.voucher else {
+            return subject(connection.uri, in: connection.certificate, publicKey: connection.publicKey)
+        }
+        enforce()
+        return Subject(
+            uri: connection.uri, key: KeyFingerprint.of(der: connection.publicKey), issuer: nil, scope: .federation,
+            foreignAuthorities: voucher.authorities)
+    }
+
     private func admit(_ connection: SecuredConnection, isPeer: Bool) throws(AdmissionRefusal) -> String? {
-        let subject = subject(connection.uri, in: connection.certificate, publicKey: connection.publicKey)
+        let subject = subject(of: connection)
         let open = Open(subject: subject, connection: connection, isPeer: isPeer)
         // Judging and entering are one step, so that no change of the rules falls between them.
         let number = try state.withLock { state throws(AdmissionRefusal) in
@@ -191,6 +207,6 @@ package final class CertificateAdmission: Sendable {
             return state.nextNumber
         }
         connection.onClose { self.state.withLock { $0.open[number] = nil } }
-        return subject.scope.jurisdiction
+        return connection.voucher?.jurisdiction ?? subject.scope.jurisdiction
     }
 }

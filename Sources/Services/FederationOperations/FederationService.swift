@@ -127,6 +127,11 @@ package final class FederationService: Sendable {
         guard !context.principal.isEmpty else { throw KMSError(.unauthenticated, "a client certificate is required") }
     }
 
+    /// The placements of this node that know the authority of a partner's caller.
+    package func placements(ofPartnerIn context: RequestContext) -> [String] {
+        core.placements.all.filter { core.partner(of: context, at: $0) != nil }.map(\.name.rawValue)
+    }
+
     /// What nodes and groups are doing is open to the same callers, unless a policy of the directory forbids it.
     package func authorizeRead(in context: RequestContext) throws(KMSError) {
         try authenticate(context)

@@ -17,13 +17,23 @@ extension ApprovalGate {
             let subject = "\(catalog.kind(change.id.kind)?.name ?? "") \(Self.quoted(change.id.name))"
             let owner = change.id.tenant.map { " of tenant \($0)" } ?? ""
             switch change {
+            // Such a row counts only for a name that its partner's own lines show.
+            case .put(let resource, _) where resource.id.kind == .partnerIndex: return []
             case .put(let resource, let expected):
-                let binding = resource.id.kind == .kmipBinding ? KMIPBinding(body: resource.body) : nil
-                return ["\(expected == 0 ? "create" : "replace") \(subject)\(owner)"] + (binding?.facts ?? [])
-                    + resource.facts(digest: verifier.digest)
+                return ["\(expected == 0 ? "create" : "replace") \(subject)\(owner)"]
+                    + Self.terms(of: resource, digest: verifier.digest) + resource.facts(digest: verifier.digest)
             case .delete: return ["delete \(subject)\(owner)"]
             case .require, .putPart: return []
             }
+        }
+    }
+
+    /// The body in words, for the kinds whose bodies approvers must read.
+    private static func terms(of resource: Resource, digest: ([UInt8]) -> [UInt8]) -> [String] {
+        switch resource.id.kind {
+        case .kmipBinding: KMIPBinding(body: resource.body)?.facts ?? []
+        case .partner: Partner(body: resource.body)?.facts(digest: digest) ?? []
+        default: []
         }
     }
 

@@ -8,6 +8,8 @@ package struct AccessRequest: Hashable, Sendable {
     package var context: [ContextEntry]
     /// The names of the only policies that may allow the request; nil for all. Every policy may forbid it.
     package var narrowing: [String]?
+    /// Whether the principal is a partner's. It can then have only the rights in `Action.openToPartners`.
+    package var isForeign = false
 
     package init(
         principal: String, action: Action, target: AccessTarget, context: [ContextEntry] = [],

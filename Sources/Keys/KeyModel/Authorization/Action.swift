@@ -24,6 +24,9 @@ package enum Action: String, Hashable, Sendable, CaseIterable {
 
     /// What a grant can name: the uses of a key.
     static let grantable = ActionGroup.use.actions.filter { $0 != .generateRandom } + [.describeKey]
+
+    /// All that a policy or a grant can allow the principals of a partner.
+    package static let openToPartners = ActionGroup.use.actions + [.describeKey]
 }
 
 /// Names for sets of actions. Managing does not include using: an administrator of keys is no user of them unless

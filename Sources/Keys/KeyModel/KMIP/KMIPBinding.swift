@@ -14,7 +14,6 @@ package struct KMIPBinding: Hashable, Sendable {
     package static let maximumCount = 4096
     /// The most jurisdictions of one client.
     package static let maximumJurisdictions = 16
-    private static let keyPrefix = "sha256:"
     private static let format: UInt8 = 1
 
     package let tenant: TenantName
@@ -31,7 +30,7 @@ package struct KMIPBinding: Hashable, Sendable {
     package init(
         tenant: TenantName, subject: String, isReleasable: Bool, jurisdictions: [String], issuer: String
     ) throws(KMSError) {
-        guard Self.isFingerprint(subject) || Self.isIdentity(subject) else {
+        guard KeyFingerprintText.isWellFormed(subject) || Self.isIdentity(subject) else {
             throw KMSError(
                 .invalidRequest,
                 "a binding is for a key, written as sha256: and 64 hexadecimal digits in lower case, or for a SPIFFE "
@@ -54,7 +53,7 @@ package struct KMIPBinding: Hashable, Sendable {
     }
 
     /// Whether the subject is a key, so that the certificate's names and its authority do not matter.
-    package var isPinned: Bool { subject.hasPrefix(Self.keyPrefix) }
+    package var isPinned: Bool { subject.hasPrefix(KeyFingerprintText.prefix) }
 
     /// The SPIFFE id by which policies know the caller.
     package func principal(named name: String, in placement: PlacementName, trustDomain: String) -> String {
@@ -77,12 +76,6 @@ package struct KMIPBinding: Hashable, Sendable {
             isReleasable ? "its objects are releasable, and can leave in the clear" : "its objects never leave",
             "jurisdictions of the client: \(places)",
         ]
-    }
-
-    private static func isFingerprint(_ text: String) -> Bool {
-        let digits = text.utf8.dropFirst(keyPrefix.utf8.count)
-        return text.utf8.starts(with: keyPrefix.utf8) && digits.count == 64
-            && digits.allSatisfy("0123456789abcdef".utf8.contains)
     }
 
     /// The service checks the whole syntax. This much keeps the text on one line of a request for approval.

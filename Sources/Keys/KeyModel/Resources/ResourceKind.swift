@@ -30,6 +30,8 @@ package struct ResourceKind: Hashable, Sendable {
         ResourceKind(18, "wrapped-answer", level: 5, [.deletedAtExpiry]),
         ResourceKind(35, "kmip-binding", level: 5, [.needsApproval, .backedUp, .inMemory]),
         ResourceKind(36, "kmip-caller", level: 5, [.backedUp, .inMemory]),
+        ResourceKind(39, "partner", level: 5, [.needsApproval, .backedUp, .inMemory]),
+        ResourceKind(40, "partner-index", level: 5, [.backedUp, .inMemory]),
         ResourceKind(20, "kv-secret", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .blocksRemoval]),
         ResourceKind(21, "kv-value", level: 5, [.backedUp, .restoredWithTenant, .blocksRemoval, .erasedWithNextEpoch]),
         ResourceKind(22, "kv-metadata", level: 5, [.backedUp, .restoredWithTenant, .inMemory]),

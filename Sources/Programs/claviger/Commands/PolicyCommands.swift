@@ -192,7 +192,7 @@ struct PolicyPut: ParsableArguments {
             return try await put(document, placement: placement, by: client)
         }
         PolicyRow.warn(of: [policy])
-        federation.warnOfOtherTrustDomains(in: document)
+        await federation.warnOfOtherTrustDomains(in: document, placements: placement.isEmpty ? [] : [placement])
         try federation.output.item(
             PolicyRow(policy),
             text: "\(placement.unlessEmpty ?? "federation") \(policy.name): generation \(policy.generation)")

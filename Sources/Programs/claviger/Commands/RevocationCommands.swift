@@ -151,7 +151,7 @@ struct RevocationOptions: ParsableArguments {
             let lines = ["\(subject) \(isChanged ? words.0 : words.1)"] + (grants?.lines(isByKey: uri == nil) ?? [])
             try federation.output.item(result, text: lines.joined(separator: "\n"))
             grants?.warn()
-            if isRevoked { federation.warnOfOtherTrustDomains(in: subject) }
+            if isRevoked { await federation.warnOfOtherTrustDomains(in: subject) }
         }
     }
 }

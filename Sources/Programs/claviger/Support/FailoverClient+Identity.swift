@@ -8,11 +8,11 @@ import Topology
 import Transport
 
 extension FailoverClient {
-    /// A client that shows an identity, and accepts nodes of the same trust domain.
+    /// A client that shows an identity, and accepts nodes of the same trust domain, or those of the file `trust`.
     static func connect(
         to endpoints: [ClientEndpoint], as identity: IdentityDirectory, preferredRegions: [String] = [],
         timeout: TimeAmount = .seconds(10), attemptTimeout: TimeAmount? = nil, asksOthers: Bool = true,
-        jurisdictions: [String] = []
+        jurisdictions: [String] = [], trust: String? = nil
     ) async throws -> FailoverClient {
         guard identity.isComplete else {
             throw CommandFailure(
@@ -25,6 +25,7 @@ extension FailoverClient {
             var configuration = try ClientConfiguration(
                 endpoints: endpoints, identityDirectory: identity.path, preferredRegions: preferredRegions)
             configuration.trustDomain = own.trustDomain
+            if let trust { try configuration.trust(file: trust) }
             if let attemptTimeout { configuration.attemptTimeout = attemptTimeout }
             configuration.asksOthers = asksOthers
             configuration.jurisdictions = jurisdictions

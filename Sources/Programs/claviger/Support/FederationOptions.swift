@@ -77,19 +77,25 @@ struct FederationOptions: ParsableArguments {
         let (endpoints, identity) = try given()
         let layout = try LocalLayout(named: directory)
         guard !only || endpoints.count == 1 else { throw ValidationError("--only requires exactly one --endpoint") }
-        guard !endpoints.isEmpty || layout.recordedTopologyPath() != nil || TextFile.exists(layout.root) else {
+        // The file of another federation has its endpoints, so only an identity can be missing then.
+        let needsLocalEndpoints = endpoints.isEmpty && trust == nil
+        let needsLayout = needsLocalEndpoints || endpoints.isEmpty && identity == nil
+        guard !needsLayout || layout.recordedTopologyPath() != nil || TextFile.exists(layout.root) else {
             throw CommandFailure(
                 "\(layout.root): there is no local federation; use 'claviger local up', or --endpoint and --identity")
         }
         let remedy = "run 'claviger local up --topology FILE'"
         return try await FailoverClient.connect(
-            to: endpoints.isEmpty
+            to: needsLocalEndpoints
                 ? try layout.endpoints(of: FederationTopology.load(from: layout.topologyPath(remedy: remedy)))
                 : endpoints,
             as: identity ?? layout.identity(named: "admin"), preferredRegions: preferredRegions,
             timeout: .seconds(Int64(timeout)), attemptTimeout: attemptTimeout, asksOthers: !only,
-            jurisdictions: jurisdictions)
+            jurisdictions: jurisdictions, trust: trust)
     }
+
+    /// The file of the federation that is called as its partner; nil for the caller's own.
+    private var trust: String? { global.trust ?? (directory == nil ? EnvironmentVariable.trust.value : nil) }
 
     /// The identity that calls are made with.
     func identity() throws -> IdentityDirectory {
@@ -101,16 +107,16 @@ struct FederationOptions: ParsableArguments {
         let (endpoints, identity) = try given()
         let folder = directory ?? EnvironmentVariable.directory.value
         return endpoints.flatMap { ["--endpoint", "\($0)"] } + (identity.map { ["--identity", $0.path] } ?? [])
-            + (folder.map { ["--dir", $0] } ?? [])
+            + (folder.map { ["--dir", $0] } ?? []) + (trust.map { ["--trust", $0] } ?? [])
     }
 
     /// What the command line names, then the environment. `--dir` names a whole federation, so that no variable changes
-    /// a part of it.
+    /// a part of it. `--trust` names another federation than the one whose endpoints the environment has.
     private func given() throws -> (endpoints: [ClientEndpoint], identity: IdentityDirectory?) {
         let isWhole = directory != nil
         let identity = global.identity ?? (isWhole ? nil : EnvironmentVariable.identity.value)
         var endpoints = try global.endpoint.map { try ClientEndpoint(typed: $0, in: "--endpoint") }
-        if endpoints.isEmpty, !isWhole { endpoints = try EnvironmentVariable.endpoints() }
+        if endpoints.isEmpty, !isWhole, global.trust == nil { endpoints = try EnvironmentVariable.endpoints() }
         return (endpoints, identity.map(IdentityDirectory.init))
     }
 }
@@ -120,12 +126,14 @@ enum EnvironmentVariable: String, CaseIterable {
     case endpoint = "CLAVIGER_ENDPOINT"
     case identity = "CLAVIGER_IDENTITY"
     case directory = "CLAVIGER_DIR"
+    case trust = "CLAVIGER_TRUST"
 
     private var meaning: String {
         switch self {
         case .endpoint: "--endpoint; separate several with commas"
         case .identity: "--identity"
         case .directory: "--dir, in commands about a federation"
+        case .trust: "--trust"
         }
     }
 

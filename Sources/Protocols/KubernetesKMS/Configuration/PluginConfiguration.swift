@@ -32,6 +32,8 @@ package struct SocketConfiguration: Sendable {
     /// The directory of `ca.pem`, `cert.pem` and `key.pem`.
     package var identity: String
     package var trustDomain = "claviger.local"
+    /// The file of a federation that is called as its partner. Its trust domain and authorities then count for nodes.
+    package var trust: String?
     package var statusRefresh = Duration.seconds(2)
     package var proofInterval = Duration.seconds(30)
     /// Nil: the socket's owner and mode alone decide.

@@ -8,7 +8,7 @@ import YAMLGuard
 extension SocketConfiguration {
     static let keys = [
         "socket", "socketMode", "socketOwner", "socketGroup", "key", "endpoints", "regions", "identity", "trustDomain",
-        "statusRefresh", "proofInterval", "allowedUIDs",
+        "statusRefresh", "proofInterval", "allowedUIDs", "trust",
     ]
 
     /// The fields of one socket. What its entry does not have is taken from the top of the file.
@@ -37,6 +37,12 @@ extension SocketConfiguration {
             identity: try path("identity", file))
         result.regions = try file.optional("regions")?.texts() ?? []
         result.trustDomain = try file.optional("trustDomain")?.text() ?? result.trustDomain
+        if file.optional("trust") != nil {
+            guard file.optional("trustDomain") == nil else {
+                throw file.error(at: "trustDomain", "cannot stand beside 'trust', whose file names the trust domain")
+            }
+            result.trust = try path("trust", file)
+        }
         result.statusRefresh =
             try duration("statusRefresh", .milliseconds(100) ... .seconds(60), file) ?? result.statusRefresh
         result.proofInterval =

@@ -43,6 +43,7 @@ package final class FederationAccess: Sendable {
             endpoints: configuration.endpoints, identityDirectory: configuration.identity,
             preferredRegions: configuration.regions)
         client.trustDomain = configuration.trustDomain
+        if let trust = configuration.trust { try client.trust(file: trust) }
         // All connections change to a new identity together, after it has used the key.
         client.credentials.files = nil
         client.onFailover = { metrics.failovers.add() }

@@ -3,6 +3,7 @@ import NIOCore
 package import ServiceCore
 import Serving
 import Synchronization
+import Transport
 import UnaryGRPC
 
 /// Numbers the calls of this process, for records and logs.
@@ -24,11 +25,19 @@ extension UnaryCall {
         let id = requestID ?? trail?.context?.requestID
         let context = RequestContext(
             requestID: id ?? RequestContext.ownID("\(peer.number)-\(RequestNumbers.next())"),
-            principal: principal, source: peer.source, door: "native", receivedAt: monotonicNow(),
+            principal: principal, authentication: peer.authentication, source: peer.source, door: "native",
+            receivedAt: monotonicNow(),
             deadline: .now + .nanoseconds(remaining.nanoseconds), token: try ConsistencyToken.decode(Array(token)),
             jurisdiction: peer.jurisdiction)
         trail?.note(context)
         return context
+    }
+}
+
+extension UnaryPeer {
+    fileprivate var authentication: Authentication {
+        guard let voucher else { return .clientCertificate }
+        return .partnerCertificate(ForeignCaller(trustDomain: voucher.trustDomain, authorities: voucher.authorities))
     }
 }
 

@@ -71,7 +71,9 @@ package struct FederationHandler: NativeHandler {
             try federation.authenticate(context)
             try await federation.core.waitForToken(of: context)
             try federation.core.requireDirectory()
-            return try encode(await describe(withGroups: federation.mayReadCluster(context)))
+            let whole = await describe(withGroups: federation.mayReadCluster(context))
+            guard context.foreignCaller != nil else { return try encode(whole) }
+            return try encode(whole.narrowed(to: federation.placements(ofPartnerIn: context)))
         case .applyTopology: return try encode(await apply(call))
         case .removeNode:
             let request: Claviger_V1_RemoveNodeRequest = try decode(call)
@@ -237,6 +239,28 @@ package struct FederationHandler: NativeHandler {
         message.host = place.host
         message.port = UInt32(place.port)
         return message
+    }
+}
+
+extension Claviger_V1_DescribeFederationResponse {
+    /// What a partner's client needs in order to reach these placements, and nothing of the others.
+    fileprivate func narrowed(to names: [String]) -> Self {
+        var shown = Self()
+        shown.clusterID = clusterID
+        shown.answeredBy = answeredBy
+        shown.lineage = lineage
+        shown.placements = placements.filter { names.contains($0.name) }.map { placement in
+            var placement = placement
+            placement.wiping = []
+            placement.wiped = []
+            placement.abandoned = []
+            return placement
+        }
+        let holders = shown.placements.flatMap(\.holders)
+        shown.nodes = nodes.filter { holders.contains($0.name) }
+        let regionsOfHolders = shown.nodes.map(\.region)
+        shown.regions = regions.filter { regionsOfHolders.contains($0.name) }
+        return shown
     }
 }
 

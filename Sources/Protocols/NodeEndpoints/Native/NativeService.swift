@@ -45,7 +45,8 @@ package struct NativeService: UnaryService {
     package func handle(_ call: UnaryCall) {
         runner.run(call, as: operations[call.methodIndex], limit: limit, scheduling: handler.scheduling(of: call)) {
             [handler] () throws(KMSError) in
-            try await handler.answer(call)
+            try call.requireMethodOpenToCaller()
+            return try await handler.answer(call)
         } completion: { result in
             switch result {
             case .success(let reply): call.respond(reply)

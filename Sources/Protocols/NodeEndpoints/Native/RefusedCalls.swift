@@ -28,6 +28,11 @@ private enum RecordedMethod {
         return methods
     }()
 
+    /// The only methods that a partner's callers reach. A new method is closed to them unless it uses a key.
+    /// Receipts name holders, custodians and other partners.
+    static let openToPartners = Set(all.filter { Action.openToPartners.contains($0.value.action) }.keys)
+        .subtracting(["GetReceipt", "SignReceipt"]).union(["Describe", "Pull"])
+
     private static let named: [String: Action] = [
         "PutSecret": .updateSecret, "GetSecret": .readSecret, "DescribeSecret": .describeSecret,
         "ListSecrets": .listSecrets, "ChangeSecretVersions": .deleteSecret, "ConfigureSecret": .configureSecret,
@@ -59,6 +64,8 @@ private enum RecordedMethod {
         "PutLoginMethod": .manageCredentials, "GetLoginMethod": .manageCredentials, "SetLoginKeys": .manageCredentials,
         "ListLoginMethods": .manageCredentials, "RemoveLoginMethod": .manageCredentials,
         "BindKmipCaller": .putPolicy, "UnbindKmipCaller": .putPolicy, "ListKmipBindings": .getPolicy,
+        "AddPartner": .putPolicy, "RemovePartner": .putPolicy, "ListPartners": .getPolicy,
+        "DescribeAsPartner": .getPolicy,
         "RecordCluster": .cancelDestruction, "ListClusterRecords": .getKeyUsage, "ForgetCluster": .scheduleDestruction,
     ]
 
@@ -84,6 +91,15 @@ private enum RecordedMethod {
 }
 
 extension UnaryCall {
+    /// Some methods ask no policy, because every caller of our own trust domain may call them.
+    func requireMethodOpenToCaller() throws(KMSError) {
+        guard peer.voucher != nil, !RecordedMethod.openToPartners.contains(methodName(inPath: method)) else { return }
+        throw KMSError(
+            .permissionDenied,
+            "\(peer.identity ?? "") is refused \(methodName(inPath: method)): the principals of a partner can only use "
+                + "and describe keys")
+    }
+
     package func refusedCall(effect: String) -> RefusedCall? {
         guard let recorded = RecordedMethod.all[methodName(inPath: method)] else { return nil }
         let subject = Self.subject(recorded.subject, of: Array(message.readableBytesView))

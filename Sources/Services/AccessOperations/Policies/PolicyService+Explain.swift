@@ -29,10 +29,15 @@ extension PolicyService {
                 request.target.tags = tags
                 request.context = []
             }
+            let partner = owner.runtime?.view.partner(ofTrustDomain: Partner.trustDomain(of: principal))
+            request.isForeign = partner != nil
             let isResolved = request.target.path != named.path
             var notes = Self.notes(
                 on: request, asked: isResolved ? request.target : asked, hadContext: !entries.isEmpty)
             if isResolved { notes.append("\(named.path) stands for the key \(request.target.path)") }
+            if let partner {
+                notes.append("principals of the partner \(partner.name) can have no more than use and describeKey")
+            }
             let decision = decideCall(request, at: owner.runtime, by: policies, notes: &notes)
             if isResolved, action == .tagKey, decision.isAllowed {
                 var onName = request
@@ -135,10 +140,11 @@ extension PolicyService {
             return AccessDecision(verdict: .forbidden, statements: ["revoked"])
         }
         if let runtime {
-            if let role = core.access.role(of: request.principal, for: request.action, at: runtime) {
+            if !request.isForeign, let role = core.access.role(of: request.principal, for: request.action, at: runtime)
+            {
                 return AccessDecision(verdict: .allowed, statements: [role])
             }
-            if runtime.view.rules.stage != nil, !core.access.isOperator(request.principal) {
+            if runtime.view.rules.stage != nil, request.isForeign || !core.access.isOperator(request.principal) {
                 return AccessDecision(verdict: .forbidden, statements: ["restore"])
             }
         } else if !request.action.isAskedOfFederation {
@@ -147,7 +153,7 @@ extension PolicyService {
         }
         let decision = core.access.decide(request, by: policies)
         let isAboutSecrets = request.action.scope == .secret
-        if decision.verdict == .forbidden, policies.decide(request).verdict != .forbidden {
+        if decision.verdict == .forbidden, !request.isForeign, policies.decide(request).verdict != .forbidden {
             notes.append("the call covers \(isAboutSecrets ? "secrets" : "keys") for which it is forbidden")
         }
         if decision.isPartial {

@@ -161,10 +161,11 @@ package struct PolicyService: Sendable {
     package func warnings(about policy: Policy, of placement: String) -> [String] {
         let ofText = PolicyDocument.warnings(about: policy, of: placement)
         guard let name = try? PlacementName(placement) else { return ofText }
+        let found = ofText + policy.warnings(under: core.placements[name]?.view.partners ?? [])
         do throws(KMSError) {
-            return ofText + (try MountService(core: core).warnings(about: policy, in: name))
+            return found + (try MountService(core: core).warnings(about: policy, in: name))
         } catch {
-            return ofText + ["its paths were not compared with the mounts: \(error.message)"]
+            return found + ["its paths were not compared with the mounts: \(error.message)"]
         }
     }
 
@@ -180,7 +181,10 @@ package struct PolicyService: Sendable {
     /// Throws where the policies would leave nobody who may change them.
     private func requireAdministrator(_ policies: [Policy], of owner: PolicyOwner) throws(KMSError) {
         let operators = core.directory.state.cluster?.operators ?? []
-        guard LockoutCheck.isAnyoneAllowed(.putPolicy, on: owner.target, policies: policies, operators: operators)
+        let partnerDomains = owner.runtime?.view.partners.map(\.trustDomain) ?? []
+        guard
+            LockoutCheck.isAnyoneAllowed(
+                .putPolicy, on: owner.target, policies: policies, operators: operators, partnerDomains: partnerDomains)
         else {
             throw KMSError(
                 reason: .wouldLockOut,

@@ -18,6 +18,9 @@ package struct AccessRules: Sendable {
 
     /// The one decision behind every call and every explanation. What nothing allows is denied.
     package func decide(_ request: AccessRequest, by policies: CompiledPolicies) -> AccessDecision {
+        if request.isForeign, !Action.openToPartners.contains(request.action) {
+            return AccessDecision(verdict: .forbidden, statements: ["partner"])
+        }
         let decision = decideAsNamed(request, by: policies)
         return request.target.key == nil ? policies.refine(decision, for: request) : decision
     }
@@ -48,7 +51,7 @@ package struct AccessRules: Sendable {
     private func decideAsNamed(_ request: AccessRequest, by policies: CompiledPolicies) -> AccessDecision {
         let decision = policies.decide(request)
         guard decision.verdict == .notAllowed, request.narrowing == nil else { return decision }
-        if isOperator(request.principal, may: request.action) {
+        if !request.isForeign, isOperator(request.principal, may: request.action) {
             return AccessDecision(verdict: .allowed, statements: ["operator"])
         }
         if request.action == .readCluster, request.target == .cluster {
@@ -83,7 +86,7 @@ package struct AccessRules: Sendable {
 
     /// Whether the caller acts as an operator.
     package func isOperator(in context: RequestContext) -> Bool {
-        context.narrowing == nil && isOperator(context.principal)
+        context.canHaveRoles && isOperator(context.principal)
     }
 
     /// Operators administer the federation and its policies. To use or change keys they need a policy like anybody.
@@ -104,7 +107,7 @@ package struct AccessRules: Sendable {
     package func visibility(of runtime: PlacementRuntime, by action: Action, in context: RequestContext) -> Visibility {
         Visibility(
             of: runtime.name, to: context.principal, for: action, by: runtime.view.policies,
-            isOperator: context.narrowing == nil && isOperator(context.principal, may: action),
+            isOperator: context.canHaveRoles && isOperator(context.principal, may: action),
             narrowing: context.narrowing)
     }
 
@@ -118,7 +121,7 @@ package struct AccessRules: Sendable {
 
     /// As below for the caller of a request.
     package func role(in context: RequestContext, for action: Action, at runtime: PlacementRuntime) -> String? {
-        context.narrowing == nil ? role(of: context.principal, for: action, at: runtime) : nil
+        context.canHaveRoles ? role(of: context.principal, for: action, at: runtime) : nil
     }
 
     /// The role by which the principal may do this without a policy, and whatever policies forbid.

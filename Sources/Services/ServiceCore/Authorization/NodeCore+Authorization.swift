@@ -32,6 +32,7 @@ extension NodeCore {
         _ target: AccessTarget, as action: Action? = nil, context: [ContextEntry] = [], by policies: CompiledPolicies,
         call: inout Call
     ) throws(KMSError) {
+        try requirePartner(in: target.placement, call: &call)
         try requireJurisdiction(in: target.placement, call: &call)
         let request = call.context.request(action ?? call.action, on: target, context: context)
         try apply(access.decide(request, by: policies), to: request, call: &call)

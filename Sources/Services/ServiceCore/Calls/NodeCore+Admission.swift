@@ -93,6 +93,7 @@ extension NodeCore {
             throw KMSError(.permissionDenied, "a credential of placement \(own) counts in no other placement")
         }
         call.record.placement = name.rawValue
+        try requirePartner(in: name, call: &call)
         let runtime = try runtime(of: name)
         call.placement = runtime
         switch subject {
@@ -112,6 +113,7 @@ extension NodeCore {
     {
         guard let runtime = placements[name] else { return try findPlacement(of: .placement(name), call: &call) }
         call.record.placement = name.rawValue
+        try requirePartner(in: name, call: &call)
         call.placement = runtime
         return runtime
     }

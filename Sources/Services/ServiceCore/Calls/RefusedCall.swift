@@ -30,6 +30,10 @@ extension NodeCore {
     ) {
         var call = beginUndecided(refused.action, about: refused.subject, in: context)
         call.record.effect = refused.effect
+        if context.foreignCaller != nil, error.code == .permissionDenied {
+            call.record.decision = .deny
+            call.record.rules = ["partner"]
+        }
         finish(&call, with: error)
         recorder.write([call.record]) { completion($0 ?? error) }
     }

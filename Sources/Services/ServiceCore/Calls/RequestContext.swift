@@ -53,8 +53,19 @@ package struct RequestContext: Sendable {
 
     /// The caller's question to the policies.
     package func request(_ action: Action, on target: AccessTarget, context: [ContextEntry] = []) -> AccessRequest {
-        AccessRequest(principal: principal, action: action, target: target, context: context, narrowing: narrowing)
+        var request = AccessRequest(
+            principal: principal, action: action, target: target, context: context, narrowing: narrowing)
+        request.isForeign = foreignCaller != nil
+        return request
     }
+
+    /// Nil unless a partner's authority has vouched for the caller.
+    package var foreignCaller: ForeignCaller? {
+        if case .partnerCertificate(let caller) = authentication { caller } else { nil }
+    }
+
+    /// Whether the caller can be an operator, an approver or a custodian.
+    var canHaveRoles: Bool { narrowing == nil && foreignCaller == nil }
 
     /// What is left of the caller's time, at least a millisecond.
     package var remaining: Duration { max(.milliseconds(1), deadline - .now) }
@@ -63,6 +74,8 @@ package struct RequestContext: Sendable {
 /// How a caller has proved who it is.
 package enum Authentication: Hashable, Sendable {
     case clientCertificate
+    /// A certificate of another trust domain, which counts in the placements that know its authority as a partner's.
+    indirect case partnerCertificate(ForeignCaller)
     /// A request that is signed with a credential, which counts in its own placement only.
     indirect case accessKey(id: String, placement: PlacementName)
     /// A token of the Vault API, which counts in its own placement only.
@@ -78,6 +91,7 @@ package enum Authentication: Hashable, Sendable {
     package var text: String {
         switch self {
         case .clientCertificate: "mtls"
+        case .partnerCertificate(let caller): "partner:\(caller.trustDomain)"
         case .accessKey(let id, _): "sigv4:\(id)"
         case .token(let accessor, _): "token:\(accessor)"
         case .login(let method, _): "login:\(method)"
@@ -86,12 +100,12 @@ package enum Authentication: Hashable, Sendable {
         }
     }
 
-    /// The only placement in which the proof counts; nil if it counts in all.
+    /// The only placement in which the proof counts; nil if it names none.
     var placement: PlacementName? {
         switch self {
         case .accessKey(_, let placement), .token(_, let placement), .login(_, let placement): placement
         case .binding(_, let placement): placement
-        case .clientCertificate, .ownStep: nil
+        case .clientCertificate, .partnerCertificate, .ownStep: nil
         }
     }
 }

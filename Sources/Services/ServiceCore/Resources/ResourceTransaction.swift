@@ -44,6 +44,11 @@ package struct ResourceTransaction {
         try table.live(see(table.id(of: model, tenant: tenant, name: name)))
     }
 
+    /// As `read` without decoding, for a decision that `KeyModel` makes.
+    package mutating func resource(_ id: ResourceID) -> Resource? {
+        see(id).flatMap { $0.isExpired(at: table.core.wallClock()) ? nil : $0 }
+    }
+
     /// Creates or replaces a resource. `expiresAt` is in milliseconds since 1970.
     package mutating func put<Model: ResourceModel>(
         _ value: Model, tenant: TenantName?, name: String, storedBody: Attachment<[UInt8]> = .kept,
@@ -51,7 +56,7 @@ package struct ResourceTransaction {
     ) throws(KMSError) {
         let id = try table.id(of: Model.self, tenant: tenant, name: name)
         // An expired resource counts as absent, so the new one inherits nothing from it.
-        let present = see(id).flatMap { $0.isExpired(at: table.core.wallClock()) ? nil : $0 }
+        let present = self.resource(id)
         var resource = Resource(id, body: value.body, expiresAt: expiresAt)
         var newBytes: [UInt8]?
         var newKey: SharedSecret?

@@ -21,10 +21,6 @@ package final class ForeignAcceptor: Sendable {
     /// Adds a protocol's handlers to a secured channel, on its event loop. If it throws, the connection is closed.
     package typealias Install = @Sendable (any Channel, PresentedCertificate) throws -> Void
 
-    /// The search for a path grows quickly with their number, and anybody can ask for one.
-    private static let maximumIntermediates = 3
-    private static let maximumIntermediateBytes = 8 << 10
-
     private let handshakes: HandshakeLimit
     private let onRefusal: @Sendable (ConnectionFailure) -> Void
     private let currentContext: Mutex<TLSContext>
@@ -53,8 +49,7 @@ package final class ForeignAcceptor: Sendable {
         let tls = NIOSSLServerHandler(
             context: context.ssl,
             customVerificationCallback: { chain, verdict in
-                let sent = chain.dropFirst().prefix(Self.maximumIntermediates).compactMap { try? $0.toDERBytes() }
-                intermediates.value = sent.filter { $0.count <= Self.maximumIntermediateBytes }
+                intermediates.value = PeerCertificate.intermediates(of: chain)
                 verdict.succeed(.certificateVerified)
             })
         let gate = AcceptGate(on: channel, diagnosis: context.diagnosis, handshakes: handshakes, onRefusal: onRefusal) {

@@ -14,7 +14,7 @@ package struct HandshakeDiagnosis: Sendable {
 
     package init(_ credentials: TLSCredentials) {
         own = credentials.term
-        authorityFile = credentials.directory.map { "\($0)/ca.pem" } ?? ""
+        authorityFile = credentials.trustSource ?? credentials.directory.map { "\($0)/ca.pem" } ?? ""
         authoritiesEnd = credentials.trustRoots.map { Int64($0.notValidAfter) }.max() ?? .max
     }
 

@@ -5,6 +5,15 @@ package import NIOSSL
 package enum PeerCertificate {
     /// The maximum length of a SPIFFE ID (SPIFFE-ID standard, section 2.3).
     private static let maximumURIBytes = 2048
+    /// The search for a path grows quickly with their number, and anybody can ask for one.
+    private static let maximumIntermediates = 3
+    private static let maximumIntermediateBytes = 8 << 10
+
+    /// The further certificates of a chain that nobody has verified, in DER, as far as they are within the limits.
+    static func intermediates(of chain: [NIOSSLCertificate]) -> [[UInt8]] {
+        let sent = chain.dropFirst().prefix(maximumIntermediates).compactMap { try? $0.toDERBytes() }
+        return sent.filter { $0.count <= maximumIntermediateBytes }
+    }
 
     /// Returns the only URI among a certificate's subject alternative names; names of other kinds are ignored. Returns
     /// nil if there is no URI, if there are several, or if the URI is too long or is not printable ASCII.

@@ -9,6 +9,8 @@ package struct SecuredConnection: Sendable {
     package let certificate: [UInt8]
     /// The SubjectPublicKeyInfo in DER, as the TLS library encodes the key that it has verified.
     package let publicKey: [UInt8]
+    /// Nil unless an authority of another trust domain has vouched for the certificate.
+    package internal(set) var voucher: ForeignVoucher?
     private let channel: any Channel
 
     /// Throws unless the other side has shown a certificate with exactly one URI name. Call it on the event loop.

@@ -43,49 +43,91 @@ package final class TLSAcceptor: Sendable {
     private let applicationProtocol: ApplicationProtocol
     private let handshakes: HandshakeLimit
     private let onRefusal: @Sendable (ConnectionFailure) -> Void
-    private let currentContext = Mutex<TLSContext?>(nil)
+    private let verifier: (any ChainVerifier)?
+    private let current = Mutex<(context: TLSContext, credentials: TLSCredentials)?>(nil)
 
-    /// - Parameter onRefusal: receives the reason why a caller got no connection. It runs on an event loop, and anybody
-    ///   who reaches the port can trigger it at any rate.
+    /// - Parameters:
+    ///   - verifier: is no part of the credentials, so that ports which share those do not share foreign callers.
+    ///   - onRefusal: receives the reason why a caller got no connection. It runs on an event loop, and anybody who
+    ///     reaches the port can trigger it at any rate.
     package init(
-        applicationProtocol: ApplicationProtocol, handshakes: HandshakeLimit,
+        applicationProtocol: ApplicationProtocol, handshakes: HandshakeLimit, verifier: (any ChainVerifier)? = nil,
         onRefusal: @escaping @Sendable (ConnectionFailure) -> Void
     ) {
         self.applicationProtocol = applicationProtocol
         self.handshakes = handshakes
+        self.verifier = verifier
         self.onRefusal = onRefusal
     }
 
     /// Sets the certificate, key and trust roots for new connections. Open connections are not affected.
     package func replaceCredentials(_ credentials: TLSCredentials) throws(TransportError) {
         let context = try TLSContext(server: credentials, protocols: [applicationProtocol.name])
-        currentContext.withLock { $0 = context }
+        current.withLock { $0 = (context, credentials) }
     }
 
     /// Starts the handshake on an accepted channel. Call it from a listener's `Accept`.
     package func accept(_ channel: any Channel, install: @escaping Install) throws {
-        guard let context = currentContext.withLock({ $0 }) else { throw TransportError("no credentials") }
+        guard let (context, credentials) = current.withLock({ $0 }) else { throw TransportError("no credentials") }
+        let verified = NIOLoopBoundBox<VerifiedChain?>(nil, eventLoop: channel.eventLoop)
+        let tls: NIOSSLServerHandler
+        if let verifier, verifier.isInUse {
+            tls = try handler(showing: credentials, asking: verifier, into: verified)
+        } else {
+            verified.value = .own
+            tls = NIOSSLServerHandler(context: context.ssl)
+        }
         let gate = AcceptGate(on: channel, diagnosis: context.diagnosis, handshakes: handshakes, onRefusal: onRefusal) {
             [self] channel, negotiated in
             guard applicationProtocol.accepts(negotiated: negotiated) else {
                 throw ConnectionFailure.Cause.otherProtocol
             }
-            try install(channel, identifyCaller(on: channel, under: context))
+            try install(channel, identifyCaller(on: channel, verifiedAs: verified.value, under: context))
         }
-        try channel.pipeline.syncOperations.addHandlers(NIOSSLServerHandler(context: context.ssl), gate)
+        try channel.pipeline.syncOperations.addHandlers(tls, gate)
+    }
+
+    /// A resumed session skips verification, and brings no intermediates with which to make up for that. The keys of
+    /// session tickets belong to a context, so each connection gets its own, and none of these sessions can be resumed.
+    private func handler(
+        showing credentials: TLSCredentials, asking verifier: any ChainVerifier,
+        into verified: NIOLoopBoundBox<VerifiedChain?>
+    ) throws(TransportError) -> NIOSSLServerHandler {
+        var credentials = credentials
+        credentials.trustRoots = []
+        return NIOSSLServerHandler(
+            context: try credentials.serverContext(protocols: [applicationProtocol.name]),
+            customVerificationCallback: { chain, verdict in
+                guard let first = chain.first, let leaf = try? first.toDERBytes() else {
+                    return verdict.succeed(.failed)
+                }
+                let uri = PeerCertificate.uri(of: first)
+                let intermediates = PeerCertificate.intermediates(of: chain)
+                let search = verdict.futureResult.eventLoop.makeFutureWithTask {
+                    await verifier.verify(leaf, named: uri, through: intermediates)
+                }
+                search.whenComplete { result in
+                    if case .success(let found) = result { verified.value = found }
+                    verdict.succeed(verified.value == nil ? .failed : .certificateVerified)
+                }
+            })
     }
 
     private func identifyCaller(
-        on channel: any Channel, under tls: TLSContext
+        on channel: any Channel, verifiedAs chain: VerifiedChain?, under tls: TLSContext
     ) throws(ConnectionFailure.Cause) -> TLSCaller {
-        let connection: SecuredConnection
+        var secured: SecuredConnection
         do throws(ConnectionFailure.Cause) {
-            connection = try SecuredConnection(channel)
+            secured = try SecuredConnection(channel)
         } catch {
             guard error == .certificateMissing, tls.admitsAnonymous else { throw error }
             return .anonymous
         }
+        guard let chain else { throw .notAdmitted(reason: "its certificate was not verified") }
+        if case .foreign(let voucher) = chain { secured.voucher = voucher }
+        let connection = secured
         do throws(AdmissionRefusal) {
+            if connection.voucher != nil { try verifier?.admit(connection) }
             return .admitted(connection, jurisdiction: try tls.admission?.admit(connection))
         } catch {
             onRefusal(ConnectionFailure(from: channel.remoteAddress, cause: .notAdmitted(reason: error.reason)))

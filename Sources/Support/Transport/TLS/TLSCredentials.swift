@@ -19,6 +19,8 @@ package struct TLSCredentials: Sendable {
     package var files: IdentityFiles?
     /// The identity directory that messages name, if there is one.
     package var directory: String?
+    /// Where the trust roots come from, if they are not those of the identity directory.
+    var trustSource: String?
 
     package init(trustRoots: [NIOSSLCertificate], chain: [NIOSSLCertificate], privateKey: NIOSSLPrivateKey) {
         self.trustRoots = trustRoots

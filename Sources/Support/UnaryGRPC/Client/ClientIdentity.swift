@@ -15,14 +15,17 @@ final class ClientIdentity: Sendable {
         var files: IdentityFiles?
     }
 
+    private let first: TLSCredentials
     private let state: Mutex<State>
 
     init(_ credentials: TLSCredentials) throws(TransportError) {
+        first = credentials
         state = Mutex(State(context: try Self.makeContext(credentials), files: credentials.files))
     }
 
     init(foreign credentials: TLSCredentials) throws(TransportError) {
         let context = try TLSContext(foreignClient: credentials, protocols: [grpcApplicationProtocol])
+        first = credentials
         state = Mutex(State(context: context, files: nil))
     }
 
@@ -42,7 +45,7 @@ final class ClientIdentity: Sendable {
         let current = state.withLock { $0 }
         // The look comes before the reading: what changes in between is seen at the next connection.
         guard let now = IdentityFiles(directory: directory), now != current.files,
-            let new = try? Self.makeContext(TLSCredentials(directory: directory))
+            let new = try? Self.makeContext(first.renewed(from: directory))
         else { return current.context }
         state.withLock { $0 = State(context: new, files: now) }
         return new

@@ -18,6 +18,8 @@ package final class UnaryPeer: Sendable {
     package let publicKey: [UInt8]
     /// The jurisdiction that its authority is confined to, if any.
     package let jurisdiction: String?
+    /// Nil unless the certificate is of another trust domain's authority.
+    package let voucher: ForeignVoucher?
     package let address: SocketAddress?
     /// The address as `host:port`, for the records of all its calls. Empty if there is none.
     package let source: String
@@ -32,6 +34,7 @@ package final class UnaryPeer: Sendable {
     ) {
         certificate = secured?.certificate ?? []
         publicKey = secured?.publicKey ?? []
+        voucher = secured?.voucher
         self.jurisdiction = jurisdiction
         self.identity = identity
         self.address = address

@@ -37,7 +37,8 @@ package final class UnaryServer: Sendable {
         let handshakes = HandshakeLimit(
             maximumInbound: configuration.maximumHandshakes, timeout: configuration.handshakeTimeout)
         tls = TLSAcceptor(
-            applicationProtocol: .required(grpcApplicationProtocol), handshakes: handshakes, onRefusal: onRefusal)
+            applicationProtocol: .required(grpcApplicationProtocol), handshakes: handshakes,
+            verifier: configuration.verifier, onRefusal: onRefusal)
     }
 
     /// Listens on TCP with mutual TLS 1.3, and returns the bound address. Port 0 selects a free port.

@@ -45,6 +45,8 @@ package struct UnaryServerConfiguration: Sendable {
     package var silence: Silence?
     /// Full paths.
     package var methodsDuringSilence: Set<String> = []
+    /// Verifies callers while the server knows other trust domains.
+    package var verifier: (any ChainVerifier)?
 
     package init() {}
 

@@ -178,6 +178,8 @@ struct ResourceKindTests {
             "18 wrapped-answer level 5 traits 32",
             "35 kmip-binding level 5 traits 11",
             "36 kmip-caller level 5 traits 10",
+            "39 partner level 5 traits 11",
+            "40 partner-index level 5 traits 10",
             "20 kv-secret level 5 traits 30",
             "21 kv-value level 5 traits 150",
             "22 kv-metadata level 5 traits 14",

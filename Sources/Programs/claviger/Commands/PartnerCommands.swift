@@ -1,0 +1,151 @@
+import Administration
+import ArgumentParser
+import ClientAPI
+import Files
+import ProgramSupport
+
+/// `claviger partner`
+struct PartnerCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "partner", abstract: "Manages the other trust domains that a placement knows.",
+        discussion: """
+            A partner's authorities count for its own trust domain, at the API port, in one placement. Its principals \
+            have no rights until a policy names them, and never more than use and describeKey.
+            """,
+        subcommands: [
+            Describe.self, Add.self, List.self, Remove.self,
+        ])
+
+    static let feature = "partners"
+
+    struct Name: ParsableArguments {
+        @OptionGroup var federation: FederationOptions
+
+        @Argument(help: "The placement.")
+        var placement: String
+
+        @Argument(help: "What the placement calls the partner.")
+        var name: String
+    }
+
+    struct Describe: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "describe", abstract: "Prints the file with which a partner adds this placement.",
+            discussion: """
+                The file has no secret. Its fingerprint goes to standard error: tell it to the partner in another way.
+
+                Example:
+                  claviger partner describe eu > shop.partner
+                """)
+
+        @OptionGroup var federation: FederationOptions
+
+        @Argument(help: "The placement.")
+        var placement: String
+
+        func run() async throws {
+            let reply = try await federation.use(needing: feature) { try await $0.describeAsPartner(placement) }
+            try Console.show(document: TrustFile(reply.declaration).text)
+            Console.complain("fingerprint: \(reply.fingerprint)")
+        }
+    }
+
+    struct Add: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "add", abstract: "Adds a partner to a placement, or replaces its authorities.",
+            discussion: """
+                Example:
+                  claviger partner add eu bank bank.partner --operated-under EU
+                  claviger partner add eu supplier bundle.pem --trust-domain supplier.example
+                """)
+
+        @OptionGroup var partner: Name
+
+        @Argument(help: "The output of 'claviger partner describe', or a bundle in PEM or in SPIFFE's JSON format.")
+        var file: String
+
+        @Option(help: ArgumentHelp("The partner's trust domain, if its bundle names none.", valueName: "domain"))
+        var trustDomain: String?
+
+        @Option(
+            help: ArgumentHelp(
+                "A jurisdiction that has power over the partner's operators. Repeat it for several. The output of "
+                    + "'partner describe' requires it.", valueName: "code"))
+        var operatedUnder: [String] = []
+
+        @Option(help: ArgumentHelp("Refuses a file that has another fingerprint.", valueName: "sha256:hex"))
+        var fingerprint: String?
+
+        func validate() throws {
+            guard fingerprint != "" else { throw ValidationError("--fingerprint is empty") }
+            guard trustDomain != "" else { throw ValidationError("--trust-domain is empty") }
+        }
+
+        func run() async throws {
+            var request = Claviger_V1_AddPartnerRequest()
+            request.placement = partner.placement
+            request.name = partner.name
+            request.declaration = try declaration()
+            request.operatedUnder = operatedUnder
+            request.expectedFingerprint = fingerprint ?? ""
+            let reply = try await partner.federation.use(needing: feature) { try await $0.addPartner(request) }
+            let row = PartnerRow(reply.partner)
+            let lines =
+                ["\(partner.placement): \(row.name) \(reply.changed ? "is" : "was already") a partner"]
+                + ["trust domain: \(row.trustDomain)", "fingerprint: \(row.fingerprint)"]
+                + row.authorities.map { "authority: \($0.key), until \($0.expires ?? "-")" }
+                + ["Policies can give use and describeKey to principals in spiffe://\(row.trustDomain)/."]
+            try partner.federation.output.item(row, text: lines.joined(separator: "\n"))
+        }
+
+        private func declaration() throws -> Claviger_V1_PartnerDeclaration {
+            var declaration = try TrustFile(path: file).declaration
+            let named = declaration.trustDomain.unlessEmpty
+            if let named, let trustDomain, named != trustDomain {
+                throw LocatedError(file, "the file is for the trust domain \(named), not for \(trustDomain)")
+            }
+            guard let domain = named ?? trustDomain else {
+                throw LocatedError(file, "the authorities do not name one trust domain: specify --trust-domain")
+            }
+            guard !declaration.hasFederation || !operatedUnder.isEmpty else {
+                throw ValidationError(
+                    "\(file) describes a placement, so --operated-under must name the jurisdictions that have power "
+                        + "over the partner's operators")
+            }
+            declaration.trustDomain = domain
+            return declaration
+        }
+    }
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "list", abstract: "Lists the partners of a placement.")
+
+        @OptionGroup var federation: FederationOptions
+
+        @Argument(help: "The placement.")
+        var placement: String
+
+        func run() async throws {
+            let all = try await federation.use(needing: feature) { try await $0.partners(in: placement) }
+            try federation.output.list(all.map(PartnerRow.init), PartnerRow.columns)
+        }
+    }
+
+    struct Remove: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "remove",
+            abstract: "Removes a partner immediately. Its calls are refused, also on connections that are open.")
+
+        @OptionGroup var partner: Name
+
+        func run() async throws {
+            try await partner.federation.use(needing: feature) {
+                try await $0.removePartner(partner.name, from: partner.placement)
+            }
+            try partner.federation.output.item(
+                ["placement": partner.placement, "removed": partner.name],
+                text: "\(partner.placement): \(partner.name) is no longer a partner")
+        }
+    }
+}

@@ -1,0 +1,134 @@
+import Cluster
+import Identity
+import KeyModel
+import KeyReplication
+package import ServiceCore
+import Synchronization
+import Topology
+package import Transport
+
+/// Lets the callers of partners complete a handshake at the API port, and ends their connections when no placement of
+/// this node knows their authority any more. It gives no rights: each call is checked against its own placement.
+package final class PartnerAdmission: ChainVerifier {
+    /// A partner of one placement.
+    private struct Known {
+        let partner: Partner
+        let bundle: TrustBundle
+    }
+
+    private struct Connections {
+        var open: [UInt64: SecuredConnection] = [:]
+        var nextNumber: UInt64 = 0
+    }
+
+    /// The longest time for which a connection outlives the removal of its partner. It serves no call meanwhile.
+    private static let enforcementInterval = Duration.milliseconds(100)
+
+    private let trustDomain: String
+    private let placements: PlacementTable
+    private let certificates: CertificateAdmission
+    private let wallClock: @Sendable () -> Int64
+    /// Saves parsing the same certificates for each handshake.
+    private let parsed = Mutex<[PlacementName: (generations: [UInt64], partners: [Known])]>([:])
+    private let connections = Mutex(Connections())
+
+    /// - Parameter trustDomain: this federation's own, for which no partner's authority is ever asked.
+    package init(trustDomain: String, core: NodeCore, certificates: CertificateAdmission) {
+        self.trustDomain = trustDomain
+        self.certificates = certificates
+        placements = core.placements
+        wallClock = core.wallClock
+    }
+
+    package var isInUse: Bool { placements.all.contains { $0.view.resourceCount(of: .partner) > 0 } }
+
+    package func verify(_ leaf: [UInt8], named uri: String?, through intermediates: [[UInt8]]) async -> VerifiedChain? {
+        if let identity = uri.flatMap({ try? SPIFFEID($0) }), !identity.segments.isEmpty,
+            let voucher = await voucher(for: leaf, of: identity, through: intermediates)
+        {
+            return .foreign(voucher)
+        }
+        let own = await certificates.inForce.bundle.authority(ofClient: leaf, through: intermediates)
+        return own == nil ? nil : .own
+    }
+
+    package func admit(_ connection: SecuredConnection) throws(AdmissionRefusal) {
+        // The connection is entered before it is judged, so that no removal falls between the two steps.
+        let number = connections.withLock { connections in
+            connections.nextNumber += 1
+            connections.open[connections.nextNumber] = connection
+            return connections.nextNumber
+        }
+        connection.onClose { self.connections.withLock { $0.open[number] = nil } }
+        guard isVouchedFor(connection, by: known()) else {
+            throw AdmissionRefusal("no placement of this node knows the authority of \(connection.uri)", isFinal: false)
+        }
+    }
+
+    /// Ends the connections that have lost their partner or their authority, until cancelled.
+    package func run(at core: NodeCore) async {
+        let trigger = Trigger()
+        core.cluster.watch { [self] _ in
+            if connections.withLock({ !$0.open.isEmpty }) { trigger.fire() }
+        }
+        await trigger.run(pause: Self.enforcementInterval) { _ in
+            let open = connections.withLock { Array($0.open.values) }
+            let partners = known()
+            for connection in open where !isVouchedFor(connection, by: partners) { connection.abort() }
+            return .settled
+        }
+    }
+
+    // MARK: Steps
+
+    /// Asks only the authorities of the name's own trust domain, and those of each placement apart from the others.
+    private func voucher(for leaf: [UInt8], of identity: SPIFFEID, through intermediates: [[UInt8]]) async
+        -> ForeignVoucher?
+    {
+        var asked: Set<[UInt8]> = []
+        var keys: Set<String> = []
+        var jurisdictions: Set<String> = []
+        for known in known() where known.partner.trustDomain == identity.trustDomain {
+            guard asked.insert(known.partner.body).inserted,
+                let path = await known.bundle.path(ofClient: leaf, through: intermediates)
+            else { continue }
+            let region = known.partner.region(ofNode: identity.uri)
+            guard path.scope.problem(vouchingFor: identity.uri, jurisdictions: { _ in region?.jurisdictions }) == nil
+            else { continue }
+            keys.insert(path.key)
+            if let jurisdiction = path.scope.jurisdiction { jurisdictions.insert(jurisdiction) }
+        }
+        guard !keys.isEmpty, jurisdictions.count <= 1 else { return nil }
+        return ForeignVoucher(
+            trustDomain: identity.trustDomain, authorities: keys.sorted(), jurisdiction: jurisdictions.first)
+    }
+
+    private func isVouchedFor(_ connection: SecuredConnection, by partners: [Known]) -> Bool {
+        guard let voucher = connection.voucher else { return false }
+        let caller = ForeignCaller(trustDomain: voucher.trustDomain, authorities: voucher.authorities)
+        let now = wallClock()
+        return partners.contains { $0.partner.vouches(for: caller, at: now) }
+    }
+
+    /// The partners of all placements of this node. A backup of another federation can bring one with our own trust
+    /// domain, and such a partner is left out.
+    private func known() -> [Known] {
+        let runtimes = placements.all
+        return parsed.withLock { parsed in
+            let former = exchange(&parsed, with: [:])
+            for runtime in runtimes {
+                let generations = runtime.view.partnerGenerations
+                if let kept = former[runtime.name], kept.generations == generations {
+                    parsed[runtime.name] = kept
+                    continue
+                }
+                let partners = runtime.view.partners.filter { $0.trustDomain != trustDomain }.compactMap { partner in
+                    let bundle = try? TrustBundle(der: partner.authorities.map(\.certificate))
+                    return bundle.map { Known(partner: partner, bundle: $0) }
+                }
+                parsed[runtime.name] = (generations, partners)
+            }
+            return parsed.values.flatMap(\.partners)
+        }
+    }
+}

@@ -1,0 +1,36 @@
+/// The word of an authority of another trust domain on a caller's certificate.
+package struct ForeignVoucher: Hashable, Sendable {
+    package let trustDomain: String
+    /// The keys of the authorities that have vouched for the certificate.
+    package let authorities: [String]
+    /// The jurisdiction that they are confined to, if any.
+    package let jurisdiction: String?
+
+    package init(trustDomain: String, authorities: [String], jurisdiction: String?) {
+        self.trustDomain = trustDomain
+        self.authorities = authorities
+        self.jurisdiction = jurisdiction
+    }
+}
+
+/// Who stands behind a verified certificate.
+package enum VerifiedChain: Hashable, Sendable {
+    /// An authority of the server's own credentials.
+    case own
+    case foreign(ForeignVoucher)
+}
+
+/// Verifies callers in place of the TLS library, at a port that also serves other trust domains.
+///
+/// The library has one list of authorities for all names, and does not tell which of them stands behind a chain. A
+/// foreign authority in that list could therefore issue our own names through an intermediate.
+package protocol ChainVerifier: Sendable {
+    /// False while no other trust domain is known. The TLS library then verifies callers. Runs on an event loop.
+    var isInUse: Bool { get }
+
+    /// Nil unless an authority that counts for the URI vouches for the certificate now. Certificates are in DER.
+    func verify(_ leaf: [UInt8], named uri: String?, through intermediates: [[UInt8]]) async -> VerifiedChain?
+
+    /// Checks a connection with a `voucher` again after its handshake, before the credentials' own admission does.
+    func admit(_ connection: SecuredConnection) throws(AdmissionRefusal)
+}
