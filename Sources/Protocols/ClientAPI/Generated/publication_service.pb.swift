@@ -792,9 +792,17 @@ package nonisolated struct Claviger_V1_PullResponse: Sendable {
       set {_uniqueStorage()._acknowledgesWipe = newValue}
     }
 
+    /// At most 128 versions in all answers together. The next pull brings the others.
     package var material: [Claviger_V1_PullResponse.Material] {
       get {_storage._material}
       set {_uniqueStorage()._material = newValue}
+    }
+
+    /// The stable name of the error that kept the owner from recording the report, or from delivering. The states count
+    /// all the same.
+    package var failure: String {
+      get {_storage._failure}
+      set {_uniqueStorage()._failure = newValue}
     }
 
     package var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2085,7 +2093,7 @@ nonisolated extension Claviger_V1_PullResponse.Material: SwiftProtobuf.Message, 
 
 nonisolated extension Claviger_V1_PullResponse.Answer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = Claviger_V1_PullResponse.protoMessageName + ".Answer"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}status\0\u{3}restore_generation\0\u{1}term\0\u{1}index\0\u{1}key\0\u{3}grants_lease\0\u{3}acknowledges_wipe\0\u{1}material\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}status\0\u{3}restore_generation\0\u{1}term\0\u{1}index\0\u{1}key\0\u{3}grants_lease\0\u{3}acknowledges_wipe\0\u{1}material\0\u{1}failure\0")
 
   fileprivate class _StorageClass {
     var _status: Claviger_V1_PullResponse.Status = .unspecified
@@ -2096,6 +2104,7 @@ nonisolated extension Claviger_V1_PullResponse.Answer: SwiftProtobuf.Message, Sw
     var _grantsLease: Bool = false
     var _acknowledgesWipe: Bool = false
     var _material: [Claviger_V1_PullResponse.Material] = []
+    var _failure: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2114,6 +2123,7 @@ nonisolated extension Claviger_V1_PullResponse.Answer: SwiftProtobuf.Message, Sw
       _grantsLease = source._grantsLease
       _acknowledgesWipe = source._acknowledgesWipe
       _material = source._material
+      _failure = source._failure
     }
   }
 
@@ -2140,6 +2150,7 @@ nonisolated extension Claviger_V1_PullResponse.Answer: SwiftProtobuf.Message, Sw
         case 6: try { try decoder.decodeSingularBoolField(value: &_storage._grantsLease) }()
         case 7: try { try decoder.decodeSingularBoolField(value: &_storage._acknowledgesWipe) }()
         case 8: try { try decoder.decodeRepeatedMessageField(value: &_storage._material) }()
+        case 9: try { try decoder.decodeSingularStringField(value: &_storage._failure) }()
         default: break
         }
       }
@@ -2176,6 +2187,9 @@ nonisolated extension Claviger_V1_PullResponse.Answer: SwiftProtobuf.Message, Sw
       if !_storage._material.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._material, fieldNumber: 8)
       }
+      if !_storage._failure.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._failure, fieldNumber: 9)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2193,6 +2207,7 @@ nonisolated extension Claviger_V1_PullResponse.Answer: SwiftProtobuf.Message, Sw
         if _storage._grantsLease != rhs_storage._grantsLease {return false}
         if _storage._acknowledgesWipe != rhs_storage._acknowledgesWipe {return false}
         if _storage._material != rhs_storage._material {return false}
+        if _storage._failure != rhs_storage._failure {return false}
         return true
       }
       if !storagesAreEqual {return false}
