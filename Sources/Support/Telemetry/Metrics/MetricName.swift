@@ -87,8 +87,8 @@ package enum MetricName {
     package static let deliveredVersions = "claviger_versions_delivered_total"
     /// Subscriptions of a placement, by state.
     package static let subscriptions = "claviger_subscriptions"
-    /// Seconds until the first lease of a placement's copies ends.
-    package static let leaseLeft = "claviger_subscription_lease_seconds"
+    /// The least share of a lease that is left among a placement's copies; 1 without copies.
+    package static let leaseLeft = "claviger_subscription_lease_left_ratio"
     /// Pulls that this node has sent, by result.
     package static let pulls = "claviger_pulls_total"
 
