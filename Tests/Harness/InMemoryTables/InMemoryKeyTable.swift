@@ -56,6 +56,7 @@ package struct InMemoryKeyTable: KeyTable, Equatable, Sendable {
     package func key(_ id: KeyID) -> Key? { keyRows[id] }
     package func holder(of name: ObjectName) -> KeyID? { keyRows.rows.first { $0.heldNames.contains(name) }?.id }
     package func hasKeys() -> Bool { !keyRows.rows.isEmpty }
+    package func publishedKeys() -> [Key] { keyRows.rows.filter { !$0.publications.isEmpty } }
     package func key(named name: KeyName) -> Key? { names[name].flatMap { keyRows[$0] } }
     package mutating func put(_ key: Key) {
         if let former = keyRows[key.id]?.name { names[former] = nil }
@@ -82,6 +83,7 @@ package struct InMemoryKeyTable: KeyTable, Equatable, Sendable {
     /// In the order of their ids.
     package var resources: [Resource] { resourceRows.rows }
     package func resource(_ id: ResourceID) -> Resource? { resourceRows[id] }
+    package func resources(of kind: ResourceKindNumber) -> [Resource] { resources.filter { $0.id.kind == kind } }
     package mutating func put(_ resource: Resource) { resourceRows[resource.id] = resource }
     package mutating func removeResource(_ id: ResourceID) { resourceRows[id] = nil }
     package func resourceGeneration() -> UInt64 { lastResourceGeneration }

@@ -170,6 +170,7 @@ struct ActionCalls: Sendable {
         case .readSecret, .createSecret, .updateSecret, .deleteSecret, .destroySecret, .describeSecret, .listSecrets,
             .configureSecret, .manageMounts, .createSecretId, .login, .useToken:
             []
+        case .publishKey, .revokePublication, .subscribeKey, .pullKeys: []
         }
     }
 

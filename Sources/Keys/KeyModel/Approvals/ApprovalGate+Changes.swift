@@ -36,6 +36,7 @@ extension ApprovalGate {
         case .backup(let change): return try describe(change, in: &table)
         case .transit(let change): return try describe(change, in: &table)
         case .resources(let changes): return try describe(changes, in: &table)
+        case .publication(let change): return try describe(change, in: &table)
         case .secret, .object: return nil
         case .initialize, .admitHolder, .removeHolder, .updatePlacement, .beginEpoch, .recordReceipt, .activateEpoch,
             .retireEpoch, .putTenantKey, .createKey, .rotateKey, .activateVersion, .disableKey, .enableKey,
@@ -237,7 +238,7 @@ extension ApprovalGate {
     }
 
     private static func describe(_ tags: [KeyTag]) -> String { list(tags.map { pair($0.key, $0.value) }) }
-    private static func list(_ items: [String]) -> String { "[\(items.joined(separator: ", "))]" }
+    static func list(_ items: [String]) -> String { "[\(items.joined(separator: ", "))]" }
     private static func pair(_ key: String, _ value: String) -> String { "\(quoted(key))=\(quoted(value))" }
 
     /// Escapes all but printable ASCII, so that a value cannot pass for another value or line.

@@ -83,8 +83,10 @@ extension Action {
             .init(level: 5, .secret, in: [.secrets])
         case .destroySecret: .init(level: 5, .secret, in: [.secrets], forbiddenWith: [.deleteSecret])
         case .manageMounts, .createSecretId: .init(level: 5, .tenant, in: [])
-        case .releaseKey: .init(level: 5, .key, in: [], forbiddenWith: [.decrypt, .exportKey])
-        case .login, .useToken: .init(level: 5, .ownIdentity, in: [])
+        case .releaseKey, .publishKey: .init(level: 5, .key, in: [], forbiddenWith: [.decrypt, .exportKey])
+        case .revokePublication: .init(level: 5, .key, in: [.manage], forbiddenWith: [.disableKey])
+        case .subscribeKey: .init(level: 5, .key, in: [.manage], forbiddenWith: [.createKey, .importKey])
+        case .login, .useToken, .pullKeys: .init(level: 5, .ownIdentity, in: [])
         }
     }
 }

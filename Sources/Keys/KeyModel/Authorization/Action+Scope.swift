@@ -13,7 +13,7 @@ extension Action {
         case secret
         /// A tenant as a whole, whatever its keys and secrets.
         case tenant
-        /// The caller's own login or token. No policy decides such a call.
+        /// The caller's own login or token, or a partner's pull. No policy decides such a call.
         case ownIdentity
         /// A placement as a whole, whatever its tenants and keys.
         case placement

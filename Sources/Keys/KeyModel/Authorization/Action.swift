@@ -18,6 +18,7 @@ package enum Action: String, Hashable, Sendable, CaseIterable {
     case manageMounts, createSecretId
     case login, useToken
     case releaseKey
+    case publishKey, revokePublication, subscribeKey, pullKeys
 
     /// The actions that policies decide. The others only name calls in audit records.
     package static let decidedByPolicies = allCases.filter { $0.scope != .ownIdentity }

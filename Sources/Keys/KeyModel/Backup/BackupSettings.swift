@@ -119,7 +119,7 @@ package struct EpochEscrow: Hashable, Sendable {
     }
 
     /// As above for anything that was created at this time, in milliseconds since 1970.
-    func mayOpen(createdAt: Int64, destruction: Destruction?) -> Bool {
+    package func mayOpen(createdAt: Int64, destruction: Destruction?) -> Bool {
         // Dates are by the clocks of different proposers.
         guard lastBackupAt >= createdAt - min(max(createdAt, 0), Milliseconds.minute) else { return false }
         guard let destruction, destruction.destroyedAt != nil else { return true }

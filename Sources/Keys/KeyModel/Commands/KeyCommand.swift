@@ -62,6 +62,8 @@ package struct KeyCommand: Hashable, Sendable {
         case transit(TransitCommand)
         /// From feature level `managedObjects` on.
         case object(ObjectCommand)
+        /// From feature level `publications` on.
+        indirect case publication(PublicationCommand)
     }
 
     /// A tenant's key, wrapped under an epoch.

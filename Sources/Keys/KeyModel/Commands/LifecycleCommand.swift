@@ -67,6 +67,9 @@ package enum MaintenanceCommand: Hashable, Sendable {
     /// Deletes those of the resources whose deadline is reached, and abandoned uploads. From feature level `resources`
     /// on.
     case expireResources([ResourceID])
+    /// Ends the key's leases that have run out, or wipes a copy whose lease is seven days over. From feature level
+    /// `publications` on.
+    case endLeases(KeyID)
 }
 
 /// One step of moving keys out from under an old epoch.

@@ -4,7 +4,7 @@ package struct Key: Hashable, Sendable {
     package static let maximumVersions = 1000
 
     package let id: KeyID
-    /// Only a deletion through the transit engine, and its cancellation, change it.
+    /// Only a deletion through the transit engine, the removal of a subscription, and their undoing change it.
     package internal(set) var name: KeyName
     package var specification: KeySpecification
     /// Milliseconds since 1970.
@@ -25,6 +25,10 @@ package struct Key: Hashable, Sendable {
     package var transit = TransitSettings()
     /// Nil for a key that does not exist for KMIP clients.
     package var object: ObjectRecord?
+    /// By partner. This and what follows from feature level `publications` on.
+    package var publications: [Publication] = []
+    /// Nil unless the key is the copy of a partner's key.
+    package var origin: KeyOrigin?
 
     package init(
         id: KeyID, name: KeyName, algorithm: Algorithm, createdAt: Int64, generation: UInt64 = 1,
@@ -59,9 +63,10 @@ package struct Key: Hashable, Sendable {
     /// The version that protects. Nil only in a row that no command can have made.
     package var primaryVersion: KeyVersion? { version(primary) }
 
-    /// The version that was added and waits to become the one that protects.
+    /// The version that was added and waits to become the one that protects. Only its owner activates a
+    /// version of a copy, so a copy has none.
     package var pendingVersion: KeyVersion? {
-        versions.last.flatMap { $0.state == .preActive && $0.number > primary ? $0 : nil }
+        versions.last.flatMap { $0.state == .preActive && $0.number > primary && origin == nil ? $0 : nil }
     }
 
     /// Whether nothing but an end date could be an obstacle.
@@ -81,6 +86,7 @@ package struct Key: Hashable, Sendable {
         guard isEnabled else { return Refusal(.versionOfDisabledKey) }
         guard number >= floor else { return Refusal(.versionBelowFloor, .version(floor)) }
         if let expiry = versions[position].expiry, now >= expiry.date { return Refusal(.versionExpired) }
+        if origin?.isLeaseOver(at: now) == true { return Refusal(.leaseEnded) }
         guard use == .protect else { return nil }
         return number == primary ? refusalWhileHalfMoved : Refusal(.versionNotPrimary, .version(primary))
     }
@@ -97,7 +103,7 @@ package struct Key: Hashable, Sendable {
 package struct KeyVersion: Hashable, Sendable {
     package let number: KeyVersionNumber
     package var state: KeyState
-    /// Nil once destroyed.
+    /// Nil once destroyed, and for a version of a copy that the owner has not delivered.
     package var wrapped: WrappedKeyMaterial?
     /// Milliseconds since 1970.
     package let createdAt: Int64
@@ -116,6 +122,8 @@ package struct KeyVersion: Hashable, Sendable {
     package var isAutomatic = false
     /// Nil unless the version was moved in from Vault. Then it is the date there, or zero if that is unknown.
     package var createdInVaultAt: Int64?
+    /// One for each partner that was ever given the version. From feature level `publications` on.
+    package var deliveries: [Delivery] = []
 
     package init(
         number: KeyVersionNumber, state: KeyState, wrapped: WrappedKeyMaterial?, createdAt: Int64,

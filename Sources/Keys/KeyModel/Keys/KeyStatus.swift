@@ -39,6 +39,7 @@ extension Key {
         if version.state.permits(.process) {
             if let end = version.expiry?.date, end <= now() { return .expired }
             if version.number < floor { return .archived }
+            if origin?.isLeaseOver(at: now()) == true { return .expired }
         }
         switch version.state {
         case .preActive: return .pending

@@ -18,6 +18,14 @@ package struct Destruction: Hashable, Sendable {
     package var backupRetention: Int64 = 0
 
     package init(unusableSince: Int64) { self.unusableSince = unusableSince }
+
+    /// A destruction without a waiting period.
+    init(at now: Int64, lastEpoch: EpochNumber, backupRetention: Int64) {
+        unusableSince = now
+        destroyedAt = now
+        self.lastEpoch = lastEpoch
+        self.backupRetention = backupRetention
+    }
 }
 
 /// How far a version is gone. Dates are milliseconds since 1970, and nil while they are open.
@@ -27,6 +35,8 @@ package struct DestructionReceipt: Hashable, Sendable {
     package let holders: [Wipe]
     /// Everybody who was given a share that opens a backup with the version, each with their latest wipe.
     package private(set) var custodians: [ShareWipe] = []
+    /// Every partner that was ever given the version. Its dates are its own word, or an operator's.
+    package var partners: [Delivery] = []
 
     /// `epoch` is the destruction's last one. Epochs are retired and wiped in order, so it speaks for all before it.
     package init(_ destruction: Destruction, epoch: Epoch?, holders: [Holder], formerHolders: [FormerHolder]) {
@@ -50,17 +60,34 @@ package struct DestructionReceipt: Hashable, Sendable {
         }
     }
 
-    /// Since when no node has a key that leads to the version.
-    package var goneFromStores: Int64? {
+    /// Since when neither the placement nor an honest partner uses the version.
+    package var unusableSince: Int64? { latest(destruction.unusableSince, \.unusableSince) }
+
+    /// Since when no node has a key that leads to the version, here or at a partner.
+    package var goneFromStores: Int64? { latest(goneFromOwnStores, \.wipe.goneFromStores) }
+
+    /// From when no backup has one, here or at a partner.
+    package var goneFromBackups: Int64? {
+        goneFromStores == nil ? nil : latest(goneFromOwnBackups, \.wipe.goneFromBackups)
+    }
+
+    /// Nil while the placement's own date, or that of a partner, is open.
+    private func latest(_ own: Int64?, _ ofPartner: (Delivery) -> Int64?) -> Int64? {
+        let dates = partners.compactMap(ofPartner)
+        return own.flatMap { dates.count == partners.count ? dates.reduce($0, max) : nil }
+    }
+
+    /// Since when no node of this federation has a key that leads to the version.
+    package var goneFromOwnStores: Int64? {
         let dates = holders.compactMap(\.confirmedAt)
         guard let destroyedAt = destruction.destroyedAt, dates.count == holders.count else { return nil }
         return dates.reduce(destroyedAt, max)
     }
 
     /// From when no copy of a node's disk has one, and no share opens a backup that has.
-    package var goneFromBackups: Int64? {
+    package var goneFromOwnBackups: Int64? {
         let dates = custodians.compactMap(\.confirmedAt)
-        guard let goneFromStores, dates.count == custodians.count else { return nil }
-        return dates.reduce(goneFromStores + destruction.backupRetention, max)
+        guard let goneFromOwnStores, dates.count == custodians.count else { return nil }
+        return dates.reduce(goneFromOwnStores + destruction.backupRetention, max)
     }
 }

@@ -14,11 +14,15 @@ package struct KeyExport: Hashable, Sendable {
 
     package init(exportedAt: Int64, requester: String, recipient: [UInt8], approval: [UInt8]) {
         self.exportedAt = exportedAt
-        let isTooLong = requester.utf8.count > Self.longestRequester
-        let beginning = String(decoding: requester.utf8.prefix(Self.longestRequester - 3), as: UTF8.self)
-        self.requester = isTooLong ? beginning + "..." : requester
+        self.requester = Self.shortened(requester)
         self.recipient = recipient
         self.approval = approval
+    }
+
+    /// A principal as a key's row keeps it.
+    static func shortened(_ principal: String) -> String {
+        guard principal.utf8.count > longestRequester else { return principal }
+        return String(decoding: principal.utf8.prefix(longestRequester - 3), as: UTF8.self) + "..."
     }
 
     /// Whether both describe one export. An audit record and a row take their times a moment apart.
@@ -92,6 +96,7 @@ extension KeyVersion {
     package var estimatedSize: Int {
         let exportBytes = exports?.listed.reduce(0) { $0 + $1.requester.utf8.count + 90 } ?? 0
         let overrideBytes = destruction?.overriddenClusters.reduce(0) { $0 + $1.utf8.count + 2 } ?? 0
-        return (wrapped?.bytes.count ?? 0) + 100 + exportBytes + overrideBytes
+        let deliveryBytes = deliveries.reduce(0) { $0 + $1.partner.utf8.count + $1.attestedBy.utf8.count + 60 }
+        return (wrapped?.bytes.count ?? 0) + 100 + exportBytes + overrideBytes + deliveryBytes
     }
 }

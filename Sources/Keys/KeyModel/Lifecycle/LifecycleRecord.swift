@@ -7,6 +7,9 @@ package enum Milliseconds {
     package static let day = 24 * hour
     /// The year 10,000. Dates and lengths stay below it, so that their sums cannot overflow.
     package static let latest: Int64 = 253_402_300_800_000
+
+    /// Whether the value lies between 1970 and `latest`.
+    package static func isDate(_ value: Int64) -> Bool { (0...latest).contains(value) }
 }
 
 /// What a placement's group keeps for turnover and destruction.

@@ -14,7 +14,7 @@ package struct RotationPolicy: Hashable, Sendable {
     /// The one in force. A tenant's default holds for AES keys only: their ciphertexts name the version, while callers
     /// of other keys have to know of a new one.
     package init(of key: Key, tenant: Tenant?) {
-        let inherited = key.algorithm == .aes256 && !key.isImported ? tenant?.rotation : nil
+        let inherited = key.algorithm == .aes256 && !key.isImported && key.origin == nil ? tenant?.rotation : nil
         self = key.rotation ?? inherited ?? RotationPolicy()
     }
 

@@ -97,6 +97,7 @@ extension Key {
 
     /// Clients expect the same bytes under one id, and a rotation must not activate a key for them.
     func checkTakesVersions() throws(Refusal) {
+        try validateIsOwn()
         guard !algorithm.isRaw else { throw Refusal(.keyNeverRotates, .key(name)) }
         guard primaryVersion?.state != .awaitingActivation else { throw Refusal(.preActiveKeyCannotRotate, .key(name)) }
     }

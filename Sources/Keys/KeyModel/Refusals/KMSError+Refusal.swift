@@ -23,7 +23,7 @@ extension KMSError.Reason {
         case .stateCompromised: .compromised
         case .stateDeactivated: .deactivated
         case .statePending, .statePreActive: .versionPending
-        case .versionExpired: .expired
+        case .versionExpired, .leaseEnded: .expired
         case .versionBelowFloor: .belowFloor
         case .versionNotPrimary: .versionNotPrimary
         case .versionMissing: .versionUnknown
@@ -69,6 +69,7 @@ extension KMSError.Reason {
         case .noSuchPlacement: .placement
         case .noSuchGroup: .group
         case .noSuchSecret: .resource(kind: "kv-secret")
+        case .noSuchSubscription: .resource(kind: "subscription")
         default: nil
         }
     }

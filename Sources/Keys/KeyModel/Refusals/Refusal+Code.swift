@@ -24,6 +24,19 @@ extension Refusal.Reason {
             .invalidRequest
         case .keyNeverRotates, .preActiveKeyCannotRotate, .statePreActive, .nothingToActivate: .invalidKeyState
         case .objectNameTaken: .alreadyExists
+        case .partnerUnknown, .partnerTakesNoKeys, .unpublishableActions, .leaseOutOfRange, .malformedPull,
+            .sourceOutsidePartner:
+            .invalidRequest
+        case .partnerOutsidePlacement, .partnerServesPlaintextOutside: .sovereigntyViolation
+        case .keyNotPublishable, .endingKeyNotPublishable, .publicationWithoutApprovers, .partnerPlacementChanged,
+            .notPublished, .versionAwaitsPartners, .partnerSilent, .noOpenPartnerWipe, .keyIsCopy, .copyDisabledByOwner,
+            .leaseEnded:
+            .invalidKeyState
+        case .tooManyPartnersOfKey, .tooManyPublishedKeys, .tooManySubscriptions: .quotaExceeded
+        case .pullOvertaken: .generationConflict
+        case .actionNotPublished: .permissionDenied
+        case .noSuchSubscription: .keyNotFound
+        case .alreadySubscribed, .wipeStillReported: .alreadyExists
         case .unknownResourceKind: .unsupported
         case .malformedResourceName, .malformedResource, .resourceBodyTooLarge, .resourceEntrySize,
             .resourceChangedTwice:

@@ -404,5 +404,34 @@ extension Refusal {
         case objectDoesNotFitKey = 2537
         case statePreActive = 2538
         case nothingToActivate = 2539
+
+        // Publications and subscriptions
+        case partnerUnknown = 2549
+        case partnerTakesNoKeys = 2550
+        case partnerOutsidePlacement = 2551
+        case partnerServesPlaintextOutside = 2552
+        case keyNotPublishable = 2553
+        case endingKeyNotPublishable = 2554
+        case publicationWithoutApprovers = 2555
+        case unpublishableActions = 2556
+        case leaseOutOfRange = 2557
+        case tooManyPartnersOfKey = 2558
+        case tooManyPublishedKeys = 2559
+        case partnerPlacementChanged = 2560
+        case notPublished = 2561
+        case versionAwaitsPartners = 2562
+        case partnerSilent = 2563
+        case noOpenPartnerWipe = 2564
+        case malformedPull = 2565
+        case pullOvertaken = 2566
+        case keyIsCopy = 2567
+        case copyDisabledByOwner = 2568
+        case leaseEnded = 2569
+        case actionNotPublished = 2570
+        case noSuchSubscription = 2571
+        case sourceOutsidePartner = 2572
+        case alreadySubscribed = 2573
+        case wipeStillReported = 2574
+        case tooManySubscriptions = 2575
     }
 }

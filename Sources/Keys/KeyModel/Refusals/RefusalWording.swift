@@ -91,6 +91,60 @@ enum RefusalWording {
         .objectDoesNotFitKey: "a key of {0} cannot be this kind of KMIP object",
         .statePreActive: "pre-active",
         .nothingToActivate: "only a pre-active key can be activated",
+        .partnerUnknown: "the placement has no partner of this name: `claviger partner list` shows its partners",
+        .partnerTakesNoKeys: """
+        the partner {0} has only callers: add it again from the file that `claviger partner describe` writes \
+        there
+        """,
+        .partnerOutsidePlacement: """
+        the partner {0} is under the jurisdiction {1}, which placement {2} does not allow: no key of that \
+        placement can go there, but a policy can let the partner's callers use it here
+        """,
+        .partnerServesPlaintextOutside: """
+        the partner {0} serves plaintext under the jurisdiction {1}, which servePlaintextAt of placement {2} \
+        does not allow: the partner must narrow its rule, and be added again
+        """,
+        .keyNotPublishable:
+            "the key {0} was not made exportable, so it can never be published: create an exportable key",
+        .endingKeyNotPublishable: "the key {0} is destroyed or scheduled for destruction, so it cannot be published",
+        .publicationWithoutApprovers:
+            "a publication requires approval, and placement {0} has no approvers: name them first",
+        .unpublishableActions: "a key is published for at least one of the actions {0}, and for no other",
+        .leaseOutOfRange: "a lease lasts from 1 minute to 90 days",
+        .tooManyPartnersOfKey:
+            "the key {0} can be published to at most {1} partners, whose declarations have 16 KiB together",
+        .tooManyPublishedKeys: "a placement publishes at most {0} keys at a time: revoke a publication first",
+        .partnerPlacementChanged: """
+        the name {0} stood for another placement, which has not reported its wipe of the key {1}: revoke that \
+        publication and run `claviger partner attest-wipe`, or add the new partner under another name
+        """,
+        .notPublished:
+            "the key {0} is not published to the partner {1}: `claviger publication list` shows its partners",
+        .versionAwaitsPartners:
+            "version {0} of the key {1} waits until the partner {2} has it, or until that partner's lease ends",
+        .partnerSilent: "the partner {0} has not reported lately whether it uses version {1} of the key {2}",
+        .noOpenPartnerWipe:
+            "no wipe of the partner {0} is open: only a destroyed version or a publication that has ended has one",
+        .malformedPull: "the request or the answer of a pull is malformed",
+        .pullOvertaken: "the key or the subscription has changed during the pull: the next pull repeats it",
+        .keyIsCopy: """
+        the key {0} is a copy from the partner {1}, who alone can change it or pass it on: here it can be \
+        disabled, or wiped with `claviger subscription remove`
+        """,
+        .copyDisabledByOwner:
+            "the partner {1} has disabled or withholds the key of which {0} is a copy: ask that partner",
+        .leaseEnded: "the lease of this copy has ended: `claviger subscription list` shows why it was not renewed",
+        .actionNotPublished: "the owner of the copy {0} has not published it for {1}, only for {2}",
+        .noSuchSubscription: "there is no subscription {0}",
+        .sourceOutsidePartner:
+            "the partner {0} stands for its placement {1}, so only a key of that placement can be subscribed to",
+        .alreadySubscribed:
+            "the placement has a subscription to {0} already, under the name {1}: use or remove that one",
+        .wipeStillReported: """
+        the removed subscription {0} has yet to report its wipe to its owner: choose another name, or remove it \
+        again without its report
+        """,
+        .tooManySubscriptions: "a placement has at most {0} subscriptions: remove one first",
         .malformedFingerprint: "the fingerprint of imported material has 32 bytes",
         .placementHasApprovers: "placement {0} has approvers, who must agree to its removal",
         .pruneWithoutApprovers:

@@ -40,6 +40,7 @@ package struct ResourceKind: Hashable, Sendable {
         ResourceKind(30, "cluster-records", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .attachedToKey]),
         ResourceKind(37, "object-id", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .attachedToKey]),
         ResourceKind(38, "key-certificate", level: 5, [.backedUp, .restoredWithTenant, .inMemory, .attachedToKey]),
+        ResourceKind(41, "subscription", level: 5, [.backedUp, .inMemory]),
     ]
 
     /// How replication treats the resources of a kind.

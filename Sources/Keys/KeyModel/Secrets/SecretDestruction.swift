@@ -27,11 +27,9 @@ package struct SecretDestruction: Hashable, Sendable {
     package func receipt(
         epoch: Epoch?, holders: [Holder], lifecycle: LifecycleRecord, escrows: [EpochEscrow]
     ) -> DestructionReceipt {
-        var destruction = Destruction(unusableSince: destroyedAt)
-        destruction.destroyedAt = destroyedAt
-        destruction.lastEpoch = lastEpoch
         // Copies that exist when the retention grows may be kept for the longer time.
-        destruction.backupRetention = max(backupRetention, lifecycle.settings.backupRetention)
+        let retention = max(backupRetention, lifecycle.settings.backupRetention)
+        let destruction = Destruction(at: destroyedAt, lastEpoch: lastEpoch, backupRetention: retention)
         var receipt = DestructionReceipt(
             destruction, epoch: epoch, holders: holders, formerHolders: lifecycle.formerHolders)
         for escrow in escrows where escrow.mayOpen(createdAt: createdAt, destruction: destruction) {

@@ -37,6 +37,8 @@ package enum FeatureLevel {
     package static let clusterRecords = codedRefusals
     /// Raw keys and secrets, their release, the pre-active state and the attributes of KMIP.
     package static let managedObjects = codedRefusals
+    /// Keys that are published to partners, subscriptions, and the copies that those make.
+    package static let publications = codedRefusals
     /// The newest behaviour which this program knows.
     package static let highest = codedRefusals
 

@@ -85,6 +85,9 @@ extension KeyStateMachine {
         guard number > key.primary else {
             throw Refusal(.laterVersionIsPrimary, .key(name), .version(key.primary))
         }
+        if key.pendingVersion?.number == number, !key.awaitedPartners.isEmpty {
+            throw Refusal(.versionAwaitsPartners, .version(number), .key(name), .names(key.awaitedPartners))
+        }
         key.versions[position].state = state
         key.versions[position].activatedAt = now
         // What protected before only opens from here on, unless a redo has disabled it.
@@ -99,9 +102,10 @@ extension KeyStateMachine {
     }
 
     static func setEnabled<Table: KeyTable>(
-        _ isEnabled: Bool, key name: KeyName, in table: inout Table
+        _ isEnabled: Bool, key name: KeyName, now: Int64, in table: inout Table
     ) throws(Refusal) -> CommandOutcome {
         var key = try self.key(name, in: &table)
+        if key.origin != nil { try setCopyEnabled(isEnabled, key, now: now, in: &table) }
         if key.isEnabled == isEnabled { return .updated(key) }
         key.isEnabled = isEnabled
         return try update(&key, in: &table)
@@ -142,6 +146,7 @@ extension KeyStateMachine {
         guard !isFull else { throw Refusal(.keyGenerationExhausted) }
         key.generation = generation
         dropTakenNames(of: &key, in: &table)
+        key.settleDeliveries()
         table.put(key)
         return .updated(key)
     }

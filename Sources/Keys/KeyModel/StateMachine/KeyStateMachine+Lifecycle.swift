@@ -152,13 +152,15 @@ extension KeyStateMachine {
         return try update(&key, in: &table)
     }
 
-    private static func checkUnused<Table: KeyTable>(
+    static func checkUnused<Table: KeyTable>(
         _ versions: [KeyVersionNumber], of key: Key, now: Int64, in table: inout Table
     ) throws(Refusal) {
-        guard let last = table.usage(of: key.id)?.callers.first(where: { versions.contains($0.version) }),
+        if let last = table.usage(of: key.id)?.callers.first(where: { versions.contains($0.version) }),
             last.lastUsed > now - KeyUsage.recent
-        else { return }
-        throw Refusal(.versionRecentlyUsed, .version(last.version), .key(key.name))
+        {
+            throw Refusal(.versionRecentlyUsed, .version(last.version), .key(key.name))
+        }
+        try key.checkPartnersReported(on: versions, now: now)
     }
 
     static func destroyDue<Table: KeyTable>(
@@ -173,14 +175,14 @@ extension KeyStateMachine {
 
     /// Drops the wraps, and marks every key above them for replacement. The newest tenant key and epoch are among
     /// those even where they never wrapped the version in a row: a refused command may have done so in a log.
-    private static func destroy<Table: KeyTable>(
+    static func destroy<Table: KeyTable>(
         _ numbers: [KeyVersionNumber], of key: Key, now: Int64, in table: inout Table
     ) throws(Refusal) -> CommandOutcome {
-        guard let epoch = table.epochStatus().current, var tenant = table.tenant(key.tenant) else {
+        guard let epoch = table.epochStatus().current, table.tenant(key.tenant) != nil else {
             throw Refusal(.keyHierarchyBroken)
         }
         var key = key
-        var record = table.lifecycle()
+        let record = table.lifecycle()
         for place in numbers.compactMap(key.position(of:)) {
             var destruction = key.versions[place].destruction ?? Destruction(unusableSince: now)
             destruction.unusableSince = min(destruction.unusableSince, key.versions[place].expiry?.date ?? now, now)
@@ -195,11 +197,19 @@ extension KeyStateMachine {
         }
         let outcome = try update(&key, in: &table)
         removeAttachments(of: numbers, in: key, &table)
-        for place in tenant.keys.indices { tenant.keys[place].isOutgoing = true }
-        table.put(tenant)
+        replaceKeys(of: key.tenant, upTo: epoch, in: &table)
+        return outcome
+    }
+
+    /// Marks the tenant's keys, and the epochs up to this one, for replacement.
+    static func replaceKeys<Table: KeyTable>(of name: TenantName, upTo epoch: EpochNumber, in table: inout Table) {
+        if var tenant = table.tenant(name) {
+            for place in tenant.keys.indices { tenant.keys[place].isOutgoing = true }
+            table.put(tenant)
+        }
+        var record = table.lifecycle()
         record.outgoingEpoch = max(record.outgoingEpoch, epoch)
         table.setLifecycle(record)
-        return outcome
     }
 }
 

@@ -24,6 +24,7 @@ extension KeyStateMachine {
             for report in reports { record(report, in: &table) }
         case .anchorAudit(let anchor): try put(anchor, by: gate.verifier, in: &table)
         case .expireResources(let ids): try expire(ids, now: now, in: &table)
+        case .endLeases(let id): return try endLeases(of: id, index: gate.index, now: now, in: &table)
         }
         return .accepted
     }

@@ -27,6 +27,7 @@ extension KeyStateMachine {
         // A key that was deleted before the backup stays so, because its successor may still follow.
         let undoesDeletion = !part.isDeleted && key.versions.contains { !$0.state.isEnding }
         if undoesDeletion { try returnName(to: &key, in: &table) }
+        key.restorePublications(of: part, onto: present, now: now, in: table.lifecycle())
         // The primary version may come in a later part, or never.
         key.primary = min(key.primary, last.number)
         if present == nil, !grants.isEmpty { table.setGrants(Array(grants.prefix(Grant.most)), on: key.id) }
@@ -68,6 +69,7 @@ extension KeyStateMachine {
             destruction, epoch: table.epoch(destruction.lastEpoch), holders: table.holders(),
             formerHolders: table.lifecycle().formerHolders)
         for escrow in table.escrows() where escrow.mayOpen(version) { receipt.add(escrow) }
+        receipt.partners = version.deliveries
         return receipt
     }
 }
@@ -76,7 +78,7 @@ extension Key {
     /// Whether this key of a backup can be added. `present` is the placement's key with the same id, which may have
     /// been deleted since, or have got its name back.
     package func fits(_ present: Key?, holderOfName: KeyID?) -> Bool {
-        holderOfName ?? id == id && present?.name.original ?? name.original == name.original
+        holderOfName ?? id == id && present?.origin == nil && present?.name.original ?? name.original == name.original
     }
 
     /// Throws unless commands can have made this key and its grants. The right on one tenant is enough to bring a
@@ -86,6 +88,7 @@ extension Key {
         try rotation?.check()
         try transit.validate(for: specification)
         try checkRestoredObject(featureLevel: featureLevel)
+        try checkRestoredPublications(featureLevel: featureLevel)
         for grant in grants { try grant.validate(at: 0) }
         let dates = [createdAt] + versions.flatMap(\.dates)
         let hasSoundDates = dates.allSatisfy { (0...2 * Milliseconds.latest).contains($0) }

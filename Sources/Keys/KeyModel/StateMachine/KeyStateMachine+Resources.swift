@@ -121,8 +121,15 @@ extension KeyStateMachine {
         }
     }
 
-    /// Throws if a resource has the name that a new key is to get.
+    /// Throws if a resource has the name that a new key is to get, or if a subscription keeps it for its copy.
     static func checkNameIsFree<Table: KeyTable>(_ name: KeyName, in table: inout Table) throws(Refusal) {
+        try checkNoResourceHas(name, in: &table)
+        if subscription(name, in: &table)?.isRemoved == false {
+            throw Refusal(.nameTakenByResource, .key(name), .name("subscription"))
+        }
+    }
+
+    static func checkNoResourceHas<Table: KeyTable>(_ name: KeyName, in table: inout Table) throws(Refusal) {
         for kind in table.resourceCatalog.kinds where kind.has(.sharesKeyNames) {
             guard table.resource(ResourceID(kind: kind.number, tenant: name.tenant, name: name.key)) == nil else {
                 throw Refusal(.nameTakenByResource, .key(name), .name(kind.name))

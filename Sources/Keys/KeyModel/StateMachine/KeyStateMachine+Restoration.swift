@@ -106,7 +106,10 @@ extension KeyStateMachine {
         // The abandoned history may have wrapped keys under an epoch that is only pending here. No receipt would wait
         // for that epoch's key, so it must never be used.
         for epoch in table.epochsInUse() where epoch.state == .pending { _ = try retireEpoch(epoch.number, in: &table) }
-        if origin.isRecovery { noteRecovery(in: &table) }
+        if origin.isRecovery {
+            noteRecovery(in: &table)
+            noteRecoveryOfPartners(now: min(table.clock(), Milliseconds.latest), in: &table)
+        }
         guard let stage = opening.firstStage, present.restoreRefusal == nil else { return }
         var restoration = present.restoration ?? Restoration(stage, origin: origin, attempt: attempt)
         if present.restoration == nil { restoration.formerApprovers = table.approvers() }
@@ -171,6 +174,7 @@ extension KeyStateMachine {
             else { return }
             return replace(resource, with: nil, of: kind, in: &table)
         }
+        if case .disableKey(let id) = change { redoDisabling(ofCopy: id, now: now, in: &table) }
         guard let before = change.key.flatMap({ table.key($0) }) else { return }
         var key = before
         key.redo(change, now: now)

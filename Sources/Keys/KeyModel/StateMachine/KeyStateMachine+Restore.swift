@@ -167,6 +167,7 @@ extension KeyStateMachine {
         }
         try checkNameIsFree(part.name, in: &table)
         try part.checkRestoredObject(featureLevel: table.featureLevel())
+        try part.checkRestoredPublications(featureLevel: table.featureLevel())
         var key = present ?? part
         key.versions = present?.versions ?? []
         let tenant = table.tenant(part.tenant)
@@ -180,6 +181,8 @@ extension KeyStateMachine {
             key.versions.append(version)
         }
         dropTakenNames(of: &key, in: &table)
+        let now = min(table.clock(), Milliseconds.latest)
+        key.restorePublications(of: part, onto: present, now: now, in: table.lifecycle())
         if key != present, !key.versions.isEmpty { table.put(key) }
     }
 }
@@ -200,6 +203,7 @@ extension KeyCommand {
     fileprivate var isTimed: Bool {
         switch body {
         case .maintenance(.tick), .maintenance(.destroyDue), .maintenance(.expireResources): true
+        case .maintenance(.endLeases), .publication(.applyPull), .publication(.recordDelivery): true
         case .rotateKey: header.principal.hasPrefix("node/")
         default: false
         }

@@ -1,7 +1,7 @@
 /// Brings resources back from a backup.
 extension KeyStateMachine {
     /// A backup with a higher generation was made by no program, and would let the counter overflow.
-    private static let highestRestoredGeneration: UInt64 = 1 << 62
+    static let highestRestoredGeneration: UInt64 = 1 << 62
 
     /// Stores a part of a whole restore. The resource follows its parts.
     static func restore<Table: KeyTable>(_ part: ResourcePart, in table: inout Table) throws(Refusal) {
@@ -27,7 +27,8 @@ extension KeyStateMachine {
             throw Refusal(.restoredResourceInvalid, .name(kind.name), .name(id.path))
         }
         if let upload { table.remove(upload) }
-        table.put(restoredReceipt(resource, under: table.epochStatus().current))
+        let restored = restoredSubscription(resource, in: &table)
+        table.put(restoredReceipt(restored, under: table.epochStatus().current))
         if resource.generation > table.resourceGeneration() { table.setResourceGeneration(resource.generation) }
     }
 

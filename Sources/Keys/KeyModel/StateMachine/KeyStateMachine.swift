@@ -64,6 +64,7 @@ package enum KeyStateMachine {
         do {
             try checkNotRestoring(command, in: &table)
             try checkExpectedKey(of: command, in: &table)
+            try checkNotAboutCopy(command.body, in: &table)
             try checkGeneration(command, in: &table)
             try checkOverrides(of: command, in: &table)
             let date = date(of: command.header, clock: gate.now, in: &table)
@@ -116,8 +117,8 @@ package enum KeyStateMachine {
                 name, expected: expected, wrapped: wrapped, isAutomatic: isAutomatic, now: now, in: &table)
         case .importVersion(let command): return try importVersion(command, now: now, in: &table)
         case .activateVersion(let name, let number): return try activateVersion(name, number, now: now, in: &table)
-        case .disableKey(let name): return try setEnabled(false, key: name, in: &table)
-        case .enableKey(let name): return try setEnabled(true, key: name, in: &table)
+        case .disableKey(let name): return try setEnabled(false, key: name, now: now, in: &table)
+        case .enableKey(let name): return try setEnabled(true, key: name, now: now, in: &table)
         case .setTags(let name, let tags): return try setTags(name, tags, in: &table)
         case .changeTags(let name, let change):
             return try setTags(name, tags(of: name, after: change, in: &table), in: &table)
@@ -135,6 +136,7 @@ package enum KeyStateMachine {
         case .resources(let changes): return try apply(changes, now: now, in: &table)
         case .secret(let command): return try apply(command, now: now, in: &table)
         case .object(let command): return try apply(command, now: now, in: &table)
+        case .publication(let command): return try apply(command, gate, now: now, in: &table)
         }
     }
 

@@ -35,6 +35,8 @@ package protocol KeyTable: AccessTable, ResourceRows {
     /// The key that has the name among its `heldNames`.
     mutating func holder(of name: ObjectName) -> KeyID?
     mutating func hasKeys() -> Bool
+    /// The keys that have or had a publication, by id.
+    mutating func publishedKeys() -> [Key]
     /// The id of a key never changes. If its name does, the former name leads to no key any more.
     mutating func put(_ key: Key)
     /// How many versions are wrapped under a tenant's key.

@@ -3,6 +3,8 @@ package protocol ResourceRows {
     var resourceCatalog: ResourceCatalog { get }
 
     mutating func resource(_ id: ResourceID) -> Resource?
+    /// In the order of their ids. Only for kinds of which a placement has few.
+    mutating func resources(of kind: ResourceKindNumber) -> [Resource]
     mutating func put(_ resource: Resource)
     mutating func removeResource(_ id: ResourceID)
     /// The highest generation that any resource has had; zero at first.

@@ -57,6 +57,7 @@ extension KeyCommand.Body {
             name
         case .importVersion(let version): version.name
         case .object(let command): command.keyName
+        case .publication(let command): command.keyName
         default: nil
         }
     }

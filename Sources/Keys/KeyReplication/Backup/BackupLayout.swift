@@ -76,7 +76,10 @@ struct BackupLayout {
 
     private var keyRuns: [BackupRuns.Run] {
         var ages = image.keyRows.enumerated().compactMap { slot, row in
-            (image.view.decode(row) as Key?).map { (createdAt: $0.createdAt, id: $0.id, slot: slot) }
+            // A copy in a backup would outlast its lease and its owner's destruction.
+            (image.view.decode(row) as Key?).flatMap {
+                $0.origin == nil ? (createdAt: $0.createdAt, id: $0.id, slot: slot) : nil
+            }
         }
         ages.sort { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }
         var usage = [KeyID: Int](minimumCapacity: image.usageRows.count)

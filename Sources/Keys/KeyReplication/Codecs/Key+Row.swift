@@ -15,6 +15,8 @@ extension Key: StoredRow {
         if proto.hasRotation { rotation = RotationPolicy(proto.rotation) }
         if proto.hasTransit { transit = TransitSettings(proto.transit) }
         if proto.hasObject { object = ObjectRecord(proto.object) }
+        publications = try proto.publications.map(Publication.init(_:))
+        if proto.hasOrigin { origin = try KeyOrigin(proto.origin) }
     }
 
     package var proto: ProtoKeyRow {
@@ -35,6 +37,8 @@ extension Key: StoredRow {
         if let rotation { row.rotation = rotation.proto }
         if transit != TransitSettings() { row.transit = transit.proto }
         if let object { row.object = object.proto }
+        row.publications = publications.map(\.proto)
+        if let origin { row.origin = origin.proto }
         return row
     }
 }
@@ -52,6 +56,7 @@ extension KeyVersion {
         if proto.hasExports { exports = ExportHistory(proto.exports) }
         isAutomatic = proto.automatic
         if proto.hasCreatedInVaultAt { createdInVaultAt = proto.createdInVaultAt }
+        deliveries = try proto.deliveries.map(Delivery.init(_:))
         guard proto.hasReturned else { return }
         returned = VersionReturn(destroyedAt: proto.returned.destroyedAt, restoredAt: proto.returned.restoredAt)
     }
@@ -65,13 +70,11 @@ extension KeyVersion {
         if let activatedAt { row.activatedAt = activatedAt }
         if let deactivatedAt { row.deactivatedAt = deactivatedAt }
         if let compromisedAt { row.compromisedAt = compromisedAt }
-        if let expiry {
-            row.expiry.date = expiry.date
-            row.expiry.elapsed = expiry.elapsed
-        }
+        if let expiry { row.expiry = expiry.proto }
         if let destruction { row.destruction = destruction.proto }
         if let exports { row.exports = exports.proto }
         row.automatic = isAutomatic
+        row.deliveries = deliveries.map(\.proto)
         if let createdInVaultAt { row.createdInVaultAt = createdInVaultAt }
         if let returned {
             row.returned.destroyedAt = returned.destroyedAt

@@ -100,6 +100,7 @@ extension KeyCommand.Body {
         case .resources(let row): self = .resources(try row.changes.map(ResourceChange.init(_:)))
         case .secret(let row): self = .secret(try SecretCommand(row))
         case .object(let row): self = .object(try ObjectCommand(row))
+        case .publication(let row): self = .publication(try PublicationCommand(row))
         }
     }
 
@@ -180,6 +181,7 @@ extension KeyCommand.Body {
         case .resources(let changes): return .resources(.with { $0.changes = changes.map(\.proto) })
         case .secret(let command): return .secret(command.proto)
         case .object(let command): return .object(command.proto)
+        case .publication(let command): return .publication(command.proto)
         }
     }
 }

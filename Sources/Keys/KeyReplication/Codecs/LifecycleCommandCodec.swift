@@ -90,6 +90,7 @@ extension MaintenanceCommand {
         case 7: self = .recordUsage(try row.usage.map(KeyUsage.init(_:)))
         case 8: self = .anchorAudit(AuditAnchor(row.anchor))
         case 9: self = .expireResources(try row.resources.map(ResourceID.init(_:)))
+        case 10: self = .endLeases(try required(KeyID(hexadecimal: row.key), "a key's id"))
         default: throw CodecError("a maintenance command is of a kind that is not known here")
         }
     }
@@ -126,6 +127,9 @@ extension MaintenanceCommand {
         case .expireResources(let ids):
             row.kind = 9
             row.resources = ids.map(\.proto)
+        case .endLeases(let id):
+            row.kind = 10
+            row.key = id.description
         }
         return row
     }
@@ -136,9 +140,7 @@ extension Rewrap {
         switch proto.item {
         case .tenantKey(let row): self = .tenantKey(try KeyCommand.PutTenantKey(row))
         case .versions(let row):
-            let versions = try row.versions.map { version throws(CodecError) in
-                Version(number: KeyVersionNumber(version.number), wrapped: try WrappedKeyMaterial(version.wrapped))
-            }
+            let versions = try row.versions.map(Version.init(_:))
             self = .versions(try required(KeyID(row.key), "a key's id"), versions)
         case .dataKey(let row):
             self = .dataKey(
@@ -156,12 +158,7 @@ extension Rewrap {
         case .tenantKey(let command): row.tenantKey = command.proto
         case .versions(let id, let versions):
             row.versions.key = Data(id.bytes)
-            row.versions.versions = versions.map { version in
-                .with {
-                    $0.number = version.number.rawValue
-                    $0.wrapped = version.wrapped.proto
-                }
-            }
+            row.versions.versions = versions.map(\.proto)
         case .dataKey(let id, let old, let new):
             row.dataKey.resource = id.proto
             row.dataKey.from = old.proto

@@ -3,11 +3,16 @@ package import KeyModel
 // The numbers are those of `KeyRow` and its parts in key_model.proto and lifecycle.proto.
 
 extension Key {
-    /// Reads any row whose texts are ASCII, except those of KMIP objects.
+    /// Reads any row whose texts are ASCII, except those of KMIP objects, published keys and copies.
     @inline(never)
     package static func direct(from bytes: [UInt8]) -> Key? { FieldReader.read(bytes) { $0.key() } }
 
-    package var directBytes: [UInt8]? { object == nil ? FieldWriter.bytes { $0.write(self) } : nil }
+    package var directBytes: [UInt8]? {
+        guard object == nil, publications.isEmpty, origin == nil, versions.allSatisfy(\.deliveries.isEmpty) else {
+            return nil
+        }
+        return FieldWriter.bytes { $0.write(self) }
+    }
 }
 
 extension FieldReader {

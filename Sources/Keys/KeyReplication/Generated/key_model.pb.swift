@@ -588,6 +588,12 @@ package nonisolated struct ProtoKeyVersionRow: @unchecked Sendable {
   /// Clears the value of `createdInVaultAt`. Subsequent reads from it will return its default value.
   package mutating func clearCreatedInVaultAt() {_uniqueStorage()._createdInVaultAt = nil}
 
+  /// from feature level 5 on
+  package var deliveries: [ProtoDeliveryRow] {
+    get {_storage._deliveries}
+    set {_uniqueStorage()._deliveries = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -766,6 +772,22 @@ package nonisolated struct ProtoKeyRow: @unchecked Sendable {
   package var hasObject: Bool {_storage._object != nil}
   /// Clears the value of `object`. Subsequent reads from it will return its default value.
   package mutating func clearObject() {_uniqueStorage()._object = nil}
+
+  /// from feature level 5 on
+  package var publications: [ProtoPublicationRow] {
+    get {_storage._publications}
+    set {_uniqueStorage()._publications = newValue}
+  }
+
+  /// from feature level 5 on
+  package var origin: ProtoKeyOriginRow {
+    get {_storage._origin ?? ProtoKeyOriginRow()}
+    set {_uniqueStorage()._origin = newValue}
+  }
+  /// Returns true if `origin` has been explicitly set.
+  package var hasOrigin: Bool {_storage._origin != nil}
+  /// Clears the value of `origin`. Subsequent reads from it will return its default value.
+  package mutating func clearOrigin() {_uniqueStorage()._origin = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1479,6 +1501,14 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     set {_uniqueStorage()._body = .object(newValue)}
   }
 
+  package var publication: ProtoPublicationCommandRow {
+    get {
+      if case .publication(let v)? = _storage._body {return v}
+      return ProtoPublicationCommandRow()
+    }
+    set {_uniqueStorage()._body = .publication(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Body: Equatable, Sendable {
@@ -1515,6 +1545,7 @@ package nonisolated struct ProtoKeyCommandRow: @unchecked Sendable {
     case changeTags(ProtoKeyCommandRow.ChangeTags)
     case transit(ProtoTransitCommandRow)
     case object(ProtoObjectCommandRow)
+    case publication(ProtoPublicationCommandRow)
 
   }
 
@@ -2092,6 +2123,257 @@ package nonisolated struct ProtoTransitCommandRow: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
+/// From feature level 5 on, as the next one.
+package nonisolated struct ProtoPullAnswerRow: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// 1 published, 2 unknown, 3 withheld, 4 interrupted, 5 revoked, 6 superseded
+  package var status: UInt32 {
+    get {_storage._status}
+    set {_uniqueStorage()._status = newValue}
+  }
+
+  package var position: ProtoHistoryPositionRow {
+    get {_storage._position ?? ProtoHistoryPositionRow()}
+    set {_uniqueStorage()._position = newValue}
+  }
+  /// Returns true if `position` has been explicitly set.
+  package var hasPosition: Bool {_storage._position != nil}
+  /// Clears the value of `position`. Subsequent reads from it will return its default value.
+  package mutating func clearPosition() {_uniqueStorage()._position = nil}
+
+  package var key: ProtoPullAnswerRow.Key {
+    get {_storage._key ?? ProtoPullAnswerRow.Key()}
+    set {_uniqueStorage()._key = newValue}
+  }
+  /// Returns true if `key` has been explicitly set.
+  package var hasKey: Bool {_storage._key != nil}
+  /// Clears the value of `key`. Subsequent reads from it will return its default value.
+  package mutating func clearKey() {_uniqueStorage()._key = nil}
+
+  package var grantsLease: Bool {
+    get {_storage._grantsLease}
+    set {_uniqueStorage()._grantsLease = newValue}
+  }
+
+  package var acknowledgesWipe: Bool {
+    get {_storage._acknowledgesWipe}
+    set {_uniqueStorage()._acknowledgesWipe = newValue}
+  }
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated struct Version: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var state: ProtoKeyStateRow {
+      get {_state ?? ProtoKeyStateRow()}
+      set {_state = newValue}
+    }
+    /// Returns true if `state` has been explicitly set.
+    package var hasState: Bool {self._state != nil}
+    /// Clears the value of `state`. Subsequent reads from it will return its default value.
+    package mutating func clearState() {self._state = nil}
+
+    package var createdAt: Int64 = 0
+
+    package var activatedAt: Int64 {
+      get {_activatedAt ?? 0}
+      set {_activatedAt = newValue}
+    }
+    /// Returns true if `activatedAt` has been explicitly set.
+    package var hasActivatedAt: Bool {self._activatedAt != nil}
+    /// Clears the value of `activatedAt`. Subsequent reads from it will return its default value.
+    package mutating func clearActivatedAt() {self._activatedAt = nil}
+
+    package var expiresAt: Int64 {
+      get {_expiresAt ?? 0}
+      set {_expiresAt = newValue}
+    }
+    /// Returns true if `expiresAt` has been explicitly set.
+    package var hasExpiresAt: Bool {self._expiresAt != nil}
+    /// Clears the value of `expiresAt`. Subsequent reads from it will return its default value.
+    package mutating func clearExpiresAt() {self._expiresAt = nil}
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _state: ProtoKeyStateRow? = nil
+    fileprivate var _activatedAt: Int64? = nil
+    fileprivate var _expiresAt: Int64? = nil
+  }
+
+  package nonisolated struct Key: Sendable {
+    // SwiftProtobuf.Message conformance is added in an extension below. See the
+    // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+    // methods supported on all messages.
+
+    package var id: Data = Data()
+
+    package var algorithm: UInt32 = 0
+
+    package var purpose: String = String()
+
+    package var terms: ProtoTermsRow {
+      get {_terms ?? ProtoTermsRow()}
+      set {_terms = newValue}
+    }
+    /// Returns true if `terms` has been explicitly set.
+    package var hasTerms: Bool {self._terms != nil}
+    /// Clears the value of `terms`. Subsequent reads from it will return its default value.
+    package mutating func clearTerms() {self._terms = nil}
+
+    package var revision: ProtoRevisionRow {
+      get {_revision ?? ProtoRevisionRow()}
+      set {_revision = newValue}
+    }
+    /// Returns true if `revision` has been explicitly set.
+    package var hasRevision: Bool {self._revision != nil}
+    /// Clears the value of `revision`. Subsequent reads from it will return its default value.
+    package mutating func clearRevision() {self._revision = nil}
+
+    package var enabled: Bool = false
+
+    package var primary: UInt32 = 0
+
+    package var floor: UInt32 = 0
+
+    package var versions: [ProtoPullAnswerRow.Version] = []
+
+    package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+    package init() {}
+
+    fileprivate var _terms: ProtoTermsRow? = nil
+    fileprivate var _revision: ProtoRevisionRow? = nil
+  }
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// Each kind sets the fields that it needs.
+package nonisolated struct ProtoPublicationCommandRow: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// 1 publish, 2 revoke, 3 waive partners, 4 attest a wipe, 5 record a delivery, 6 subscribe, 7 unsubscribe,
+  /// 8 apply a pull
+  package var kind: UInt32 {
+    get {_storage._kind}
+    set {_uniqueStorage()._kind = newValue}
+  }
+
+  package var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
+
+  package var partner: String {
+    get {_storage._partner}
+    set {_uniqueStorage()._partner = newValue}
+  }
+
+  package var terms: ProtoTermsRow {
+    get {_storage._terms ?? ProtoTermsRow()}
+    set {_uniqueStorage()._terms = newValue}
+  }
+  /// Returns true if `terms` has been explicitly set.
+  package var hasTerms: Bool {_storage._terms != nil}
+  /// Clears the value of `terms`. Subsequent reads from it will return its default value.
+  package mutating func clearTerms() {_uniqueStorage()._terms = nil}
+
+  package var version: UInt32 {
+    get {_storage._version}
+    set {_uniqueStorage()._version = newValue}
+  }
+
+  package var key: Data {
+    get {_storage._key}
+    set {_uniqueStorage()._key = newValue}
+  }
+
+  package var servePlaintextAt: [String] {
+    get {_storage._servePlaintextAt}
+    set {_uniqueStorage()._servePlaintextAt = newValue}
+  }
+
+  package var report: ProtoSubscriptionReportRow {
+    get {_storage._report ?? ProtoSubscriptionReportRow()}
+    set {_uniqueStorage()._report = newValue}
+  }
+  /// Returns true if `report` has been explicitly set.
+  package var hasReport: Bool {_storage._report != nil}
+  /// Clears the value of `report`. Subsequent reads from it will return its default value.
+  package mutating func clearReport() {_uniqueStorage()._report = nil}
+
+  package var versions: [UInt32] {
+    get {_storage._versions}
+    set {_uniqueStorage()._versions = newValue}
+  }
+
+  package var grantsLease: Bool {
+    get {_storage._grantsLease}
+    set {_uniqueStorage()._grantsLease = newValue}
+  }
+
+  package var source: String {
+    get {_storage._source}
+    set {_uniqueStorage()._source = newValue}
+  }
+
+  package var evenIfUsed: Bool {
+    get {_storage._evenIfUsed}
+    set {_uniqueStorage()._evenIfUsed = newValue}
+  }
+
+  package var reportsWipe: Bool {
+    get {_storage._reportsWipe}
+    set {_uniqueStorage()._reportsWipe = newValue}
+  }
+
+  package var subscription: UInt64 {
+    get {_storage._subscription}
+    set {_uniqueStorage()._subscription = newValue}
+  }
+
+  package var sentAt: ProtoDeadlineRow {
+    get {_storage._sentAt ?? ProtoDeadlineRow()}
+    set {_uniqueStorage()._sentAt = newValue}
+  }
+  /// Returns true if `sentAt` has been explicitly set.
+  package var hasSentAt: Bool {_storage._sentAt != nil}
+  /// Clears the value of `sentAt`. Subsequent reads from it will return its default value.
+  package mutating func clearSentAt() {_uniqueStorage()._sentAt = nil}
+
+  package var answer: ProtoPullAnswerRow {
+    get {_storage._answer ?? ProtoPullAnswerRow()}
+    set {_uniqueStorage()._answer = newValue}
+  }
+  /// Returns true if `answer` has been explicitly set.
+  package var hasAnswer: Bool {_storage._answer != nil}
+  /// Clears the value of `answer`. Subsequent reads from it will return its default value.
+  package mutating func clearAnswer() {_uniqueStorage()._answer = nil}
+
+  package var material: [ProtoRewrapRow.Version] {
+    get {_storage._material}
+    set {_uniqueStorage()._material = newValue}
+  }
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
 package nonisolated struct ProtoRewrapRow: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -2245,7 +2527,7 @@ package nonisolated struct ProtoMaintenanceCommandRow: Sendable {
   // methods supported on all messages.
 
   /// 1 tick, 2 destroy what is due, 3 rewrap, 4 confirm rewrap, 5 confirm wipe, 6 confirm departure, 7 record usage,
-  /// 8 anchor an audit head; from feature level 5 on: 9 expire resources
+  /// 8 anchor an audit head; from feature level 5 on: 9 expire resources, 10 end the leases of the key with this id
   package var kind: UInt32 = 0
 
   package var elapsed: Int64 = 0
@@ -4281,7 +4563,7 @@ nonisolated extension ProtoKeyStateRow: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyVersionRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}state\0\u{1}wrapped\0\u{3}created_at\0\u{3}activated_at\0\u{3}deactivated_at\0\u{3}compromised_at\0\u{1}expiry\0\u{1}destruction\0\u{1}returned\0\u{1}exports\0\u{1}automatic\0\u{3}created_in_vault_at\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}state\0\u{1}wrapped\0\u{3}created_at\0\u{3}activated_at\0\u{3}deactivated_at\0\u{3}compromised_at\0\u{1}expiry\0\u{1}destruction\0\u{1}returned\0\u{1}exports\0\u{1}automatic\0\u{3}created_in_vault_at\0\u{1}deliveries\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -4297,6 +4579,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
     var _exports: ProtoExportHistoryRow? = nil
     var _automatic: Bool = false
     var _createdInVaultAt: Int64? = nil
+    var _deliveries: [ProtoDeliveryRow] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -4320,6 +4603,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
       _exports = source._exports
       _automatic = source._automatic
       _createdInVaultAt = source._createdInVaultAt
+      _deliveries = source._deliveries
     }
   }
 
@@ -4351,6 +4635,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._exports) }()
         case 12: try { try decoder.decodeSingularBoolField(value: &_storage._automatic) }()
         case 13: try { try decoder.decodeSingularInt64Field(value: &_storage._createdInVaultAt) }()
+        case 14: try { try decoder.decodeRepeatedMessageField(value: &_storage._deliveries) }()
         default: break
         }
       }
@@ -4402,6 +4687,9 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
       try { if let v = _storage._createdInVaultAt {
         try visitor.visitSingularInt64Field(value: v, fieldNumber: 13)
       } }()
+      if !_storage._deliveries.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._deliveries, fieldNumber: 14)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -4424,6 +4712,7 @@ nonisolated extension ProtoKeyVersionRow: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._exports != rhs_storage._exports {return false}
         if _storage._automatic != rhs_storage._automatic {return false}
         if _storage._createdInVaultAt != rhs_storage._createdInVaultAt {return false}
+        if _storage._deliveries != rhs_storage._deliveries {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -4600,7 +4889,7 @@ nonisolated extension ProtoTagRow: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}tenant\0\u{1}name\0\u{1}algorithm\0\u{3}created_at\0\u{1}generation\0\u{1}primary\0\u{1}versions\0\u{1}tags\0\u{1}enabled\0\u{1}specification\0\u{1}floor\0\u{1}rotation\0\u{1}transit\0\u{1}object\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}placement\0\u{1}tenant\0\u{1}name\0\u{1}algorithm\0\u{3}created_at\0\u{1}generation\0\u{1}primary\0\u{1}versions\0\u{1}tags\0\u{1}enabled\0\u{1}specification\0\u{1}floor\0\u{1}rotation\0\u{1}transit\0\u{1}object\0\u{1}publications\0\u{1}origin\0")
 
   fileprivate class _StorageClass {
     var _id: Data = Data()
@@ -4619,6 +4908,8 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
     var _rotation: ProtoRotationRow? = nil
     var _transit: ProtoTransitSettingsRow? = nil
     var _object: ProtoObjectRow? = nil
+    var _publications: [ProtoPublicationRow] = []
+    var _origin: ProtoKeyOriginRow? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -4645,6 +4936,8 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
       _rotation = source._rotation
       _transit = source._transit
       _object = source._object
+      _publications = source._publications
+      _origin = source._origin
     }
   }
 
@@ -4679,6 +4972,8 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
         case 14: try { try decoder.decodeSingularMessageField(value: &_storage._rotation) }()
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._transit) }()
         case 16: try { try decoder.decodeSingularMessageField(value: &_storage._object) }()
+        case 17: try { try decoder.decodeRepeatedMessageField(value: &_storage._publications) }()
+        case 18: try { try decoder.decodeSingularMessageField(value: &_storage._origin) }()
         default: break
         }
       }
@@ -4739,6 +5034,12 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
       try { if let v = _storage._object {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
       } }()
+      if !_storage._publications.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._publications, fieldNumber: 17)
+      }
+      try { if let v = _storage._origin {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -4764,6 +5065,8 @@ nonisolated extension ProtoKeyRow: SwiftProtobuf.Message, SwiftProtobuf._Message
         if _storage._rotation != rhs_storage._rotation {return false}
         if _storage._transit != rhs_storage._transit {return false}
         if _storage._object != rhs_storage._object {return false}
+        if _storage._publications != rhs_storage._publications {return false}
+        if _storage._origin != rhs_storage._origin {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -5550,7 +5853,7 @@ nonisolated extension ProtoHeaderRow: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeyCommandRow"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}initialize\0\u{3}admit_holder\0\u{3}remove_holder\0\u{3}update_placement\0\u{3}begin_epoch\0\u{3}record_receipt\0\u{3}activate_epoch\0\u{3}retire_epoch\0\u{3}put_tenant_key\0\u{3}create_key\0\u{3}rotate_key\0\u{3}activate_version\0\u{3}disable_key\0\u{3}enable_key\0\u{3}set_tags\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}raise_feature_level\0\u{3}assign_replicas\0\u{1}close\0\u{1}lifecycle\0\u{1}maintenance\0\u{1}backup\0\u{2}\u{10}access\0\u{4}\u{19}import_version\0\u{1}resources\0\u{3}change_tags\0\u{2}\u{3}transit\0\u{2}\u{a}secret\0\u{1}object\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}header\0\u{1}initialize\0\u{3}admit_holder\0\u{3}remove_holder\0\u{3}update_placement\0\u{3}begin_epoch\0\u{3}record_receipt\0\u{3}activate_epoch\0\u{3}retire_epoch\0\u{3}put_tenant_key\0\u{3}create_key\0\u{3}rotate_key\0\u{3}activate_version\0\u{3}disable_key\0\u{3}enable_key\0\u{3}set_tags\0\u{3}put_policy\0\u{3}delete_policy\0\u{3}raise_feature_level\0\u{3}assign_replicas\0\u{1}close\0\u{1}lifecycle\0\u{1}maintenance\0\u{1}backup\0\u{2}\u{10}access\0\u{4}\u{19}import_version\0\u{1}resources\0\u{3}change_tags\0\u{2}\u{3}transit\0\u{2}\u{a}secret\0\u{1}object\0\u{2}\u{3}publication\0")
 
   fileprivate class _StorageClass {
     var _header: ProtoHeaderRow? = nil
@@ -5946,6 +6249,19 @@ nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._
             _storage._body = .object(v)
           }
         }()
+        case 84: try {
+          var v: ProtoPublicationCommandRow?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .publication(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .publication(v)
+          }
+        }()
         default: break
         }
       }
@@ -6081,6 +6397,10 @@ nonisolated extension ProtoKeyCommandRow: SwiftProtobuf.Message, SwiftProtobuf._
       case .object?: try {
         guard case .object(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 81)
+      }()
+      case .publication?: try {
+        guard case .publication(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 84)
       }()
       case nil: break
       }
@@ -6979,6 +7299,409 @@ nonisolated extension ProtoTransitCommandRow.Change: SwiftProtobuf.Message, Swif
     if lhs._deletionAllowed != rhs._deletionAllowed {return false}
     if lhs._rotationAge != rhs._rotationAge {return false}
     if lhs._origin != rhs._origin {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoPullAnswerRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".PullAnswerRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}status\0\u{1}position\0\u{1}key\0\u{3}grants_lease\0\u{3}acknowledges_wipe\0")
+
+  fileprivate class _StorageClass {
+    var _status: UInt32 = 0
+    var _position: ProtoHistoryPositionRow? = nil
+    var _key: ProtoPullAnswerRow.Key? = nil
+    var _grantsLease: Bool = false
+    var _acknowledgesWipe: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _status = source._status
+      _position = source._position
+      _key = source._key
+      _grantsLease = source._grantsLease
+      _acknowledgesWipe = source._acknowledgesWipe
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt32Field(value: &_storage._status) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._position) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._key) }()
+        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._grantsLease) }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._acknowledgesWipe) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._status != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._status, fieldNumber: 1)
+      }
+      try { if let v = _storage._position {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      try { if let v = _storage._key {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      if _storage._grantsLease != false {
+        try visitor.visitSingularBoolField(value: _storage._grantsLease, fieldNumber: 4)
+      }
+      if _storage._acknowledgesWipe != false {
+        try visitor.visitSingularBoolField(value: _storage._acknowledgesWipe, fieldNumber: 5)
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoPullAnswerRow, rhs: ProtoPullAnswerRow) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._status != rhs_storage._status {return false}
+        if _storage._position != rhs_storage._position {return false}
+        if _storage._key != rhs_storage._key {return false}
+        if _storage._grantsLease != rhs_storage._grantsLease {return false}
+        if _storage._acknowledgesWipe != rhs_storage._acknowledgesWipe {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoPullAnswerRow.Version: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoPullAnswerRow.protoMessageName + ".Version"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}state\0\u{3}created_at\0\u{3}activated_at\0\u{3}expires_at\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._state) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.createdAt) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self._activatedAt) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self._expiresAt) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._state {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.createdAt != 0 {
+      try visitor.visitSingularInt64Field(value: self.createdAt, fieldNumber: 2)
+    }
+    try { if let v = self._activatedAt {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._expiresAt {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 4)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoPullAnswerRow.Version, rhs: ProtoPullAnswerRow.Version) -> Bool {
+    if lhs._state != rhs._state {return false}
+    if lhs.createdAt != rhs.createdAt {return false}
+    if lhs._activatedAt != rhs._activatedAt {return false}
+    if lhs._expiresAt != rhs._expiresAt {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoPullAnswerRow.Key: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = ProtoPullAnswerRow.protoMessageName + ".Key"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}algorithm\0\u{1}purpose\0\u{1}terms\0\u{1}revision\0\u{1}enabled\0\u{1}primary\0\u{1}floor\0\u{1}versions\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.algorithm) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.purpose) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._terms) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._revision) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.enabled) }()
+      case 7: try { try decoder.decodeSingularUInt32Field(value: &self.primary) }()
+      case 8: try { try decoder.decodeSingularUInt32Field(value: &self.floor) }()
+      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.versions) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.id.isEmpty {
+      try visitor.visitSingularBytesField(value: self.id, fieldNumber: 1)
+    }
+    if self.algorithm != 0 {
+      try visitor.visitSingularUInt32Field(value: self.algorithm, fieldNumber: 2)
+    }
+    if !self.purpose.isEmpty {
+      try visitor.visitSingularStringField(value: self.purpose, fieldNumber: 3)
+    }
+    try { if let v = self._terms {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._revision {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    if self.enabled != false {
+      try visitor.visitSingularBoolField(value: self.enabled, fieldNumber: 6)
+    }
+    if self.primary != 0 {
+      try visitor.visitSingularUInt32Field(value: self.primary, fieldNumber: 7)
+    }
+    if self.floor != 0 {
+      try visitor.visitSingularUInt32Field(value: self.floor, fieldNumber: 8)
+    }
+    if !self.versions.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.versions, fieldNumber: 9)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoPullAnswerRow.Key, rhs: ProtoPullAnswerRow.Key) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.algorithm != rhs.algorithm {return false}
+    if lhs.purpose != rhs.purpose {return false}
+    if lhs._terms != rhs._terms {return false}
+    if lhs._revision != rhs._revision {return false}
+    if lhs.enabled != rhs.enabled {return false}
+    if lhs.primary != rhs.primary {return false}
+    if lhs.floor != rhs.floor {return false}
+    if lhs.versions != rhs.versions {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ProtoPublicationCommandRow: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".PublicationCommandRow"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}kind\0\u{1}name\0\u{1}partner\0\u{1}terms\0\u{1}version\0\u{1}key\0\u{3}serve_plaintext_at\0\u{1}report\0\u{1}versions\0\u{3}grants_lease\0\u{1}source\0\u{3}even_if_used\0\u{3}reports_wipe\0\u{1}subscription\0\u{3}sent_at\0\u{1}answer\0\u{1}material\0")
+
+  fileprivate class _StorageClass {
+    var _kind: UInt32 = 0
+    var _name: String = String()
+    var _partner: String = String()
+    var _terms: ProtoTermsRow? = nil
+    var _version: UInt32 = 0
+    var _key: Data = Data()
+    var _servePlaintextAt: [String] = []
+    var _report: ProtoSubscriptionReportRow? = nil
+    var _versions: [UInt32] = []
+    var _grantsLease: Bool = false
+    var _source: String = String()
+    var _evenIfUsed: Bool = false
+    var _reportsWipe: Bool = false
+    var _subscription: UInt64 = 0
+    var _sentAt: ProtoDeadlineRow? = nil
+    var _answer: ProtoPullAnswerRow? = nil
+    var _material: [ProtoRewrapRow.Version] = []
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _kind = source._kind
+      _name = source._name
+      _partner = source._partner
+      _terms = source._terms
+      _version = source._version
+      _key = source._key
+      _servePlaintextAt = source._servePlaintextAt
+      _report = source._report
+      _versions = source._versions
+      _grantsLease = source._grantsLease
+      _source = source._source
+      _evenIfUsed = source._evenIfUsed
+      _reportsWipe = source._reportsWipe
+      _subscription = source._subscription
+      _sentAt = source._sentAt
+      _answer = source._answer
+      _material = source._material
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt32Field(value: &_storage._kind) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._partner) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._terms) }()
+        case 5: try { try decoder.decodeSingularUInt32Field(value: &_storage._version) }()
+        case 6: try { try decoder.decodeSingularBytesField(value: &_storage._key) }()
+        case 7: try { try decoder.decodeRepeatedStringField(value: &_storage._servePlaintextAt) }()
+        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._report) }()
+        case 9: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._versions) }()
+        case 10: try { try decoder.decodeSingularBoolField(value: &_storage._grantsLease) }()
+        case 11: try { try decoder.decodeSingularStringField(value: &_storage._source) }()
+        case 12: try { try decoder.decodeSingularBoolField(value: &_storage._evenIfUsed) }()
+        case 13: try { try decoder.decodeSingularBoolField(value: &_storage._reportsWipe) }()
+        case 14: try { try decoder.decodeSingularUInt64Field(value: &_storage._subscription) }()
+        case 15: try { try decoder.decodeSingularMessageField(value: &_storage._sentAt) }()
+        case 16: try { try decoder.decodeSingularMessageField(value: &_storage._answer) }()
+        case 17: try { try decoder.decodeRepeatedMessageField(value: &_storage._material) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._kind != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._kind, fieldNumber: 1)
+      }
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 2)
+      }
+      if !_storage._partner.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._partner, fieldNumber: 3)
+      }
+      try { if let v = _storage._terms {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      if _storage._version != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._version, fieldNumber: 5)
+      }
+      if !_storage._key.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._key, fieldNumber: 6)
+      }
+      if !_storage._servePlaintextAt.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._servePlaintextAt, fieldNumber: 7)
+      }
+      try { if let v = _storage._report {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      } }()
+      if !_storage._versions.isEmpty {
+        try visitor.visitPackedUInt32Field(value: _storage._versions, fieldNumber: 9)
+      }
+      if _storage._grantsLease != false {
+        try visitor.visitSingularBoolField(value: _storage._grantsLease, fieldNumber: 10)
+      }
+      if !_storage._source.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._source, fieldNumber: 11)
+      }
+      if _storage._evenIfUsed != false {
+        try visitor.visitSingularBoolField(value: _storage._evenIfUsed, fieldNumber: 12)
+      }
+      if _storage._reportsWipe != false {
+        try visitor.visitSingularBoolField(value: _storage._reportsWipe, fieldNumber: 13)
+      }
+      if _storage._subscription != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._subscription, fieldNumber: 14)
+      }
+      try { if let v = _storage._sentAt {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+      } }()
+      try { if let v = _storage._answer {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+      } }()
+      if !_storage._material.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._material, fieldNumber: 17)
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: ProtoPublicationCommandRow, rhs: ProtoPublicationCommandRow) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._kind != rhs_storage._kind {return false}
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._partner != rhs_storage._partner {return false}
+        if _storage._terms != rhs_storage._terms {return false}
+        if _storage._version != rhs_storage._version {return false}
+        if _storage._key != rhs_storage._key {return false}
+        if _storage._servePlaintextAt != rhs_storage._servePlaintextAt {return false}
+        if _storage._report != rhs_storage._report {return false}
+        if _storage._versions != rhs_storage._versions {return false}
+        if _storage._grantsLease != rhs_storage._grantsLease {return false}
+        if _storage._source != rhs_storage._source {return false}
+        if _storage._evenIfUsed != rhs_storage._evenIfUsed {return false}
+        if _storage._reportsWipe != rhs_storage._reportsWipe {return false}
+        if _storage._subscription != rhs_storage._subscription {return false}
+        if _storage._sentAt != rhs_storage._sentAt {return false}
+        if _storage._answer != rhs_storage._answer {return false}
+        if _storage._material != rhs_storage._material {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1,6 +1,6 @@
 import KeyModel
 
-/// The slots of keys with a version that waits for its destruction or has an end date, in the order of counted time.
+/// The slots of keys that wait for a deadline, in the order of counted time.
 struct DeadlineIndex: Sendable {
     private struct Waiting: Equatable {
         /// The least value of each clock among the key's deadlines: none is reached before that.
@@ -8,17 +8,11 @@ struct DeadlineIndex: Sendable {
         let id: KeyID
         let slot: Int
 
-        init?(_ key: Key, at slot: Int) {
-            var earliest: Deadline?
-            for version in key.versions where version.expiry != nil || version.destruction != nil {
-                for next in version.deadlines {
-                    earliest = Deadline(
-                        date: min(next.date, earliest?.date ?? .max),
-                        elapsed: min(next.elapsed, earliest?.elapsed ?? .max))
-                }
+        init?(_ key: Key, deadlines: [Deadline], at slot: Int) {
+            guard let date = deadlines.map(\.date).min(), let elapsed = deadlines.map(\.elapsed).min() else {
+                return nil
             }
-            guard let earliest else { return nil }
-            self.earliest = earliest
+            earliest = Deadline(date: date, elapsed: elapsed)
             id = key.id
             self.slot = slot
         }
@@ -38,9 +32,9 @@ struct DeadlineIndex: Sendable {
     }
 
     /// Takes in that `key` stands in the slot where `old` stood.
-    mutating func replace(_ old: Key?, with key: Key, at slot: Int) {
-        let before = old.flatMap { Waiting($0, at: slot) }
-        let after = Waiting(key, at: slot)
+    mutating func replace(_ old: Key?, with key: Key, at slot: Int, deadlines: (Key) -> [Deadline]) {
+        let before = old.flatMap { Waiting($0, deadlines: deadlines($0), at: slot) }
+        let after = Waiting(key, deadlines: deadlines(key), at: slot)
         guard before != after else { return }
         if let before { waiting.remove { $0.precedes(before) } }
         if let after { waiting.insert(after) { $0.precedes(after) } }

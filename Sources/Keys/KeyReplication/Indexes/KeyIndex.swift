@@ -110,6 +110,11 @@ struct KeyIndex: Sendable {
             return
         }
         let old = try self.entry(at: slot)
+        // A new subscription may give a wiped copy another name.
+        let keepsName = old.key.name.original == entry.key.name.original
+        guard keepsName || old.key.origin != nil && old.key.tenant == entry.key.tenant else {
+            throw CodecError("a key has changed its name")
+        }
         if old.key.name != entry.key.name { try move(slot, from: old.key.name, to: entry.key.name) }
         summaries.replace(old.key, with: entry.key, at: slot)
         byID.replace(at: slot, with: entry.row)
@@ -119,7 +124,6 @@ struct KeyIndex: Sendable {
     /// Comes before the row is replaced. The cell of the former name stays, because look-ups compare the row's name.
     private mutating func move(_ slot: Int, from old: KeyName, to new: KeyName) throws(CodecError) {
         let hash = new.hashValue
-        guard old.original == new.original else { throw CodecError("a key has changed its name") }
         guard self.slot(named: new, hash: hash) == nil else { throw CodecError("two keys have one name") }
         if byName.first(hash: hash, where: { $0 == slot }) == nil { byName.insert(slot, hash: hash) }
         let rows = byID.rows

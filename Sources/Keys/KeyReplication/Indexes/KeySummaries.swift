@@ -11,7 +11,12 @@ struct KeySummaries: Sendable {
     private(set) var pending: Set<Int> = []
     private(set) var versionsPendingDestruction = 0
     private(set) var hasRotationPolicies = false
+    /// Of versions that wait for their destruction or have an end date.
     private(set) var deadlines = DeadlineIndex()
+    /// The slots of keys that have or had a publication, and of copies. Neither ever becomes another kind of key.
+    private(set) var published: Set<Int> = []
+    private(set) var copies: Set<Int> = []
+    private(set) var leases = DeadlineIndex()
     private(set) var objects = ObjectIndex()
     private var versionCounts: [TenantKeyName: Int] = [:]
 
@@ -23,11 +28,17 @@ struct KeySummaries: Sendable {
     mutating func replace(_ old: Key?, with key: Key, at slot: Int) {
         if key.rotation != nil { hasRotationPolicies = true }
         if key.object != nil { objects.replace(old, with: key) }
+        if !key.publications.isEmpty || key.origin != nil {
+            if key.origin == nil { published.insert(slot) } else { copies.insert(slot) }
+            leases.replace(old, with: key, at: slot, deadlines: \.leaseDeadlines)
+        }
         if let old, old.primary == key.primary, old.versions == key.versions { return }
         if key.pendingVersion != nil { pending.insert(slot) } else if !pending.isEmpty { pending.remove(slot) }
         count(key, by: 1)
         if let old { count(old, by: -1) }
-        deadlines.replace(old, with: key, at: slot)
+        deadlines.replace(old, with: key, at: slot) { key in
+            key.versions.flatMap { $0.expiry == nil && $0.destruction == nil ? [] : $0.deadlines }
+        }
     }
 
     private mutating func count(_ key: Key, by step: Int) {

@@ -65,6 +65,12 @@ final class ApplyCache {
         return key(id)?.heldNames.contains(name) == true ? id : nil
     }
 
+    var publishedKeys: [Key] {
+        let unchanged = (contents?.publishedKeys ?? []).filter { keys[$0.id] == nil }
+        damage = damage ?? view.damage
+        return (unchanged + keys.values.map(\.key).filter { !$0.publications.isEmpty }).sorted { $0.id < $1.id }
+    }
+
     /// Gives back what the key was before; nil for a new one.
     func put(_ entry: KeyEntry) -> KeyEntry? {
         let old = keys.updateValue(entry, forKey: entry.key.id) ?? checked(contents?.key(entry.key.id))
@@ -86,6 +92,11 @@ final class ApplyCache {
     func resource(_ id: ResourceID) -> Resource? {
         if let changed = resources[id] { return changed }
         return contents?.resource(id)
+    }
+
+    func resources(of kind: ResourceKindNumber) -> [Resource] {
+        let unchanged = (contents?.resources(.all(kind), limit: .max) ?? []).filter { resources[$0.id] == nil }
+        return (unchanged + resources.values.compactMap(\.self).filter { $0.id.kind == kind }).sorted { $0.id < $1.id }
     }
 
     /// Nil deletes the resource. Returns what it was before.

@@ -80,6 +80,8 @@ struct StoredKeyTable: KeyTable {
     mutating func key(_ id: KeyID) -> Key? { cache.key(id) }
     mutating func key(named name: KeyName) -> Key? { cache.key(named: name) }
     mutating func holder(of name: ObjectName) -> KeyID? { cache.holder(of: name) }
+    mutating func publishedKeys() -> [Key] { cache.publishedKeys }
+
     mutating func hasKeys() -> Bool { !(rows.rows(.key, limit: 1) as [Key]).isEmpty }
 
     mutating func put(_ key: Key) {

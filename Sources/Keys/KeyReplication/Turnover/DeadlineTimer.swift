@@ -21,7 +21,9 @@ package struct DeadlineTimer: Sendable {
         count = max(count, elapsed)
         last = (monotonic, elapsed)
         let isTickDue = view.hasDeadlines && count - elapsed >= Deadline.longestTick / 2
-        return (isTickDue ? [.tick(count)] : [])
+        let leases = view.keysWithDueLease(now: now, elapsed: elapsed, limit: Self.maximumDue)
+        let endings = leases.map { MaintenanceCommand.endLeases($0.id) }
+        return (isTickDue ? [.tick(count)] : []) + endings
             + view.dueKeys(now: now, elapsed: elapsed, limit: Self.maximumDue).map { .destroyDue($0.name) }
             + Self.expiries(in: view, now: now, elapsed: elapsed)
     }

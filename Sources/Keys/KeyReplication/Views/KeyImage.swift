@@ -15,6 +15,8 @@ package struct KeyImage: Sendable {
     /// Whether a resource has a body that is in the store and not in this image.
     package let hasStoredBodies: Bool
 
+    /// How many keys a backup has. It leaves the copies of partners' keys out.
+    package let backedUpKeyCount: Int
     let keyRows: PagedRows
     let usageRows: PagedRows
     /// Decodes rows, and is told of damage.
@@ -35,6 +37,7 @@ package struct KeyImage: Sendable {
         placement = state.placement
         backupSettings = state.backupSettings
         escrows = state.escrows.rows
+        backedUpKeyCount = state.keys.count - state.keys.summaries.copies.count
         keyRows = state.keys.rows
         usageRows = state.usage.rows
         order = state.keys.order

@@ -119,9 +119,12 @@ package final class KeyView: Sendable {
     // MARK: - Lifecycle
 
     package var lifecycle: LifecycleRecord { state.withLock { $0.lifecycle } }
-    /// Whether a version or a resource waits for a deadline, so that time must be counted.
+    /// Whether a version, a lease or a resource waits for a deadline, so that time must be counted.
     package var hasDeadlines: Bool {
-        state.withLock { !$0.keys.summaries.deadlines.isEmpty || $0.resources.hasDeadlines }
+        state.withLock { state in
+            !state.keys.summaries.deadlines.isEmpty || !state.keys.summaries.leases.isEmpty
+                || state.resources.hasDeadlines
+        }
     }
     /// The keys with a version that waits for its destruction or has an end date, by id. Decodes all of them.
     package var keysWithDeadline: [Key] {
@@ -161,20 +164,74 @@ package final class KeyView: Sendable {
 
     /// Nil unless the version is destroyed or scheduled for that.
     package func receipt(for version: KeyVersion) -> DestructionReceipt? {
-        guard var destruction = version.destruction else { return nil }
-        // Copies that exist when the retention grows may be kept for the longer time.
-        destruction.backupRetention = max(destruction.backupRetention, lifecycle.settings.backupRetention)
-        return state.withLock { state in
+        var receipt = version.destruction.map { self.receipt(for: $0, createdAt: version.createdAt) }
+        receipt?.partners = version.deliveries
+        return receipt
+    }
+
+    /// How far material is gone from this placement that was created at this time, in milliseconds since 1970.
+    package func receipt(for destruction: Destruction, createdAt: Int64) -> DestructionReceipt {
+        state.withLock { state in
+            var destruction = destruction
+            // Copies that exist when the retention grows may be kept for the longer time.
+            destruction.backupRetention = max(destruction.backupRetention, state.lifecycle.settings.backupRetention)
             var receipt = DestructionReceipt(
                 destruction, epoch: state.epochs[destruction.lastEpoch], holders: state.holders.rows,
                 formerHolders: state.lifecycle.formerHolders)
-            for escrow in state.escrows.rows where escrow.mayOpen(version) { receipt.add(escrow) }
+            for escrow in state.escrows.rows where escrow.mayOpen(createdAt: createdAt, destruction: destruction) {
+                receipt.add(escrow)
+            }
             return receipt
         }
     }
 
     /// The latest signed audit head of each present and former holder, by replica.
     package var auditAnchors: [AuditAnchor] { state.withLock { $0.auditAnchors.rows } }
+
+    // MARK: - Publications and subscriptions
+
+    /// The keys that have or had a publication, by name.
+    package var publishedKeys: [Key] {
+        entries { $0.summaries.published.map($0.found) }.map(\.key).sorted { $0.name < $1.name }
+    }
+
+    /// The subscription of this name and its copy, as of one commit.
+    package func subscription(named name: KeyName) -> (subscription: Subscription, copy: Key?)? {
+        state.withLock { state in
+            guard let found = Subscription(stored: state.resources.resource(Subscription.id(of: name))),
+                found.name == name
+            else { return nil }
+            let copy = state.key(named: name)?.key
+            return (found, copy.flatMap { found.hasMade($0) ? $0 : nil })
+        }
+    }
+
+    /// The key that a partner's report is about, and the position of the commit that it was read at.
+    func keyAndPosition(for report: SubscriptionReport) -> (key: Key?, position: HistoryPosition) {
+        state.withLock { state in
+            let entry = if let id = report.key { state.key(id) } else { state.key(named: report.source) }
+            let position = HistoryPosition(
+                generation: state.placement?.generation ?? 0, term: state.position.term.rawValue,
+                index: state.position.index.rawValue)
+            return (entry?.key, position)
+        }
+    }
+
+    /// At most `limit` keys with a lease that has run out, the earliest first.
+    package func keysWithDueLease(now: Int64, elapsed: Int64, limit: Int) -> [Key] {
+        let candidates = entries { index in
+            var found: [KeyIndex.Found] = []
+            index.summaries.leases.walkDue(now: now, elapsed: elapsed) { slot in
+                found.append(index.found(at: slot))
+                return true
+            }
+            return found
+        }
+        let due = candidates.map(\.key).filter { key in
+            key.leaseDeadlines.contains { $0.isReached(now: now, elapsed: elapsed) }
+        }
+        return Array(due.prefix(limit))
+    }
 
     // MARK: - Backups
 

@@ -221,7 +221,7 @@ package final class BackupService: Sendable {
         manifest.jurisdictions = image.placement?.placement.allowedJurisdictions ?? []
         manifest.node = core.node
         manifest.group = runtime.group.rawValue
-        manifest.keys = image.keyCount
+        manifest.keys = image.backedUpKeyCount
         manifest.term = image.position.term.rawValue
         manifest.index = image.position.index.rawValue
         manifest.custodians = image.backupSettings.custodians.map(\.principal)

@@ -169,7 +169,7 @@ import Testing
         let groups = { (action: Action) in ActionGroup.allCases.filter { $0.actions.contains(action) } }
         #expect(
             Action.decidedByPolicies.filter { groups($0).isEmpty } == [
-                .exportKey, .manageMounts, .createSecretId, .releaseKey,
+                .exportKey, .manageMounts, .createSecretId, .releaseKey, .publishKey,
             ])
         #expect(groups(.destroyKey) == [.destroy] && groups(.scheduleDestruction) == [.destroy])
     }
@@ -181,6 +181,7 @@ import Testing
             (.decrypt, .asymmetricDecrypt), (.decrypt, .exportKey), (.createKey, .importKey),
             (.putPolicy, .createGrant),
             (.disableKey, .compromiseKey), (.decrypt, .releaseKey), (.exportKey, .releaseKey),
+            (.exportKey, .publishKey), (.decrypt, .publishKey), (.createKey, .subscribeKey),
         ])
     func equivalents(named: Action, asked: Action) throws {
         let request = AccessRequest(principal: "spiffe://d/eve", action: asked, target: .cluster)

@@ -389,5 +389,32 @@ enum PinnedRefusals {
         2537 objectDoesNotFitKey(name) invalidRequest
         2538 statePreActive() invalidKeyState
         2539 nothingToActivate() invalidKeyState
+        2549 partnerUnknown() invalidRequest
+        2550 partnerTakesNoKeys(name) invalidRequest
+        2551 partnerOutsidePlacement(name,name,placement) sovereigntyViolation
+        2552 partnerServesPlaintextOutside(name,name,placement) sovereigntyViolation
+        2553 keyNotPublishable(key) invalidKeyState
+        2554 endingKeyNotPublishable(key) invalidKeyState
+        2555 publicationWithoutApprovers(placement) invalidKeyState
+        2556 unpublishableActions(alternatives) invalidRequest
+        2557 leaseOutOfRange() invalidRequest
+        2558 tooManyPartnersOfKey(key,count) quotaExceeded
+        2559 tooManyPublishedKeys(count) quotaExceeded
+        2560 partnerPlacementChanged(name,key) invalidKeyState
+        2561 notPublished(key,name) invalidKeyState
+        2562 versionAwaitsPartners(version,key,names) invalidKeyState
+        2563 partnerSilent(name,version,key) invalidKeyState
+        2564 noOpenPartnerWipe(name) invalidKeyState
+        2565 malformedPull() invalidRequest
+        2566 pullOvertaken() generationConflict
+        2567 keyIsCopy(key,name) invalidKeyState
+        2568 copyDisabledByOwner(key,name) invalidKeyState
+        2569 leaseEnded() invalidKeyState
+        2570 actionNotPublished(key,name,names) permissionDenied
+        2571 noSuchSubscription(key) keyNotFound
+        2572 sourceOutsidePartner(name,placement) invalidRequest
+        2573 alreadySubscribed(key,key) alreadyExists
+        2574 wipeStillReported(key) alreadyExists
+        2575 tooManySubscriptions(count) quotaExceeded
         """
 }

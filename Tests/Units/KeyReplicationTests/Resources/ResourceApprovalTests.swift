@@ -14,6 +14,11 @@ struct ResourceApprovalTests {
                 members: [Approver(principal: "spiffe://d/bob", publicKey: key.publicKey)], required: 1,
                 cluster: [UInt8](repeating: 7, count: 16), group: 2)))
 
+    /// The vote of the approver that `setApprovers` names.
+    static func approval(of request: ApprovalRequest) throws -> ApprovalVote {
+        ApprovalVote(publicKey: key.publicKey, approves: true, signature: try key.sign(request.text, approving: true))
+    }
+
     private let group: RestoreFixture
     private let id = ResourceKind.sampleLogin.id("ci \"runner\"")
 

@@ -188,6 +188,7 @@ struct ResourceKindTests {
             "30 cluster-records level 5 traits 270",
             "37 object-id level 5 traits 270",
             "38 key-certificate level 5 traits 270",
+            "41 subscription level 5 traits 10",
         ]
         let declared = ResourceKind.shipped.map {
             "\($0.number) \($0.name) level \($0.featureLevel) traits \($0.traits.rawValue)"

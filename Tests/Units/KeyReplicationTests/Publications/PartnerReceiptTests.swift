@@ -1,0 +1,186 @@
+import KeyModel
+import KeyReplication
+import Testing
+
+@Suite("Partners in receipts and restores")
+struct PartnerReceiptTests {
+    private let source = PartnerFixture.source
+    private let attestation = KeyCommand.Body.publication(.attestWipe(partner: "bank", key: nil))
+    private let pair: PartnerFixture
+
+    init() throws {
+        pair = try PartnerFixture()
+        try pair.pull(times: 2)
+    }
+
+    private func restored(_ items: [BackupItem], at time: Int64) throws -> RestoreFixture {
+        let group = try RestoreFixture()
+        group.time = time
+        try group.take(.begin(RestoreFixture.origin("x"), generation: 0, after: 0))
+        try group.take(.load(items, attempt: group.attempt), .finish(Restoration.Opening(), attempt: group.attempt))
+        return group
+    }
+
+    @Test func `a receipt is complete once both sides have turned over`() throws {
+        try pair.rotateWithPartner()
+        try pair.destroy(version: 1)
+        try pair.owner.completeTurnover()
+        #expect(try pair.receipt().goneFromOwnStores != nil && pair.receipt().unusableSince == nil)
+        try pair.pull(times: 2)
+        #expect(try pair.receipt().unusableSince != nil && pair.receipt().goneFromStores == nil)
+        pair.subscriber.time += 5
+        try pair.subscriber.completeTurnover()
+        try pair.pull()
+        let own = try #require(pair.subscriber.view.receipt(for: pair.copy.versions[0]))
+        #expect(try pair.receipt().goneFromStores == pair.subscriber.time && own.goneFromStores == pair.subscriber.time)
+        #expect(try pair.receipt().goneFromBackups == own.goneFromBackups && pair.obstacle(2) == nil)
+    }
+
+    @Test func `a subscription stops pulling when the wipe of a destroyed key is recorded`() throws {
+        try pair.destroy()
+        try pair.pull()
+        try pair.subscriber.completeTurnover()
+        try pair.pull()
+        #expect(pair.state == .destroyed && pair.subscription?.pulls == false)
+        #expect(try pair.receipt().partners.map(\.wipe.isComplete) == [true])
+    }
+
+    @Test func `an ended lease makes a version unusable, and only an attestation closes the other dates`() throws {
+        #expect(try pair.owner.refusal(of: attestation) == .noOpenPartnerWipe)
+        try pair.destroy()
+        try pair.owner.completeTurnover()
+        try pair.pass(PartnerFixture.lease + Deadline.longestTick)
+        var receipt = try pair.receipt()
+        #expect(receipt.unusableSince == pair.owner.time && receipt.partners[0].isUnusableByLease)
+        #expect(receipt.goneFromStores == nil && receipt.goneFromBackups == nil)
+        let text = try pair.owner.approve(attestation)
+        #expect(text.contains("change: attest that partner bank has wiped its copies\n  keys: 1, versions: 1"))
+        receipt = try pair.receipt()
+        #expect(receipt.goneFromBackups != nil && receipt.partners[0].attestedBy == pair.owner.principal)
+    }
+
+    @Test func `a partner that still holds a version reopens its attested line`() throws {
+        try pair.destroy()
+        try pair.owner.accept([attestation])
+        _ = try pair.send(pair.ticket())
+        #expect(try pair.receipt().partners[0].wipe == WipeDates())
+    }
+
+    @Test func `a confirmation from before a cancellation says nothing of the next schedule`() throws {
+        let schedule = LifecycleCommand.StateChange.scheduleDestruction(wait: Milliseconds.day, evenIfUsed: false)
+        #expect(try pair.change(schedule) == nil)
+        try pair.pull(times: 2)
+        #expect(try pair.receipt().unusableSince != nil)
+        let early = try pair.ticket()
+        #expect(try pair.change(.cancelDestruction) == nil)
+        #expect(try pair.change(schedule) == nil)
+        _ = try pair.send(early)
+        #expect(try pair.receipt().unusableSince == nil)
+    }
+
+    @Test func `a destruction needs an override while the partner is overdue`() throws {
+        pair.owner.time += PartnerFixture.lease / 2
+        #expect(try pair.change(.scheduleDestruction(wait: 1, evenIfUsed: false)) == .partnerSilent)
+        #expect(try pair.change(.scheduleDestruction(wait: 1, evenIfUsed: true)) == nil)
+    }
+
+    @Test func `late reports of an earlier subscription change nothing`() throws {
+        try pair.rotate()
+        let wanting = try pair.ticket()
+        try pair.subscriber.accept([.publication(.unsubscribe(pair.copyName, evenIfUsed: false, reportsWipe: true))])
+        try pair.subscriber.completeTurnover()
+        let wiped = try pair.ticket()
+        _ = try pair.send(wiped)
+        #expect(try pair.send(wanting).response.answer.status == .superseded && pair.key.versions[1].deliveries.isEmpty)
+        try pair.subscribe()
+        try pair.pull()
+        _ = try pair.send(wiped)
+        #expect(try pair.key.versions.map { $0.deliveries[0].isWiped } == [false, false])
+    }
+
+    // MARK: Restores
+
+    @Test func `a restored owner assumes every delivery, and delivers nothing until it publishes again`() throws {
+        try pair.rotate()
+        let backup = try pair.owner.backup()
+        try pair.pull()
+        pair.owner = try restored(backup, at: pair.owner.time + 1)
+        let key = try pair.key
+        #expect(key.publications[0].state == .interrupted && key.publications[0].lease != nil)
+        #expect(key.versions.map { $0.deliveries.map(\.isAssumed) } == [[false], [true]])
+        pair.subscriber.time += PartnerFixture.lease / 2
+        let end = try pair.copy.origin?.lease
+        try pair.pull()
+        #expect(try pair.state == .unpublished && pair.obstacle() == nil && pair.copy.origin?.lease == end)
+        try pair.owner.accept([.disableKey(source)])
+        try pair.pull()
+        #expect(try pair.obstacle() == .versionOfDisabledKey)
+        try pair.owner.accept([.enableKey(source)])
+        try pair.publish()
+        try pair.pull()
+        #expect(try pair.state == .live && pair.obstacle() == nil && pair.copy.origin?.lease != end)
+    }
+
+    @Test func `a version with other material halts the subscription, and the copy keeps its own`() throws {
+        let backup = try pair.owner.backup()
+        try pair.rotateWithPartner()
+        let before = try pair.copy
+        pair.owner = try restored(backup, at: pair.owner.time + 1)
+        try pair.rotate()
+        try pair.publish()
+        try pair.pull(times: 2)
+        #expect(try pair.state == .diverged && pair.obstacle(2) == nil && !pair.ticket().report.wantsVersions)
+        #expect(try pair.copy.versions.map(\.createdAt) == before.versions.map(\.createdAt))
+        #expect(try !pair.copy.permits(.protect, version: KeyVersionNumber(2)))
+    }
+
+    @Test func `the revocation of an earlier publication, restored from a backup, wipes nothing`() throws {
+        try pair.owner.accept([.publication(.revoke(source, partner: "bank"))])
+        let backup = try pair.owner.backup()
+        try pair.publish()
+        try pair.pull()
+        pair.owner = try restored(backup, at: pair.owner.time + 1)
+        try pair.pull()
+        #expect(try pair.state == .unpublished && pair.obstacle() == nil)
+    }
+
+    @Test func `a recovery ends the publications too`() throws {
+        try pair.rotate()
+        try pair.owner.take(.close(RestoreFixture.origin(""), Restoration.Opening()))
+        let key = try pair.key
+        #expect(key.publications[0].state == .interrupted && key.versions[1].deliveries.map(\.isAssumed) == [true])
+    }
+
+    @Test func `the restore of one key brings its partners' lines`() throws {
+        let saved = try pair.key
+        let group = try RestoreFixture.withTenant()
+        try group.take(
+            .beginPartial(PartialRestore(backup: "b", tenant: source.tenant, key: source)),
+            .add(saved, grants: [], backup: "b"))
+        #expect(group.key?.publications.map(\.state) == [.interrupted])
+        #expect(group.key?.versions[0].deliveries.map(\.partner) == ["bank"])
+        try group.take(.beginPartial(PartialRestore(backup: "b", tenant: source.tenant, key: nil)))
+        #expect(try group.refusal(ofStep: .add(pair.copy, grants: [], backup: "b")) == .restoredVersionInvalid)
+    }
+
+    @Test func `a backup has the subscription and no copy, and a restored subscriber pulls it again`() throws {
+        try pair.subscriber.accept([.disableKey(pair.copyName)])
+        let backup = try pair.subscriber.backup()
+        let keyCount = backup.count { if case .key = $0 { true } else { false } }
+        #expect(keyCount == 0 && pair.subscriber.view.image().backedUpKeyCount == 0)
+        pair.subscriber = try restored(backup, at: pair.subscriber.time + 1)
+        #expect(pair.state == .waiting)
+        try pair.pull()
+        #expect(try pair.copy.heldVersions == [.first] && pair.obstacle() == .versionOfDisabledKey)
+    }
+
+    @Test func `a redo disables a copy that has not been pulled yet`() throws {
+        let id = try pair.copy.id
+        let group = try RestoreFixture.restored(from: pair.subscriber.backup(), then: Restoration.Opening(redoes: true))
+        try group.take(.redo([.disableKey(id)], attempt: group.attempt), .finishRedo(attempt: group.attempt))
+        group.time = pair.subscriber.time
+        pair.subscriber = group
+        try pair.pull()
+        #expect(try pair.obstacle() == .versionOfDisabledKey)
+    }
+}
