@@ -138,7 +138,8 @@ extension SimulatedFederation {
         guard let restoration = view.placement?.restoration, restoration.attempt == attempt,
             restoration.stage == .loading
         else { return }
-        let isEqual = view.image().keys.elementsEqual(backup.image.keys) { loaded, saved in
+        let savedKeys = backup.image.keys.filter { $0.origin == nil }
+        let isEqual = view.image().keys.elementsEqual(savedKeys) { loaded, saved in
             KeyFacts(loaded) == KeyFacts(saved) && loaded.versions.map(\.wrapped) == saved.versions.map(\.wrapped)
                 && loaded.versions.map(\.isAutomatic) == saved.versions.map(\.isAutomatic)
                 && loaded.versions.map(\.createdInVaultAt) == saved.versions.map(\.createdInVaultAt)
@@ -148,7 +149,7 @@ extension SimulatedFederation {
         checker.require(isEqual, "I38", "the restore of \(backup.name) has loaded other keys than the backup has")
         let saved = backup.image.resources.filter { $0.id.has(.backedUp) }
         checker.require(
-            view.image().resources.map(\.withoutReceiptEpoch) == saved.map(\.withoutReceiptEpoch), "I38",
+            view.image().resources.map(\.asSaved) == saved.map(\.asSaved), "I38",
             "the restore of \(backup.name) has loaded other resources")
         if !saved.isEmpty { events.note(.resourcesRestored) }
         if backup.image.keys.contains(where: \.isPresentObject) { events.note(.objectRestored) }
@@ -166,7 +167,7 @@ extension SimulatedFederation {
         guard let view = node.view(of: job.group) else { return }
         let keys = view.image().keys.filter { _ in random.draw(below: 2) == 0 }
         let others = view.image().resources.filter {
-            $0.id.accessKeyName == nil && !$0.id.isOfSecret && !$0.id.isOfBinding
+            $0.id.accessKeyName == nil && !$0.id.isOfSecret && !$0.id.isOfBinding && partnership == nil
         }
         let doomed = others.isEmpty ? [] : [others[random.draw(below: others.count)]]
         let deletions = (doomed + (view.credentialPairs.first ?? []) + view.rowsOfFirstBinding).map {
@@ -230,5 +231,18 @@ extension SimulatedFederation {
                 self.take(.finishPartial(backup: backup.name), for: job, at: node)
             }
         }
+    }
+}
+
+extension Resource {
+    /// The resource without what a restore changes in it.
+    fileprivate var asSaved: Resource {
+        guard let subscription = Subscription(stored: self) else { return withoutReceiptEpoch }
+        var kept = Subscription(
+            name: subscription.name, partner: subscription.partner, cluster: subscription.cluster,
+            source: subscription.source, createdAt: subscription.createdAt, serial: 0)
+        kept.key = subscription.key
+        kept.isDisabledHere = subscription.isDisabledHere
+        return Resource(id, body: kept.body)
     }
 }

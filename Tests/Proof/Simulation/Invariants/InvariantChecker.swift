@@ -62,7 +62,8 @@ extension InvariantChecker {
     /// I16: ids and version numbers are given once; the primary version and the generation only grow.
     func keysOnlyGrow(_ group: GroupID, _ outcome: KnownOutcome, at index: LogIndex, on replica: ReplicaID) {
         guard let history = groups[group, on: replica], index > history.discardedThrough else { return }
-        guard case .key(let outcome) = outcome, let key = outcome.key else { return }
+        // A copy gets its material late, and a new subscription fills it anew. I69 follows it.
+        guard case .key(let outcome) = outcome, let key = outcome.key, key.origin == nil else { return }
         // The name of a transit key passes on, which I51 follows. Such a key is known by its id.
         let name = key.name.original.key == SimulatedFederation.transitName ? key.name.deleted(key.id) : key.name
         defer {

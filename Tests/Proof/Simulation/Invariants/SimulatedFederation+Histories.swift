@@ -115,7 +115,7 @@ extension SimulatedFederation {
         guard let start = known.start, view.position >= start.position, !known.awaitsBackup,
             view.placement?.restoreRefusal == nil
         else { return }
-        let keys = view.keys(limit: max(1, view.keyCount)).map(\.key)
+        let keys = view.keys(limit: max(1, view.keyCount)).map(\.key).filter { $0.origin == nil }
         wraps.versions = Dictionary(
             uniqueKeysWithValues: keys.map { ($0.id, $0.versions.map(WrapHistory.Version.init)) })
         wraps.isFollowed = true

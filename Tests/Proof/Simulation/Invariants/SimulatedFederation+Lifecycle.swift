@@ -23,6 +23,7 @@ extension SimulatedFederation {
             history.checked.index = LogIndex(history.checked.index.rawValue + 1)
             follow(entryAt: history.checked.index, of: known)
             followTransit(entryAt: history.checked.index, of: known)
+            partnership?.follow(entryAt: history.checked.index, of: known)
             if plan.faults.contains(.objects) { followObjects(entryAt: history.checked.index, of: known) }
             if plan.faults.contains(.clusterRecords) { followClusterRecords(entryAt: history.checked.index, of: known) }
             if plan.faults.contains(.resources) { followResources(entryAt: history.checked.index, of: known) }
@@ -41,7 +42,12 @@ extension SimulatedFederation {
             .reduce(into: SimulatedEpochStore()) { $0.merge($1) { first, _ in first } }
         let wrapper = SymbolicWrapper(history: history, view: view, store: surviving, maker: .none)
         if plan.faults.contains(.resources) { checkResources(of: group, by: wrapper) }
-        let keys = view.keys(limit: max(1, view.keyCount))
+        let all = view.keys(limit: max(1, view.keyCount))
+        let keys = all.filter { $0.key.origin == nil }
+        if let partnership, group == plan.placements.first?.group {
+            partnership.checkCopies(all.map(\.key).filter { $0.origin != nil }, by: wrapper)
+            partnership.checkBothSides()
+        }
         checker.require(keys.count == history.versions.count, "I32", "group \(group.rawValue) has lost a key")
         checkTransitKeys(among: keys.map(\.key), in: history)
         if plan.faults.contains(.objects) { checkObjects(among: keys.map(\.key), in: history) }
@@ -61,7 +67,7 @@ extension SimulatedFederation {
         if plan.hasDisaster, let step = known.applied[index].flatMap({ known.wraps.restoreSteps[$0.payload] }) {
             follow(step, at: index, of: known)
         }
-        guard let key = outcome.key, known.wraps.isFollowed else { return }
+        guard let key = outcome.key, key.origin == nil, known.wraps.isFollowed else { return }
         var versions = known.wraps.versions[key.id] ?? []
         defer { known.wraps.versions[key.id] = versions }
         if key.versions.count > versions.count { known.wraps.hasNewVersions = true }
@@ -162,7 +168,7 @@ extension SimulatedFederation {
             let store = node(SimulatedNode.number(of: ReplicaID(holder.replica))).epochKeys[group] ?? [:]
             if Array(store.keys) != [epochs[0].number] { return "\(holder.node) has epoch keys \(store.keys.sorted())" }
         }
-        if let key = view.keysWithDeadline.first(where: { !isHeldByClusters($0, in: history) }) {
+        if let key = view.keysWithDeadline.first(where: { $0.origin == nil && !isHeldByClusters($0, in: history) }) {
             return "\(key.name) waits for its destruction"
         }
         if let former = view.lifecycle.formerHolders.first(where: { $0.wipe.confirmedAt == nil }) {

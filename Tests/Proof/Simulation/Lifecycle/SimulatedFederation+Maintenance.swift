@@ -185,6 +185,11 @@ extension KeyCommand.Body {
         case .lifecycle(let command): caseName(of: command)
         case .transit(let command): "transit \(caseName(of: command.step))"
         case .object(let command): caseName(of: command)
+        case .publication(.recordDelivery(let delivery)):
+            "recordDelivery \(delivery.report.source) \(delivery.versions)\(delivery.grantsLease ? " lease" : "")"
+        case .publication(.applyPull(let pull)):
+            "applyPull \(pull.name) \(pull.answer.status) \(pull.material.map(\.number))"
+        case .publication(let command): caseName(of: command)
         default: caseName(of: self)
         }
     }

@@ -118,6 +118,11 @@ struct SymbolicWrapper: KeyWrapping {
         return history.wrap(history.newKey(), under: outer, .tenantKey(current.number))
     }
 
+    /// Material from a partner under one key of the tenant. Nil where the node cannot open that key.
+    func wrap(_ inner: SymbolicKey, under number: TenantKeyNumber, of tenant: TenantName) -> WrappedKeyMaterial? {
+        (try? open(view.tenant(tenant)?.key(number))).map { history.wrap(inner, under: $0, .tenantKey(number)) }
+    }
+
     /// The material of a backup's version under the tenant's newest key. The wrap counts once it is in the rows.
     func restoredWrap(of inner: SymbolicKey, for tenant: TenantName) -> WrappedKeyMaterial? {
         guard let current = view.tenant(tenant)?.current, let outer = try? open(current) else { return nil }

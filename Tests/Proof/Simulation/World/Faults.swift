@@ -82,6 +82,10 @@ package struct Faults: OptionSet, Hashable, Sendable {
     package static let clusterRecords = Faults(rawValue: 1 << 45)
     /// With `turnover`: KMIP clients make, name, activate and destroy keys, and operators cancel that.
     package static let objects = Faults(rawValue: 1 << 48)
+    /// A second federation subscribes to keys of the first, over a link that is cut and loses and delays messages.
+    package static let partners = Faults(rawValue: 1 << 51)
+    /// What partners switch off: other approvers, other writers of resources, and programs below their feature level.
+    static let notWithPartners: Faults = [.approvals, .resources, .clusterRecords, .objects, .mixedPrograms, .upgrades]
     package static let disasters: Faults = [.recoveries, .restores, .returningDisks, .rivalOperators]
     /// What a disaster switches off: all else that takes disks away, moves replicas or changes feature levels.
     static let notInDisasters: Faults = [
@@ -108,7 +112,7 @@ package struct Faults: OptionSet, Hashable, Sendable {
         (.recoveries, "recoveries"), (.restores, "restores"), (.returningDisks, "returning-disks"),
         (.rivalOperators, "rival-operators"), (.auditRecords, "audit-records"), (.approvals, "approvals"),
         (.resources, "resources"), (.clusterRecords, "cluster-records"),
-        (.objects, "objects"),
+        (.objects, "objects"), (.partners, "partners"),
     ]
 
     var elements: [Faults] { Self.names.map(\.fault).filter(contains) }

@@ -40,7 +40,7 @@ extension SimulatedFederation {
     /// One call's time at one node, by that node's clock, and by the caller's a little more.
     private static let patienceOfCall: UInt64 = 2_000_000_000
     /// How old a state may be from which a holder encrypts; by its own clock.
-    private static let maxStaleness: UInt64 = 2_000_000_000
+    static let maxStaleness: UInt64 = 2_000_000_000
 
     // MARK: Asking
 
@@ -166,12 +166,16 @@ extension SimulatedFederation {
     /// By the node's clock.
     func deadline(at node: SimulatedNode) -> UInt64 { node.clock.local(now) + Self.patienceOfCall }
 
+    /// Whether the node would encrypt and decrypt from its rows.
+    func isFresh(_ group: GroupID, at node: SimulatedNode) -> Bool {
+        guard let published = node.published(of: group), !published.isStopped else { return false }
+        return published.freshAt > 0 && node.clock.local(now) <= published.freshAt + Self.maxStaleness
+    }
+
     /// Encrypt and Decrypt: from what the node has, if that is fresh enough.
     private func useLocally(at node: SimulatedNode, _ group: GroupID) {
         guard let published = node.published(of: group), !published.isStopped else { return }
-        let local = node.clock.local(now)
-        let isFresh = published.freshAt > 0 && local <= published.freshAt + Self.maxStaleness
-        guard isFresh else {
+        guard isFresh(group, at: node) else {
             events.note(.stalenessRefused)
             if plan.faults.contains(.clockRates) { events.note(.stalenessRefusedUnderClockFault) }
             return

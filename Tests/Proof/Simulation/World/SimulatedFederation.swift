@@ -43,6 +43,8 @@ package final class SimulatedFederation {
     package internal(set) var trace: Trace
     var log = CallLog()
     var disaster = Disaster()
+    /// Nil unless the federation shares keys with another one.
+    weak var partnership: SimulatedPartnership?
 
     /// Who waits for an answer.
     enum Purpose {
@@ -96,22 +98,42 @@ package final class SimulatedFederation {
 
     /// Runs to the end: standing up, trouble, healing. Returns what did not hold, or nil.
     package func run() -> Violation? {
-        // What is still to happen holds the federation.
-        defer { (queue, operations) = (EventQueue(), [:]) }
+        defer { end() }
         begin()
-        while let (at, happen) = queue.popFirst() {
-            now = max(now, at)
-            trace.begin(at: now)
-            isManaged = false
-            happen()
-            if let violation = checker.violation { return violation }
-            if isManaged, phase == .healing, isHealed { return finish() }
-            if let late = lateness { return late }
+        while true {
+            if case .ended(let violation) = step() { return violation }
         }
-        return Violation("I23", "nothing is left to happen")
     }
 
-    private func begin() {
+    /// Whether the run goes on after an event.
+    enum Progress {
+        case running
+        /// With what did not hold, or nil.
+        case ended(Violation?)
+    }
+
+    /// When the next event is due.
+    var nextEventAt: UInt64 { queue.firstTime ?? 0 }
+
+    /// Lets the next event happen.
+    func step() -> Progress {
+        guard let (at, happen) = queue.popFirst() else { return .ended(Violation("I23", "nothing is left to happen")) }
+        now = max(now, at)
+        trace.begin(at: now)
+        isManaged = false
+        happen()
+        if let violation = checker.violation { return .ended(violation) }
+        if isManaged, phase == .healing, isHealed { return .ended(finish()) }
+        return lateness.map { .ended($0) } ?? .running
+    }
+
+    /// What is still to happen holds the federation.
+    func end() {
+        queue = EventQueue()
+        operations = [:]
+    }
+
+    func begin() {
         let voters = SimulatedManager.directoryVoters(of: nodes.count)
         let members = Membership(
             voters: nodes.prefix(voters).map(\.replica), learners: nodes.dropFirst(voters).map(\.replica))
@@ -197,6 +219,8 @@ private struct EventQueue {
 
     private var heap: [Item] = []
     private var nextNumber: UInt64 = 0
+
+    var firstTime: UInt64? { heap.first?.at }
 
     mutating func add(_ happening: @escaping () -> Void, at time: UInt64) {
         heap.append(Item(at: time, number: nextNumber, happening: happening))

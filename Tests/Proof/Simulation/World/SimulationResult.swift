@@ -48,11 +48,17 @@ package enum SeedRun {
 
     /// Runs a plan to its end, keeping the last steps that a reader wants.
     package static func result(of plan: SimulationPlan, keeping: Trace.Keeping = .nothing) -> SimulationResult {
-        let federation = SimulatedFederation(plan: plan, keeping: keeping)
+        let partnership = SimulatedPartnership(plan: plan, keeping: keeping)
+        let federation = partnership?.owner.federation ?? SimulatedFederation(plan: plan, keeping: keeping)
         var result = SimulationResult(plan: plan)
-        result.violation = federation.run()
+        result.violation = if let partnership { partnership.run() } else { federation.run() }
         (result.trace, result.events) = (federation.trace, federation.events)
         (result.coreSteps, result.time) = (federation.steps, federation.now)
+        if let subscriber = partnership?.subscriber.federation {
+            for byte in "\(subscriber.trace.hash)".utf8 { result.trace.absorb(UInt64(byte)) }
+            result.events += subscriber.events
+            result.coreSteps += subscriber.steps
+        }
         return result
     }
 }
@@ -142,6 +148,9 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case keysRestoredInPart, versionReturned
     case auditRowWritten, auditRowNotRepeated, auditGapNoted
     case retentionShortened, pruneApproved
+    case versionDelivered, rotationAwaitedPartner, lateAnswerRefused, keyWithheld, ownerEndedLease, leaseEndedByCount
+    case copyOutOfLease, copyRevoked, copyResubscribed, wipeAcknowledged, partnerReceiptCompleted
+    case publicationInterrupted, subscriptionDiverged, partnerWipeAttested
     case historyOrdered, historyUnknown
 
     package var name: String {

@@ -39,7 +39,7 @@ struct SimulatedFederationTests {
 
     @Test("What was mended stays mended", arguments: regressions.map(\.seed)) func staysMended(seed: UInt64) {
         let later: Faults = [
-            .reconfigurations, .lifecycle, .disasters, .auditRecords, .resources, .clusterRecords, .objects,
+            .reconfigurations, .lifecycle, .disasters, .auditRecords, .resources, .clusterRecords, .objects, .partners,
         ]
         let result = SeedRun.result(of: seed, faults: SimulationPlan(seed: seed).faults.subtracting(later))
         #expect(result.violation == nil, "seed \(seed): \(String(describing: result.violation))")
@@ -64,12 +64,16 @@ struct SimulatedFederationTests {
     @Test("A second machine moves only when the other nodes know where the first one went") func secondMove() {
         let result = SeedRun.result(
             of: 52955,
-            faults: SimulationPlan(seed: 52955).faults.subtracting([.auditRecords, .clouds, .clusterRecords, .objects]))
+            faults: SimulationPlan(seed: 52955).faults.subtracting([
+                .auditRecords, .clouds, .clusterRecords, .objects, .partners,
+            ]))
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
 
     @Test("No disk is lost while it alone can tell a node where another one went") func lossAfterMove() {
-        let faults = SimulationPlan(seed: 900_000_000_010).faults.subtracting([.clouds, .clusterRecords, .objects])
+        let faults = SimulationPlan(seed: 900_000_000_010).faults.subtracting([
+            .clouds, .clusterRecords, .objects, .partners,
+        ])
         let result = SeedRun.result(of: 900_000_000_010, faults: faults)
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
@@ -84,10 +88,10 @@ struct SimulatedFederationTests {
         #expect(result.violation == nil, "\(String(describing: result.violation))")
     }
 
-    /// Records of clusters and KMIP objects would give these seeds another course than the one that showed the mistake.
+    /// Later faults would give these seeds another course than the one that showed the mistake.
     private static func resultWithoutClusters(of seed: UInt64) -> SimulationResult {
         var plan = SimulationPlan(seed: seed)
-        plan.faults.subtract([.clusterRecords, .objects])
+        plan.faults.subtract([.clusterRecords, .objects, .partners])
         return SeedRun.result(of: plan)
     }
 
@@ -201,7 +205,7 @@ struct SimulatedFederationTests {
 
     @Test("With all faults together every rare event happens within few seeds") func rareEvents() {
         let everything = Faults.names.reduce(into: Faults()) { $0.insert($1.fault) }
-            .subtracting([.reconfigurations, .disasters])
+            .subtracting([.reconfigurations, .disasters, .partners])
         var totals = SimulationTotals()
         for seed: UInt64 in 1...30 { totals.add(SeedRun.result(of: seed, faults: everything)) }
         // Among all faults a leader seldom lives long enough to find its disk slow.
@@ -211,7 +215,7 @@ struct SimulatedFederationTests {
         let rarest: Set<RareEvent> = [
             .leaderCrashInJoint, .outsiderWithheld, .stalenessRefusedUnderClockFault, .quarantined,
         ]
-        let elsewhere = Self.changes.flatMap(\.events) + DisasterTests.kinds.flatMap(\.events)
+        let elsewhere = Self.changes.flatMap(\.events) + DisasterTests.kinds.flatMap(\.events) + PartnershipTests.events
         #expect(totals.events.missing.filter { !rarest.contains($0) && !elsewhere.contains($0) } == [])
     }
 

@@ -1,0 +1,56 @@
+import KeyModel
+
+/// What is true of the keys that two federations share, whatever their rows say.
+struct PartnershipHistory {
+    /// A place in one history of the subscriber's log.
+    struct Entry: Hashable {
+        let history: Int
+        let index: UInt64
+    }
+
+    /// A lease that the owner has granted.
+    struct Lease {
+        let key: KeyID
+        /// In milliseconds of dates.
+        let length: Int64
+        /// The true time at which the pull was sent.
+        let sentAt: UInt64
+        /// Milliseconds by which the sender's date was wrong.
+        let senderJump: Int64
+        /// A restore or a recovery of either side loses what was promised with the lease.
+        let ownerHistory: Int
+        let subscriberHistory: Int
+
+        /// The earliest true time at which clocks of this rate, in thousandths, can have counted the lease.
+        func end(atRate rate: UInt64) -> UInt64 { sentAt + UInt64(length) * SimulatedClock.millisecond * 1000 / rate }
+    }
+
+    /// A version that one subscription has destroyed.
+    struct Tombstone: Hashable {
+        let version: VersionIdentity
+        let subscription: UInt64
+    }
+
+    /// The symbolic key of each version that has reached the subscriber, as each side numbers it.
+    var material: [VersionIdentity: (owners: SymbolicKey, subscribers: SymbolicKey)] = [:]
+    /// Versions whose latest delivery is not in the rows from which the owner was restored or recovered.
+    var forgotten: Set<VersionIdentity> = []
+    /// The owner's history whose first rows `forgotten` has taken in.
+    var ownerHistory = 0
+    /// Every version that has left the owner.
+    var departed: Set<VersionIdentity> = []
+    /// Versions that became primary by a waiver, or while their publication had ended.
+    var unawaited: Set<VersionIdentity> = []
+    var destroyedByOwner: Set<VersionIdentity> = []
+    var revoked: Set<KeyID> = []
+    /// Whether the owner's row of the partner names a law that the placement forbids; nil where that is not known.
+    var isPartnerForbidden: Bool? = false
+
+    /// By the payload of the command that applies them.
+    var proposedLeases: [[UInt8]: Lease] = [:]
+    /// In the order of the subscriber's log.
+    var appliedLeases: [(index: UInt64, lease: Lease)] = []
+    /// When the subscriber's leader first saw an entry.
+    var firstSeen: [Entry: UInt64] = [:]
+    var tombstones: Set<Tombstone> = []
+}

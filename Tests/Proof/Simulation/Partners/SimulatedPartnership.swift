@@ -1,0 +1,146 @@
+import KeyModel
+import KeyReplication
+import Raft
+
+/// Two whole federations in one virtual time. The first placement of one publishes keys, and that of the other
+/// subscribes to them. Each side has its own faults and its own checker, and the link between them has further faults.
+final class SimulatedPartnership {
+    /// One federation, and the placement by which it is a partner.
+    struct Side {
+        let federation: SimulatedFederation
+        let placement: SimulationPlan.PlacementPlan
+        /// What the other side calls it.
+        let name: String
+
+        var group: GroupID { placement.group }
+        var known: GroupHistory? { federation.checker.groups[group] }
+        /// The newest rows that any node has shown; nil while a disaster has them in doubt.
+        var view: KeyView? { known.flatMap { $0.mayLoseItsRows ? nil : $0.wraps.view } }
+        /// Counts the restores and recoveries.
+        var history: Int { known?.number ?? 0 }
+
+        /// A running holder of the kept history.
+        func anyHolder() -> SimulatedHolder? {
+            guard view != nil, let node = federation.anyNode(in: group), isTrusted(node) else { return nil }
+            return node.holder(of: group)
+        }
+
+        func isTrusted(_ node: SimulatedNode) -> Bool {
+            !node.isGivenUp && !node.isFenced && !federation.checker.groups.isAbandoned(group, on: node.replica)
+        }
+    }
+
+    let owner: Side
+    let subscriber: Side
+    var random: Randomness
+    var history = PartnershipHistory()
+    /// Until then the link carries nothing.
+    var cutUntil: UInt64 = 0
+    /// By node of the subscriber: until when it waits for its pull.
+    var pullingUntil: [Int: UInt64] = [:]
+    /// Whether all that the faults have left is settled. The pulls stop then, so that both sides can come to rest.
+    private(set) var isAtRest = false
+
+    /// Nil unless the plan has partners.
+    init?(plan: SimulationPlan, keeping: Trace.Keeping) {
+        guard plan.faults.contains(.partners) else { return nil }
+        let plans = plan.partnerPlans
+        let publishing = SimulatedFederation(plan: plans.owner, keeping: keeping)
+        let subscribing = SimulatedFederation(plan: plans.subscriber)
+        guard let published = publishing.plan.placements.first, let subscribed = subscribing.plan.placements.first
+        else { return nil }
+        owner = Side(federation: publishing, placement: published, name: "shop")
+        subscriber = Side(federation: subscribing, placement: subscribed, name: "bank")
+        random = Randomness(seed: plan.draws ^ 0x9A27_4E25)
+        publishing.partnership = self
+        subscribing.partnership = self
+    }
+
+    /// The true time. The federation whose event is due first runs first, so the other one is never ahead.
+    var now: UInt64 { max(owner.federation.now, subscriber.federation.now) }
+    var isTroubled: Bool { owner.federation.phase != .healing || subscriber.federation.phase != .healing }
+    var hasHadDisaster: Bool { owner.history + subscriber.history > 0 }
+
+    /// Runs both federations to their end. The trace is the owner's, and has the steps of the link.
+    func run() -> Violation? {
+        var running = [owner.federation, subscriber.federation]
+        defer { for side in [owner, subscriber] { side.federation.end() } }
+        for federation in running { federation.begin() }
+        repeatUntilRest(every: 20..<120) { $0.operateOwner() }
+        repeatUntilRest(every: 50..<250) { $0.operateSubscriber() }
+        repeatUntilRest(every: 40..<100) { $0.pull() }
+        repeatUntilRest(every: 500..<3000) { $0.cutLink() }
+        repeatUntilRest(every: 50..<51) { $0.look() }
+        while let next = running.min(by: { $0.nextEventAt < $1.nextEventAt }) {
+            guard case .ended(let violation) = next.step() else { continue }
+            running.removeAll { $0 === next }
+            guard var violation else { continue }
+            if next === subscriber.federation { violation.text = "at the subscriber: \(violation.text)" }
+            return violation
+        }
+        return nil
+    }
+
+    private func look() {
+        checkBothSides()
+        guard !isTroubled, unsettled == nil else { return }
+        record("the partners are at rest")
+        isAtRest = true
+    }
+
+    private func cutLink() {
+        guard isTroubled, now >= cutUntil, random.draw(below: 2) == 0 else { return }
+        cutUntil = now + milliseconds(200..<5000)
+        record("the link is cut")
+    }
+
+    private func repeatUntilRest(every pause: Range<Int>, _ body: @escaping (SimulatedPartnership) -> Void) {
+        after(milliseconds(pause)) { [unowned self] in
+            if owner.federation.phase != .setup, subscriber.federation.phase != .setup { body(self) }
+            repeatUntilRest(every: pause, body)
+        }
+    }
+
+    /// Runs `body` after so many nanoseconds, unless the partners are at rest by then.
+    func after(_ delay: UInt64, _ body: @escaping () -> Void) {
+        owner.federation.schedule(at: now + delay) { [unowned self] in
+            guard !isAtRest else { return }
+            // Both sides are acted on at the same time.
+            subscriber.federation.now = now
+            body()
+        }
+    }
+
+    /// Nanoseconds.
+    func milliseconds(_ range: Range<Int>) -> UInt64 {
+        UInt64(range.lowerBound + random.draw(below: range.count)) * 1_000_000
+    }
+
+    func strikes(oneIn count: Int) -> Bool { isTroubled && random.draw(below: count) == 0 }
+    func note(_ event: RareEvent) { owner.federation.events.note(event) }
+    func record(_ words: @autoclosure () -> String) { owner.federation.record(.management, nil, words()) }
+
+    func require(_ condition: Bool, _ invariant: String, _ text: @autoclosure () -> String) {
+        owner.federation.checker.require(condition, invariant, text())
+    }
+}
+
+extension SimulationPlan {
+    /// The plans of both federations. A disaster strikes the owner, the subscriber, or both.
+    fileprivate var partnerPlans: (owner: SimulationPlan, subscriber: SimulationPlan) {
+        var owner = self
+        owner.faults.subtract(.notWithPartners)
+        owner.olderPrograms = []
+        // Approvals and the first pulls take some seconds.
+        owner.trouble += 4_000_000_000
+        var subscriber = SimulationPlan(seed: seed ^ 1 << 62, faults: owner.faults)
+        subscriber.placements = Array(subscriber.placements.prefix(1))
+        subscriber.clients = 0
+        subscriber.trouble = owner.trouble
+        subscriber.stores = stores
+        subscriber.luck = luck
+        if seed % 3 == 1 { subscriber.faults.subtract(.disasters) }
+        if seed % 3 == 2 { owner.faults.subtract(.disasters) }
+        return (owner, subscriber)
+    }
+}
