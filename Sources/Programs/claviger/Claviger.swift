@@ -20,7 +20,7 @@ struct Claviger: AsyncParsableCommand {
         ] + CryptoCommands.all + [PolicyCommand.self] + AccessCommands.all + [
             CredentialCommand.self, LoginCommand.self, ProxyCommand.self, MigrateCommand.self, KubernetesCommand.self,
             KMIPCommand.self,
-            PartnerCommand.self,
+            PartnerCommand.self, PublicationCommand.self, SubscriptionCommand.self,
             NodeCommand.self, SealCommand.self, LeadershipCommand.self, DoctorCommand.self, DrillCommand.self,
             PKCS11Command.self,
             BackupCommand.self, CustodianCommand.self, RestoreCommand.self,

@@ -39,6 +39,7 @@ extension Node {
             AliasHandler(service: keys.aliases),
             KeyPairHandler(service: keys.pairs),
             KubernetesHandler(service: keys.clusters),
+            PublicationHandler(keys: keys),
             TransitHandler(service: TransitService(core: core, keys: keys)),
             MountHandler(service: MountService(core: core)),
             AccessHandler(

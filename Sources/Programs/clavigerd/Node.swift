@@ -48,6 +48,7 @@ final class Node: Sendable {
     let partners: PartnerAdmission
     let http: NodeHTTP?
     let kmip: NodeKMIP?
+    let publications: NodePublications
     let endpoints: AssignedEndpoints
     /// What the server shows first; `identityReloader` replaces it.
     let credentials: TLSCredentials
@@ -116,8 +117,10 @@ final class Node: Sendable {
         kmip = try NodeKMIP(
             settings, on: resources, core: core, keys: keys, runner: runner, identity: credentials, metrics: metrics,
             logger: logger)
+        publications = NodePublications(core: core, keys: keys, identity: credentials, metrics: metrics, logger: logger)
         identityReloader = Self.reloader(
-            settings, watch, on: resources, server: server, http: http, kmip: kmip, end: certificateEnd, logger: logger)
+            settings, watch, on: resources, server: server, http: http, kmip: kmip, links: publications.links,
+            end: certificateEnd, logger: logger)
         startReporting()
     }
 
@@ -143,10 +146,10 @@ final class Node: Sendable {
             ])
     }
 
-    /// Gives all ports their renewed credentials.
+    /// Gives all ports, and the links to partners, their renewed credentials.
     private static func reloader(
         _ settings: NodeSettings, _ watch: IdentityWatch, on resources: NodeResources, server: UnaryServer,
-        http: NodeHTTP?, kmip: NodeKMIP?, end: CertificateEnd, logger: Logger
+        http: NodeHTTP?, kmip: NodeKMIP?, links: PartnerLinks, end: CertificateEnd, logger: Logger
     ) -> IdentityReloader {
         let admission = resources.admission
         let network = resources.network
@@ -161,6 +164,7 @@ final class Node: Sendable {
             try server.replaceCredentials(credentials)
             try http?.replaceIdentity(credentials)
             try kmip?.replaceIdentity(credentials)
+            links.replaceIdentity(credentials)
             end.change(to: credentials)
             for connection in distrusted { connection.drain() }
         } checkOtherFiles: {

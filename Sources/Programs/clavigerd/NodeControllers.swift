@@ -75,7 +75,7 @@ struct NodeControllers: Sendable {
     }
 
     /// What no election or repetition mends is an error, logged once a minute; the rest is for debugging.
-    private static func reporter(_ who: String, to logger: Logger, _ failures: FailureLog)
+    static func reporter(_ who: String, to logger: Logger, _ failures: FailureLog)
         -> @Sendable (any Error, PlacementName) -> Void
     {
         let last = Mutex<[PlacementName: ContinuousClock.Instant]>([:])

@@ -64,7 +64,7 @@ struct NodeService {
                 { await node.backups.run() },
                 { await node.auditing.run() }, { await node.drills.service.run() },
                 { await node.compliance.run() }, { await node.http?.failures.run() },
-                { await node.kmip?.run() },
+                { await node.kmip?.run() }, { await node.publications.run() },
                 { await node.partners.run(at: node.core) },
             ]
             group.addTask { await membership.awaitReturnWithStores() ? .renewed : nil }

@@ -13,6 +13,9 @@ package struct KeyServices: Sendable {
     package let pairs: KeyPairService
     package let finder: KeyFinder
     package let objects: ObjectService
+    package let publications: PublicationService
+    package let subscriptions: SubscriptionService
+    package let pulls: PullService
     /// For services that use keys in ways of their own.
     package let uses: KeyUses
 
@@ -29,5 +32,8 @@ package struct KeyServices: Sendable {
         pairs = KeyPairService(core: core)
         finder = KeyFinder(core: core)
         objects = ObjectService(uses: uses)
+        publications = PublicationService(rotations: rotations)
+        subscriptions = SubscriptionService(core: core)
+        pulls = PullService(core: core)
     }
 }

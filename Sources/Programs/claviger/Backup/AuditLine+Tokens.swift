@@ -7,6 +7,8 @@ extension AuditLine {
     /// A backup has no tokens, so no write to them matters to a restore. A recovery keeps the tokens that the survivor
     /// has, and must repeat their revocations.
     func isNegligible(inRecovery isRecovery: Bool) -> Bool {
+        // Pulls renew leases and bring copies again by themselves, but a delivery cannot be taken back.
+        if action == Action.pullKeys.rawValue { return !effect.contains("delivered versions ") }
         let notes = effect.split(separator: ";").dropFirst().map { $0.split(separator: " ") }
         guard changesResources, !notes.isEmpty else { return false }
         return notes.allSatisfy { words in

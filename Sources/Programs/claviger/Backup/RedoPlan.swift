@@ -57,6 +57,8 @@ enum RedoPlan {
         case "cancelDestruction": "CANCEL AGAIN if the version is still scheduled, or it will be destroyed"
         case "putPolicy", "setApprovers", "setKeyFloor", "tagKey", "setLimit": "MAY HAVE TIGHTENED ACCESS"
         case "manageEpochs" where line.effect.contains("audit retention "): "MAY HAVE RAISED THE AUDIT RETENTION"
+        case "publishKey", "pullKeys": "THE PARTNER MAY HAVE A COPY: publish the key again, so that receipts show it"
+        case "revokePublication": "REVOKE AGAIN, so that the partner wipes its copy and the key is rotated"
         case "enableKey": "--redo never enables a key"
         case "createSecret", "updateSecret": "no record has the value: write it again"
         case "deleteSecret", "configureSecret": "a redo does not repeat this: make this change again"

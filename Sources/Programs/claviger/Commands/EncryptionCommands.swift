@@ -59,7 +59,7 @@ extension CryptoCommands {
         @Argument(
             help: ArgumentHelp(
                 "The key. It is optional without --oaep, because the ciphertext names its key. A ciphertext of another "
-                    + "key is refused.")
+                    + "key is refused. For a partner's ciphertext, name the copy of its key.")
         )
         var name: String?
 
@@ -100,9 +100,15 @@ extension CryptoCommands {
                 if rsa.oaep {
                     return try await $0.oaep(.asymmetricDecrypt, ciphertext, key: key, hash: rsa.hash).output
                 }
-                return try await $0.decrypt(
-                    ciphertext: ciphertext, context: use.pairs(), key: key.name, allowCompromised: use.allowCompromised
-                ).plaintext
+                do {
+                    return try await $0.decrypt(
+                        ciphertext: ciphertext, context: use.pairs(), key: key.name,
+                        allowCompromised: use.allowCompromised
+                    ).plaintext
+                } catch let error as ClientError where name == nil && error.message.hasPrefix("no such placement") {
+                    throw ClientError(
+                        error.code, error.message + ". For a partner's ciphertext, name the copy of its key")
+                }
             }
         }
 

@@ -75,20 +75,41 @@ struct KeyCommand: ParsableCommand {
         @OptionGroup var key: KeyOptions
         @OptionGroup var expected: KeyGeneration
 
+        @Flag(help: "Encrypts with the new version before partners have it. They cannot open its data until they do.")
+        var withoutPartners = false
+
         func run() async throws {
-            let row = try await key.show {
+            let row = try await key.show { client in
                 // The algorithm only sets the time limits, so a caller who may not read it rotates all the same.
-                let algorithm = (try? await $0.describeKey(key.name, timeout: .seconds(1)))?.algorithm ?? ""
-                return try await $0.rotateKey(
-                    key.name, expectedGeneration: expected.generation, algorithm: algorithm,
-                    timeout: key.federation.limit(making: algorithm)
+                let algorithm = (try? await client.describeKey(key.name, timeout: .seconds(1)))?.algorithm ?? ""
+                let rotated = try await client.rotateKey(
+                    key.name, expectedGeneration: expected.generation, withoutPartners: withoutPartners,
+                    algorithm: algorithm, timeout: key.federation.limit(making: algorithm)
                 ).key
+                return rotated.awaitsPartners ? await awaitPartners(of: rotated, by: client) : rotated
             }
-            if let newest = row.versions.last, newest.state == KeyStatus.pending.text {
-                Console.complain(
+            guard let newest = row.versions.last, newest.state == KeyStatus.pending.text else { return }
+            guard row.awaitsPartners == true else {
+                return Console.complain(
                     "version \(newest.version) is pending, because a holder does not answer. It comes into use "
                         + "automatically when every holder has received it, or is too stale to serve requests")
             }
+            Console.complain(
+                "version \(newest.version) is pending, because a partner has not confirmed it. It comes into use "
+                    + "automatically when the partner has it, or its lease has ended: see `claviger publication list "
+                    + "\(row.name)`, or repeat this command with --without-partners")
+        }
+
+        /// A partner with a link has the version after its next pull. Returns the key as it was last seen.
+        private func awaitPartners(of rotated: Claviger_V1_Key, by client: FailoverClient) async -> Claviger_V1_Key {
+            let end = ContinuousClock.now + .seconds(key.federation.timeout)
+            var latest = rotated
+            while latest.primaryVersion < rotated.versions.count, .now < end {
+                try? await Task.sleep(for: .milliseconds(250))
+                guard let seen = try? await client.describeKey(rotated.name, confirmed: true) else { break }
+                latest = seen
+            }
+            return latest
         }
     }
 

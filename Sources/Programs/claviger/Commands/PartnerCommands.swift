@@ -13,7 +13,7 @@ struct PartnerCommand: ParsableCommand {
             have no rights until a policy names them, and never more than use and describeKey.
             """,
         subcommands: [
-            Describe.self, Add.self, List.self, Remove.self,
+            Describe.self, Add.self, List.self, Remove.self, AttestWipe.self,
         ])
 
     static let feature = "partners"

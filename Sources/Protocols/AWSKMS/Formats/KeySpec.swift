@@ -114,5 +114,5 @@ enum AWSKeyState: String {
 }
 
 extension Key {
-    var origin: String { isImported ? "EXTERNAL" : "AWS_KMS" }
+    var materialOrigin: String { isImported ? "EXTERNAL" : "AWS_KMS" }
 }

@@ -2,6 +2,7 @@ import HTTPFormats
 import KeyCrypto
 import KeyModel
 import KeyOperations
+import KeyReplication
 import ServiceCore
 import Serving
 import StrictJSON
@@ -45,7 +46,7 @@ extension AWSCall {
         }
         let key = try await origin(of: ciphertext, expectedIn: "KeyId", of: input).key
         let opened = try await keys.crypto.decrypt(
-            DecryptRequest(ciphertext: ciphertext, context: encryptionContext), in: context)
+            decryption(of: ciphertext), in: context)
         return JSON([
             "KeyId": .string(key.arn), "Plaintext": .blob(opened.plaintext), "EncryptionAlgorithm": .string(scheme),
             "KeyMaterialId": try key.materialID(of: opened.version),
@@ -72,7 +73,7 @@ extension AWSCall {
         let ciphertext = try input.requiredBlob("CiphertextBlob", length: Self.ciphertextLength)
         let source = try await origin(of: ciphertext, expectedIn: "SourceKeyId", of: input)
         let moved = try await keys.crypto.reEncrypt(
-            DecryptRequest(ciphertext: ciphertext, context: encryptionContext), from: "", to: target, in: context)
+            decryption(of: ciphertext), from: "", to: target, in: context)
         return JSON([
             "CiphertextBlob": .blob(moved.bytes), "SourceKeyId": .string(source.key.arn),
             "KeyId": .string(destination.arn),
@@ -145,6 +146,10 @@ extension AWSCall {
 
     func reference(to key: NamedKey) -> KeyReference { KeyReference(key.name, context: encryptionContext) }
 
+    private func decryption(of ciphertext: [UInt8]) -> DecryptRequest {
+        DecryptRequest(ciphertext: ciphertext, context: encryptionContext, placement: runtime.name.rawValue)
+    }
+
     /// The services' name for the hash with which the name of an algorithm ends.
     static func hash(in scheme: String) -> String { "sha" + (scheme.split(separator: "_").last ?? "") }
 
@@ -180,9 +185,12 @@ extension AWSCall {
         guard let header = try? CiphertextHeader(parsing: ciphertext), let id = KeyID(header.keyID) else {
             throw AWSError.invalidCiphertext
         }
-        guard header.placement == runtime.name.rawValue, let key = try await key(withID: id) else {
-            throw inaccessibleCiphertext
-        }
+        // The ciphertexts of a copy name its owner's placement.
+        let isOfThisPlacement = header.placement == runtime.name.rawValue
+        guard isOfThisPlacement || runtime.view.resourceCount(of: .subscription) > 0,
+            let key = try await key(withID: id),
+            header.placement == (key.key.origin?.source.placement ?? runtime.name).rawValue
+        else { throw inaccessibleCiphertext }
         if let expected, try await !isName(expected, of: key) { try await refuse(key, with: .incorrectKey) }
         return (key, header.version)
     }

@@ -132,7 +132,7 @@ extension AWSCall {
             "KeyState": .string(state.rawValue),
             "DeletionDate": deletionDate(of: key),
             "ValidTo": end.map(JSON.date),
-            "Origin": .string(key.origin),
+            "Origin": .string(key.materialOrigin),
             "ExpirationModel": key.isImported ? .string(expiration) : nil,
             "KeyManager": .string("CUSTOMER"),
             "CustomerMasterKeySpec": .string(spec.name),

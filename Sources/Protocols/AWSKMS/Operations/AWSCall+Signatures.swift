@@ -69,7 +69,7 @@ extension AWSCall {
         let secret = try await keys.crypto.agree(with: peer, key: reference(to: key), in: context)
         return JSON([
             "KeyId": .string(key.arn), "SharedSecret": .blob(secret.bytes), "KeyAgreementAlgorithm": .string(scheme),
-            "KeyOrigin": .string(key.key.origin),
+            "KeyOrigin": .string(key.key.materialOrigin),
         ])
     }
 

@@ -107,6 +107,7 @@ package final class ClientUpstream: KeyUpstream {
             let acceptsTenant = key != configuredName
             let answer = try await client.decrypt(
                 ciphertext: ciphertext, context: Self.dictionary(context), key: acceptsTenant ? "" : configuredName,
+                placement: acceptsTenant ? CiphertextRoute.placement(ofKey: configuredName) ?? "" : "",
                 timeout: try Self.left(until: deadline))
             let isOfTenant = answer.key.split(separator: "/").dropLast() == key.split(separator: "/").dropLast()
             guard isOfTenant || !acceptsTenant else {

@@ -90,6 +90,9 @@ package enum CommandLineAdvice {
         .importedKeyCannotRotate: ": give it new material with `claviger key import {0} --new-version`",
         .versionRecentlyUsed:
             ": see `claviger key usage {1}`, and retry with --even-if-used to destroy it anyway",
+        .partnerSilent: ": see `claviger publication list {2}`, and retry with --even-if-used to destroy it anyway",
+        .publicationWithoutApprovers: ", with `claviger approval configure {0}`",
+        .wipeStillReported: " (`claviger subscription remove {0} --without-report`)",
         .versionNeededByCluster: "; to give up that data instead, add --override-cluster with each cluster's name",
         .placementHasApprovers: ": run `claviger approval configure {0} --off` first",
         .pruneWithoutApprovers:

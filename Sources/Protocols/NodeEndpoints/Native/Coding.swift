@@ -70,6 +70,13 @@ extension KeyModel.Key {
         message.floor = floor.rawValue
         message.releasable = isReleasable
         if object != nil { message.kmipID = id.uuid }
+        if let origin {
+            message.origin.partner = origin.partner
+            message.origin.source = origin.source.description
+            message.origin.actions = origin.terms.actions.map(\.rawValue)
+            message.origin.leaseEnd = origin.lease?.date ?? 0
+        }
+        message.awaitsPartners = !awaitedPartners.isEmpty
         if let rotation {
             message.rotation.ageMilliseconds = Int64(clamping: rotation.age)
             message.rotation.uses = rotation.uses

@@ -257,7 +257,9 @@ extension Claviger_V1_DecryptRequest: CryptoItem {
     fileprivate typealias Reply = DecryptReply
 
     fileprivate func flow(in service: CryptoService, on lane: CryptoLane) -> Flow? {
+        // The ciphertexts of a copy name its owner's placement.
         ciphertext.withUnsafeBytes { service.flow(ofCiphertext: $0, on: lane) }
+            ?? (key.isEmpty ? nil : Flow(ofKey: key))
     }
 
     fileprivate func run(by service: CryptoService, in call: RequestContext, on lane: CryptoLane) -> AuditedResult<
@@ -265,7 +267,7 @@ extension Claviger_V1_DecryptRequest: CryptoItem {
     > {
         let asked = DecryptRequest(
             ciphertext: Array(ciphertext), context: context.pairs, allowsCompromised: allowCompromised,
-            expectedKey: key)
+            expectedKey: key, placement: placement)
         return service.decrypt(asked, in: call, on: lane)
     }
 }

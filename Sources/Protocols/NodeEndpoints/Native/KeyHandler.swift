@@ -148,8 +148,8 @@ package struct KeyHandler: NativeHandler {
     private func rotate(_ call: UnaryCall) async throws(KMSError) -> Written<Key> {
         let request: Claviger_V1_RotateKeyRequest = try decode(call)
         return try await rotations.rotateKey(
-            request.name, expected: request.expectedGeneration, idempotencyKey: Array(request.idempotencyKey),
-            in: call.context(token: request.consistencyToken)
+            request.name, expected: request.expectedGeneration, withoutPartners: request.withoutPartners,
+            idempotencyKey: Array(request.idempotencyKey), in: call.context(token: request.consistencyToken)
         )
     }
 

@@ -204,7 +204,7 @@ extension Wipe {
 extension UsageSurvey {
     fileprivate var message: Claviger_V1_KeyUsage {
         var message = Claviger_V1_KeyUsage()
-        message.silentHolders = silent
+        message.silentHolders = silent + silentPartners.map { "partner/\($0)" }
         message.clusterRecords = clusters.map(\.message)
         message.callers = usage.callers.map { caller in
             .with {

@@ -174,7 +174,7 @@ package struct OperationsHandler: NativeHandler {
     private func reEncrypt(_ request: Claviger_V1_ReEncryptRequest, _ use: Use) async throws(KMSError) -> any Message {
         let source = DecryptRequest(
             ciphertext: Array(request.source.ciphertext), context: request.source.context.pairs,
-            allowsCompromised: request.source.allowCompromised)
+            allowsCompromised: request.source.allowCompromised, placement: request.source.placement)
         return try await service.reEncrypt(source, from: request.source.key, to: use.key, in: use.context).message
     }
 

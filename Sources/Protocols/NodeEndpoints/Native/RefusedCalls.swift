@@ -66,6 +66,9 @@ private enum RecordedMethod {
         "BindKmipCaller": .putPolicy, "UnbindKmipCaller": .putPolicy, "ListKmipBindings": .getPolicy,
         "AddPartner": .putPolicy, "RemovePartner": .putPolicy, "ListPartners": .getPolicy,
         "DescribeAsPartner": .getPolicy,
+        "PublishKey": .publishKey, "RevokePublication": .revokePublication, "ListPublications": .listKeys,
+        "AttestPartnerWipe": .manageEpochs, "SubscribeKey": .subscribeKey, "ListSubscriptions": .listKeys,
+        "RemoveSubscription": .destroyKey, "Pull": .pullKeys,
         "RecordCluster": .cancelDestruction, "ListClusterRecords": .getKeyUsage, "ForgetCluster": .scheduleDestruction,
     ]
 

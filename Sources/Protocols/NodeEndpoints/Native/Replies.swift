@@ -92,6 +92,15 @@ extension KeyModel.Key: ProtobufWritable {
         }
         writer.flag(16, isReleasable)
         if object != nil { writer.text(17, id.uuid) }
+        if let origin {
+            writer.message(30) { writer in
+                writer.text(1, origin.partner)
+                writer.text(2, origin.source.description)
+                for action in origin.terms.actions { writer.text(3, action.rawValue) }
+                writer.signed(4, origin.lease?.date ?? 0)
+            }
+        }
+        writer.flag(31, !awaitedPartners.isEmpty)
     }
 
     private func write(_ version: KeyVersion, to writer: inout ProtobufWriter) {

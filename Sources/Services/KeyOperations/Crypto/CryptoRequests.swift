@@ -30,11 +30,14 @@ package struct DecryptRequest: Sendable {
     package var allowsCompromised: Bool
     /// Unless it is empty, a ciphertext of another key is refused.
     package var expectedKey: String
+    /// Without `expectedKey`: the placement that has a copy of the ciphertext's key, or empty.
+    package var placement: String
 
     package init(
         ciphertext: [UInt8], context: [(key: String, value: String)], allowsCompromised: Bool = false,
-        expectedKey: String = ""
+        expectedKey: String = "", placement: String = ""
     ) {
+        self.placement = placement
         self.expectedKey = expectedKey
         self.allowsCompromised = allowsCompromised
         self.ciphertext = ciphertext

@@ -93,12 +93,14 @@ extension CryptoService {
         _ request: DecryptRequest, from source: String, to key: KeyReference, in context: RequestContext
     ) async throws(KMSError) -> KeyOutput {
         try await uses.serve([.reEncryptFrom, .reEncryptTo], in: context) { calls in
-            // A retry that the target asks for must have the source's placement confirmed, too.
-            calls[0].record.placement = RefusedCall.placement(ofCiphertext: request.ciphertext)
-            let target = try await uses.admit(key, call: &calls[1])
-            let version = try uses.unwrap(key.version, of: target, to: .protect, call: &calls[1])
             var expecting = request
             expecting.expectedKey = source
+            // A retry that the target asks for must have the source's placement confirmed, too.
+            if case .ciphertext(let placement, _, _)? = try? address(of: expecting).address {
+                calls[0].record.placement = placement.rawValue
+            }
+            let target = try await uses.admit(key, call: &calls[1])
+            let version = try uses.unwrap(key.version, of: target, to: .protect, call: &calls[1])
             return try uses.lanes.withLane { lane throws(KMSError) in
                 var opened = try open(expecting, on: lane, call: &calls[0])
                 defer { opened.plaintext.wipe() }

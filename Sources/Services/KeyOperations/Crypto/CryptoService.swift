@@ -30,7 +30,7 @@ package struct CryptoService: Sendable {
     /// Decrypts, and returns when the record is durable. Every reason to refuse the ciphertext gives the same error.
     package func decrypt(_ request: DecryptRequest, in context: RequestContext) async throws(KMSError) -> DecryptReply {
         try await core.serve(.decrypt, in: context) { call in
-            let address = try Self.address(in: request.ciphertext).address
+            let address = try self.address(of: request).address
             _ = try await core.enter(.key(address), reading: .withinMaximumStaleness, call: &call)
             return try uses.lanes.withLane { lane throws(KMSError) in try open(request, on: lane, call: &call) }
         }
@@ -81,9 +81,12 @@ package struct CryptoService: Sendable {
 
     func open(_ request: DecryptRequest, on lane: CryptoLane, call: inout Call) throws(KMSError) -> DecryptReply {
         call.record.bytesIn = UInt64(request.ciphertext.count)
-        let (address, number) = try Self.address(in: request.ciphertext)
+        let (address, number) = try self.address(of: request)
         let admitted = try uses.admitWithoutWaiting(address, context: request.context, on: lane, call: &call)
-        let mayExist = number <= admitted.key.versions.count || call.context.confirmation != .confirmed
+        // The owner of a copy may have versions that the copy has not heard of.
+        let mayExist =
+            number <= admitted.key.versions.count || admitted.key.origin != nil
+            || call.context.confirmation != .confirmed
         guard number > 0, mayExist else { throw KMSError.ciphertextRejected }
         let version = try uses.unwrap(
             number, of: admitted, to: .process, allowingCompromised: request.allowsCompromised, call: &call)
@@ -103,10 +106,26 @@ package struct CryptoService: Sendable {
     }
 
     /// The key and the version that a ciphertext names.
-    private static func address(in ciphertext: [UInt8]) throws(KMSError) -> (address: KeyAddress, version: UInt32) {
-        guard let header = try? CiphertextHeader(parsing: ciphertext),
+    func address(of request: DecryptRequest) throws(KMSError) -> (address: KeyAddress, version: UInt32) {
+        guard let header = try? CiphertextHeader(parsing: request.ciphertext),
             let placement = try? PlacementName(header.placement), let id = KeyID(header.keyID)
         else { throw KMSError.ciphertextRejected }
-        return (.ciphertext(placement, id, version: header.version), header.version)
+        let holding = placementOfCopy(id, namedBy: request, insteadOf: placement) ?? placement
+        return (.ciphertext(holding, id, version: header.version), header.version)
+    }
+
+    /// The ciphertexts of a copy name its owner's placement, so the request has to name the copy's. Nil if it names no
+    /// other placement of this federation, or if the key is where the ciphertext says.
+    private func placementOfCopy(_ id: KeyID, namedBy request: DecryptRequest, insteadOf own: PlacementName)
+        -> PlacementName?
+    {
+        let text = request.expectedKey.isEmpty ? request.placement : request.expectedKey
+        let first = text.utf8.prefix { $0 != UInt8(ascii: "/") }
+        guard !first.isEmpty, !first.elementsEqual(own.rawValue.utf8),
+            let named = try? PlacementName(String(decoding: first, as: UTF8.self)),
+            core.placements[own]?.view.key(id) == nil
+        else { return nil }
+        let directory = core.directory.state
+        return directory.cluster == nil || directory.placement(named) != nil ? named : nil
     }
 }

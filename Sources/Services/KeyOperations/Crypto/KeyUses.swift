@@ -28,6 +28,8 @@ package final class KeyUses: Sendable {
     /// Says why a key does not fit a call, or returns nil.
     package typealias Requirement = @Sendable (Key) -> KMSError?
 
+    private static let undelivered = "the owner has not delivered it to this copy: see `claviger subscription list`"
+
     let core: NodeCore
     let lanes: CryptoLanePool
     /// The calls that a compromised version has served.
@@ -95,6 +97,11 @@ package final class KeyUses: Sendable {
         call.record.freshnessMilliseconds = try core.requireFresh(runtime, now: now) / 1_000_000
         let entries = pairs.map { ContextEntry(key: $0.key, value: $0.value) }
         let key = try core.authorizedKey(address, context: entries, retriesIfAbsent: true, call: &call)
+        if let refusal = key.obstacle(toAction: call.action) {
+            call.record.decision = .deny
+            call.record.rules = ["publication"]
+            throw KMSError(refusal)
+        }
         // No requirement overrides this, because every version would give the transit engine a key for HMACs.
         guard !key.algorithm.isRaw else {
             throw KMSError(
@@ -139,8 +146,13 @@ package final class KeyUses: Sendable {
                 call.retryAfterQuorumRead(of: key.placement)
                 throw KMSError(.stale, "this node has not seen version \(number) of the key become active yet")
             }
+            if obstacle?.reason == .leaseEnded {
+                // Another holder may have seen the lease being renewed.
+                try call.confirmAbsence(of: "of a later lease for the copy", in: key.placement)
+            }
             let verb = use == .protect ? "protect data" : call.action == .decrypt ? "open data" : "be used"
-            let why = obstacle?.message ?? ""
+            let isUndelivered = key.origin != nil && version?.wrapped == nil && version?.state.isEnding != true
+            let why = isUndelivered ? Self.undelivered : obstacle?.message ?? ""
             let reason = obstacle.map { KMSError.Reason($0) } ?? .versionUnknown
             throw KMSError(reason: reason, "version \(number) of the key may not \(verb) now: \(why)")
         }
@@ -148,11 +160,15 @@ package final class KeyUses: Sendable {
         return OpenVersion(number: number, use: use, isCompromised: version.state == .compromised, secret: secret)
     }
 
-    /// What binds a ciphertext to its version and to the call's context.
+    /// What binds a ciphertext to its version and to the call's context. A copy binds as its owner does, so that each
+    /// side opens the other's ciphertexts.
     package func associatedData(for admitted: AdmittedKey, version: OpenVersion) throws(CryptoError) -> AssociatedData {
-        try AssociatedData(
-            cluster: core.clusterID, placement: admitted.key.placement.rawValue, tenant: admitted.key.tenant.rawValue,
-            keyID: admitted.key.id.bytes, version: version.number.rawValue, context: admitted.context)
+        let key = admitted.key
+        return try AssociatedData(
+            cluster: key.origin?.cluster ?? core.clusterID,
+            placement: (key.origin?.source.placement ?? key.placement).rawValue,
+            tenant: (key.origin?.source.tenant ?? key.tenant).rawValue, keyID: key.id.bytes,
+            version: version.number.rawValue, context: admitted.context)
     }
 
     /// Lends a cipher to a call that does not wait meanwhile.
@@ -174,7 +190,7 @@ package final class KeyUses: Sendable {
 
 extension Action {
     /// What kind of key the action needs, unless this is one.
-    fileprivate func unmetRequirement(of key: Key) -> String? {
+    func unmetRequirement(of key: Key) -> String? {
         func purpose(_ needed: KeyModel.KeyPurpose) -> String? {
             key.purpose == needed ? nil : "purpose \(needed.rawValue)"
         }

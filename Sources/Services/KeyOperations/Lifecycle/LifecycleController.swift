@@ -90,6 +90,11 @@ package final class LifecycleController: Sendable {
     }
 
     private func carryOut(_ command: MaintenanceCommand, at runtime: PlacementRuntime) async throws(KMSError) {
+        if case .endLeases(let id) = command, let copy = runtime.view.key(id)?.key,
+            copy.isDueForWipe(now: core.wallClock(), elapsed: runtime.view.lifecycle.elapsed)
+        {
+            return try await wipe(copy, at: runtime)
+        }
         guard case .destroyDue(let name) = command, let before = runtime.view.key(named: name)?.key else {
             try await core.proposer.proposeOnce(.maintenance(command), at: runtime)
             return
@@ -101,6 +106,17 @@ package final class LifecycleController: Sendable {
                 .maintenance(command), request: "due", idempotencyKey: [], call: &call)
             core.materials.forget(before.id)
             core.amend(&call, effect: written.value.changes(since: before) + " at the deadline")
+        }
+    }
+
+    /// The record has the key's ID only in its effect, so that no redo destroys a later copy with that ID.
+    private func wipe(_ copy: Key, at runtime: PlacementRuntime) async throws(KMSError) {
+        try core.recorder.requireWorking()
+        try await core.serveOwnStep(.destroyKey, at: runtime) { call in
+            call.record.describe(copy.name)
+            call.record.effect = "copy \(copy.id) wiped seven days after its lease"
+            try await core.proposer.propose(.maintenance(.endLeases(copy.id)), idempotencyKey: [], call: &call)
+            core.materials.forget(copy.id)
         }
     }
 }

@@ -10,6 +10,8 @@ package struct UsageSurvey: Sendable {
     package let usage: KeyUsage
     /// Holders that did not answer, or whose clock is far behind: their latest uses may be missing.
     package let silent: [String]
+    /// Partners that may be using the key, and have not pulled lately.
+    package let silentPartners: [String]
     /// The Kubernetes clusters that need versions of the key, whether or not they have used them lately.
     package let clusters: [RecordedCluster]
 }
@@ -83,6 +85,7 @@ package struct LifecycleService: Sendable {
             let archived = all.key.versions(archivedBy: floor)
             let survey = UsageSurvey(
                 key: all.key, usage: KeyUsage(key: seen.id, callers: hit), silent: all.silent,
+                silentPartners: all.silentPartners,
                 clusters: all.clusters.filter { archived.contains(where: $0.record.needs) })
             let overrides = try Self.overrides(clusters)
             call.record.effect = "floor \(all.key.floor) -> \(floor)" + (isDryRun ? ", dry run" : "")
@@ -194,30 +197,36 @@ package struct LifecycleService: Sendable {
         _ key: Key, at runtime: PlacementRuntime, in context: RequestContext
     ) async throws(KMSError) -> UsageSurvey {
         try await core.requireFeatureLevel(FeatureLevel.keyLifecycle, at: runtime, in: context)
-        let silent = await UsageReporter(core: core, runtime: runtime)
-            .collect(key.id, within: min(.seconds(2), context.remaining / 2))
+        let patience = min(.seconds(2), context.remaining / 2)
+        async let asked = core.silentPartners(of: key, at: runtime, within: patience)
+        let silent = await UsageReporter(core: core, runtime: runtime).collect(key.id, within: patience)
+        let silentPartners = await asked
         try await core.quorumRead(of: runtime, in: context)
         let present = runtime.view.key(key.id)?.key ?? key
         return UsageSurvey(
             key: present, usage: runtime.view.usage(of: key.id) ?? KeyUsage(key: key.id), silent: silent,
+            silentPartners: silentPartners,
             clusters: runtime.view.clusterRecords(of: key).all.map { RecordedCluster(record: $0, key: present) })
     }
 
-    /// Brings all uses into the log, where apply judges them. A silent holder counts as a use of what would change.
+    /// Brings all uses into the log, where apply judges them. A silent holder or partner counts as a use of what
+    /// would change.
     private func requireUsage(
         of key: Key, _ version: KeyVersionNumber?, isDestroying: Bool, at runtime: PlacementRuntime,
         in context: RequestContext
     ) async throws(KMSError) {
         let survey = try await self.survey(key, at: runtime, in: context)
-        let changes = survey.key.versions.contains { candidate in
+        let changing = survey.key.versions.filter { candidate in
             let isSelected = version == nil || candidate.number == version
             let wouldChange = candidate.state != .destroyed && candidate.state.isEnding == isDestroying
             return isSelected && wouldChange
         }
-        guard changes, !survey.silent.isEmpty else { return }
-        throw KMSError(
-            reason: .usageUnknown,
-            "\(survey.silent.joined(separator: ", ")) did not report whether the key was used, or the clocks differ")
+        guard !changing.isEmpty else { return }
+        guard survey.silent.isEmpty else { throw KMSError.usageUnknown(atHolders: survey.silent) }
+        for partner in survey.silentPartners {
+            guard let used = changing.first(where: { survey.key.mayBeUsed($0, by: partner) }) else { continue }
+            throw KMSError(Refusal(.partnerSilent, .name(partner), .version(used.number), .key(key.name)))
+        }
     }
 
     /// Sorts the names, so that one approval fits every order. They are checked before the log gets them.
@@ -243,6 +252,14 @@ package struct LifecycleService: Sendable {
             call: &call)
         guard let key = written.value.key else { throw KMSError(.internalError, "the write had an unexpected outcome") }
         return Written(key, token: written.token)
+    }
+}
+
+extension KMSError {
+    static func usageUnknown(atHolders nodes: [String]) -> KMSError {
+        KMSError(
+            reason: .usageUnknown,
+            "\(nodes.joined(separator: ", ")) did not report whether the key was used, or the clocks differ")
     }
 }
 

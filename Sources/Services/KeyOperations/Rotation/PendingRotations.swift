@@ -70,9 +70,14 @@ package final class PendingRotations: Sendable {
     /// From when on no holder that lacks the version can be fresh: its state was last confirmed before the version was
     /// committed.
     func expiry(of pending: PendingVersion, in placement: PlacementName) -> UInt64 {
+        expiry(ofEntrySeenAt: pending.seenAt, in: placement)
+    }
+
+    /// As above for any log entry that this node had applied at a time.
+    func expiry(ofEntrySeenAt seenAt: UInt64, in placement: PlacementName) -> UInt64 {
         state.withLock { state in
             guard let staleness = state.staleness[placement] else { return .max }
-            return max(pending.seenAt + Self.withMargin(staleness.bound), staleness.earlierEndsAt)
+            return max(seenAt + Self.withMargin(staleness.bound), staleness.earlierEndsAt)
         }
     }
 

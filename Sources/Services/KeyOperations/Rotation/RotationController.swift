@@ -7,7 +7,8 @@ import Raft
 import ServiceCore
 
 /// Completes rotations that a caller could not wait for, or whose node died in between: the leader of a placement's
-/// group activates what waits, once every holder has it or cannot be fresh without it.
+/// group activates what waits, once every holder has it or cannot be fresh without it, and every partner with a
+/// lease has it.
 package final class RotationController: Sendable {
     private let rotations: RotationService
     private var core: NodeCore { rotations.core }
@@ -46,9 +47,9 @@ package final class RotationController: Sendable {
         for key in keys {
             guard let version = key.pendingVersion?.number else { continue }
             let pending = rotations.pending.observe(version, of: key.id, in: runtime.name, index: index, now: now)
-            if key.isEnabled, pending.age(at: now) >= Self.grace { waiting.append((key, pending)) }
+            if key.mayActivate, pending.age(at: now) >= Self.grace { waiting.append((key, pending)) }
         }
-        guard runtime.status.isLeader, record.restoreRefusal == nil, keys.contains(where: \.isEnabled) else {
+        guard runtime.status.isLeader, record.restoreRefusal == nil, keys.contains(where: \.mayActivate) else {
             return .settled
         }
         if !waiting.isEmpty { await complete(waiting, at: runtime) }
@@ -87,4 +88,9 @@ package final class RotationController: Sendable {
             _ = try await rotations.activate(version, of: key.name, call: &call)
         }
     }
+}
+
+extension Key {
+    /// Whether the pending version waits for nothing but holders. Only a log entry changes that.
+    fileprivate var mayActivate: Bool { isEnabled && awaitedPartners.isEmpty }
 }

@@ -14,10 +14,11 @@ package struct RotationService: Sendable {
     /// Adds a version and, once every holder can open with it or cannot serve any more, makes it the one that protects.
     ///
     /// Where the caller's time does not suffice for that the answer shows the version as it is: added, and waiting.
-    /// `RotationController` completes it.
-    package func rotateKey(_ text: String, expected: UInt64, idempotencyKey: [UInt8], in context: RequestContext)
-        async throws(KMSError) -> Written<Key>
-    {
+    /// `RotationController` completes it. The version also waits for partners with a lease, unless `withoutPartners`.
+    package func rotateKey(
+        _ text: String, expected: UInt64, withoutPartners: Bool = false, idempotencyKey: [UInt8],
+        in context: RequestContext
+    ) async throws(KMSError) -> Written<Key> {
         try await core.serve(.rotateKey, in: context) { call in
             let (runtime, seen) = try await core.admitToChange(of: text, expecting: expected, call: &call)
             // A version is made for its number, so this node must know of the last one.
@@ -32,6 +33,10 @@ package struct RotationService: Sendable {
                 throw KMSError(.internalError, "no version was added")
             }
             call.record.keyVersion = newest.rawValue
+            if withoutPartners, added.value.publications.contains(where: { $0.state == .active }) {
+                _ = try await core.propose(
+                    .waivePartners(key.name, newest), at: runtime, idempotencyKey: [], call: &call)
+            }
             return try await complete(newest, of: added, at: runtime, call: &call)
         }
     }
@@ -66,7 +71,7 @@ package struct RotationService: Sendable {
     }
 
     /// Activates a version that was added, now or by an earlier try, unless that is done or has to wait. It waits
-    /// for the holders as long as `patience` and the caller's time allow.
+    /// for holders and partners as long as `patience` and the caller's time allow.
     package func complete(
         _ number: KeyVersionNumber, of added: Written<Key>, at runtime: PlacementRuntime, patience: Duration? = nil,
         call: inout Call
@@ -81,7 +86,9 @@ package struct RotationService: Sendable {
         let reserve = min(.milliseconds(200), call.context.remaining / 4)
         var limit = call.context.deadline - reserve
         if let patience { limit = min(limit, .now + patience) }
-        guard await isKnownToHolders(version, at: runtime, until: limit) else {
+        guard await isKnownToHolders(version, at: runtime, until: limit),
+            await isKnownToPartners(of: present.id, at: runtime, until: limit)
+        else {
             core.amend(&call, effect: waiting)
             return Written(present, token: added.token)
         }
@@ -102,6 +109,18 @@ package struct RotationService: Sendable {
         try await writer.write(
             .activateVersion(name, number), request: "activate\0\(name)\0\(number)", idempotencyKey: [],
             call: &call)
+    }
+
+    /// Waits until no partner with a lease lacks the pending version. False when the time is up before.
+    private func isKnownToPartners(of id: KeyID, at runtime: PlacementRuntime, until limit: ContinuousClock.Instant)
+        async -> Bool
+    {
+        while runtime.view.key(id)?.key.awaitedPartners.isEmpty == false {
+            guard ContinuousClock.now + .milliseconds(50) < limit,
+                (try? await Task.sleep(for: .milliseconds(50))) != nil
+            else { return false }
+        }
+        return true
     }
 
     /// Waits until no holder is left that could serve and lacks the version. False when the time is up before.

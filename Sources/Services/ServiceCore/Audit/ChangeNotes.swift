@@ -19,6 +19,7 @@ extension KeyCommand.Body {
             ]
         case .rotateKey: return ["new version added"]
         case .transit(let command): return command.auditNotes
+        case .publication(let command): return command.auditNotes
         case .object(.activate): return ["activated"]
         case .object(.setAttributes(_, let isPublicHalf, let attributes)):
             return [NoteText.attributes(attributes) + (isPublicHalf ? " of the public half" : "")]
@@ -47,7 +48,7 @@ extension KeyCommand.Body {
         case .putPolicy, .deletePolicy: ["generation and approval, if any, not known at this holder"]
         case .lifecycle(.changeState(_, _, .destroy)), .access(.export), .access(.setApprovers),
             .access(.createGrant), .access(.loosenRule), .backup(.setCustodians), .importVersion, .resources,
-            .transit:
+            .transit, .publication(.publish), .publication(.attestWipe), .publication(.unsubscribe):
             ["approval, if any, not known at this holder"]
         default: []
         }

@@ -12,6 +12,7 @@ package final class PlacementRuntime: Sendable {
     package let view: KeyView
     package let status: PublishedGroupStatus
     package let changedRows: ChangedRows
+    package let pulls = PullLog()
     let limiter = Mutex(RateLimiter())
     /// Reads stored bodies beside the shard's thread. Nil until the first one is read.
     let rowReader = Mutex<(any ConcurrentRowReader)?>(nil)

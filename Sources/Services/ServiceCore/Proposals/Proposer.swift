@@ -13,9 +13,10 @@ package struct Proposer: Sendable {
     let core: NodeCore
 
     /// Proposes a caller's command to the placement that the call was admitted to. The entry carries the call's record,
-    /// so that one sync of the log makes both durable. An `expectedGeneration` of zero stands for any.
+    /// so that one sync of the log makes both durable. An `expectedGeneration` of zero stands for any. Only a command
+    /// that may stand in the log twice can do without `idempotency`.
     package func propose(
-        _ body: KeyCommand.Body, idempotency: Idempotency, expectedGeneration: UInt64 = 0,
+        _ body: KeyCommand.Body, idempotency: Idempotency?, expectedGeneration: UInt64 = 0,
         overriding clusters: [String] = [], call: inout Call
     ) async throws(KMSError) -> Written<CommandOutcome> {
         let entry = try entry(

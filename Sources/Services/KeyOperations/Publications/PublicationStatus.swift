@@ -1,0 +1,62 @@
+package import KeyModel
+import KeyReplication
+
+/// A publication as its owner's operators see it.
+package struct PublicationStatus: Sendable {
+    package let key: Key
+    package let publication: Publication
+    /// Whether the placement's rule has ceased to allow the partner.
+    package let isWithheld: Bool
+    /// In milliseconds since 1970; zero if no holder remembers one.
+    package let lastPull: Int64
+
+    init(_ publication: Publication, of key: Key, in view: KeyView, lastPull: Int64 = 0) {
+        self.key = key
+        self.publication = publication
+        self.lastPull = lastPull
+        let site = view.partner(named: publication.partner)?.site ?? publication.site
+        let obstacle = view.placement.flatMap { site.obstacle(toKeysOf: $0.placement, partner: publication.partner) }
+        isWithheld = obstacle != nil
+    }
+
+    /// The word that lists show.
+    package var state: String {
+        switch publication.state {
+        case .active: isWithheld ? "withheld" : "active"
+        case .revoked: "revoked"
+        case .interrupted: "interrupted"
+        }
+    }
+
+    package var delivered: [KeyVersionNumber] { versions { _, _ in true } }
+    package var confirmed: [KeyVersionNumber] {
+        versions { $0.confirmedAt != nil && $1.state != .destroyed }
+    }
+    package var declaredWipes: [KeyVersionNumber] {
+        versions { line, _ in line.wipe.isComplete && line.attestedBy.isEmpty }
+    }
+    package var attestedWipes: [KeyVersionNumber] { versions { line, _ in !line.attestedBy.isEmpty } }
+
+    /// The versions that the partner should have wiped, and whose wipe is neither declared nor attested.
+    package var openWipes: [KeyVersionNumber] {
+        versions { !$0.wipe.isComplete && ($1.state == .destroyed || publication.state == .revoked) }
+    }
+
+    /// The pending version, if it waits for this partner.
+    package var awaited: KeyVersionNumber? {
+        key.awaitedPartners.contains(publication.partner) ? key.pendingVersion?.number : nil
+    }
+
+    /// Whether the publication is revoked, and the key still protects with a version that the partner was given.
+    package var needsRotation: Bool {
+        publication.state == .revoked && key.protectsWithRevokedVersion
+            && key.primaryVersion?.delivery(to: publication.partner) != nil
+    }
+
+    /// The delivered versions that pass the test.
+    private func versions(where passes: (Delivery, KeyVersion) -> Bool) -> [KeyVersionNumber] {
+        key.versions.filter { version in
+            version.delivery(to: publication.partner).map { passes($0, version) } ?? false
+        }.map(\.number)
+    }
+}
