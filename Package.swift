@@ -412,6 +412,7 @@ let package = Package(
                 "VaultMigration", nioEmbedded, "KubernetesRewrite", "KubernetesStorage",
                 asn1,
                 "KMIPClient", "TTLV", "KMIP",
+                "NodeEndpoints",
             ]),
 
         .target(

@@ -6,6 +6,7 @@ from enum import StrEnum
 from local_federation.federation import OPERATOR, TRUST_DOMAIN
 
 TENANT = "acme"
+PARTNER_DOMAIN = "far.example"
 _EVERYTHING = ["use", "manage", "admin", "read", "destroy", "exportKey"]
 
 
@@ -31,11 +32,15 @@ class Caller(StrEnum):
     # The two custodians of backups.
     ANN = "ann"
     BOB = "bob"
+    # A node of another trust domain, which is a partner for a while.
+    PARTNER_NODE = "partner-node"
 
     @property
     def principal(self) -> str:
         if self is Caller.OWNER:
             return OPERATOR
+        if self is Caller.PARTNER_NODE:
+            return f"spiffe://{PARTNER_DOMAIN}/region/far/node/far"
         name = Caller.DELEGATE if self is Caller.FOREIGNER else self
         return f"spiffe://{TRUST_DOMAIN}/workload/{name}"
 

@@ -4,7 +4,7 @@ import time
 from pathlib import Path
 
 from local_federation import Federation, Programs, RunError
-from recorded_calls import disasters, stories, sweeps
+from recorded_calls import disasters, partnership, stories, sweeps
 from recorded_calls.comparison import FORMAT, Recording, unserved_methods
 from recorded_calls.normalization import Normalizer
 from recorded_calls.recorder import Recorder
@@ -21,6 +21,7 @@ _PARTS = (
     stories.second_forms,
     stories.grants,
     stories.approvals,
+    partnership.publications,
     stories.backups,
     stories.turnover,
     stories.pruning,

@@ -11,7 +11,7 @@ from typing import Any
 from local_federation import wait_for
 from local_federation.federation import TRUST_DOMAIN
 from recorded_calls.api import Fields
-from recorded_calls.callers import TENANT, Caller, policy
+from recorded_calls.callers import PARTNER_DOMAIN, TENANT, Caller, policy
 from recorded_calls.cryptography_of_callers import APPROVER, wrap
 from recorded_calls.recorder import HOLDERS, LEADER, Call, Recorder
 
@@ -135,9 +135,11 @@ class Site:
     def _issue_identities(self) -> None:
         claviger = self.federation.claviger
         claviger("ca", "init", "--dir", "us-ca", "--trust-domain", TRUST_DOMAIN, "--jurisdiction", "US")
+        claviger("ca", "init", "--dir", "partner-ca", "--trust-domain", PARTNER_DOMAIN)
+        authorities = {Caller.FOREIGNER: "us-ca", Caller.PARTNER_NODE: "partner-ca"}
         for caller in Caller:
             if caller is not Caller.OWNER:
-                authority = "us-ca" if caller is Caller.FOREIGNER else ".local/ca"
+                authority = authorities.get(caller, ".local/ca")
                 claviger(
                     "ca", "issue", "--ca", authority, "--uri", caller.principal, "--out", f".local/identities/{caller}"
                 )

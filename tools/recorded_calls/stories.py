@@ -117,12 +117,12 @@ def approvals(site: Site) -> None:
     sweep(site, faults.Fault("placement with approvers", placement="safe"))
 
 
-def with_approval(recorder: Recorder, call: Call) -> Call:
-    """Plays a call, approves the request that it opens, and plays it again."""
-    for request in _requests(recorder.play("asks for approval", replace(call))):
-        recorder.play("approval pending", replace(call))
-        recorder.play(f"approves {call.method}", Call("Vote", vote("safe", request)))
-    return recorder.play("approved", call)
+def with_approval(recorder: Recorder, call: Call, prefix: str = "") -> Call:
+    """Plays a call, approves the request that it opens, and plays it again. `prefix` goes before the labels."""
+    for request in _requests(recorder.play(f"{prefix}asks for approval", replace(call))):
+        recorder.play(f"{prefix}approval pending", replace(call))
+        recorder.play(f"{prefix}approves {call.method}", Call("Vote", vote("safe", request)))
+    return recorder.play(f"{prefix}approved", call)
 
 
 def _requests(call: Call) -> list[bytes]:

@@ -23,6 +23,8 @@ MASKED_FIELDS = {
     *("Disk.free_bytes", "Disk.total_bytes", "Host.open_descriptors"),
     # Destructions start turnovers, which replace the epochs that a node holds.
     "HeldEpoch.epochs",
+    # These are positions in the owner's log, or follow from the date.
+    *("PullResponse.Answer.term", "PullResponse.Answer.index", "PullRevision.publication"),
     # A node draws it.
     "ClusterRecord.revision",
     # The version also says whether the build is optimized.

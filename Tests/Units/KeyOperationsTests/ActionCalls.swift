@@ -170,7 +170,9 @@ struct ActionCalls: Sendable {
         case .readSecret, .createSecret, .updateSecret, .deleteSecret, .destroySecret, .describeSecret, .listSecrets,
             .configureSecret, .manageMounts, .createSecretId, .login, .useToken:
             []
-        case .publishKey, .revokePublication, .subscribeKey, .pullKeys: []
+        case .publishKey, .revokePublication, .subscribeKey: [rowOfPublications(action)]
+        // No policy decides a pull.
+        case .pullKeys: []
         }
     }
 
@@ -186,6 +188,24 @@ struct ActionCalls: Sendable {
     @Sendable private func release(_ subject: Subject, in context: RequestContext) async throws -> Any {
         let key = try node.runtime?.view.key(named: KeyName(parsing: subject.key + Self.rawSuffix))?.key
         return try await node.objects.get(key?.id.uuid ?? "", for: node.caller(subject.tenant, in: context))
+    }
+
+    /// The placement has no partner.
+    private func rowOfPublications(_ action: Action) -> Row {
+        let call = Self.done { subject, context in
+            switch action {
+            case .publishKey:
+                let terms = PublicationTerms(actions: [.decrypt], leaseLength: Milliseconds.day)
+                return try await node.publications.publish(
+                    subject.key, to: "none", under: terms, idempotencyKey: [], in: context)
+            case .revokePublication:
+                return try await node.publications.revoke(subject.key, from: "none", idempotencyKey: [], in: context)
+            default:
+                return try await node.subscriptions.subscribe(
+                    subject.key + "-new", to: "us/a/b", of: "none", idempotencyKey: [], in: context)
+            }
+        }
+        return Row(level: .key, suffix: action == .subscribeKey ? "-new" : "", call: call)
     }
 
     private func whole(_ action: Action, of placement: String) -> Call {

@@ -121,6 +121,8 @@ final class FederationNode: Sendable {
     var imports: ImportService { services.imports }
     var exports: ExportService { services.exports }
     var objects: ObjectService { services.objects }
+    var publications: PublicationService { services.publications }
+    var subscriptions: SubscriptionService { services.subscriptions }
     var policies: PolicyService { PolicyService(core: core) }
     var grants: GrantService { GrantService(core: core) }
     var limits: LimitService { LimitService(core: core) }

@@ -15,7 +15,7 @@ import UnaryGRPC
 enum NetworkDecoders {
     static let all =
         [peerStream, grpcBody, grpcHead, grpcTimeout, grpcMessage, peerBody, leaders, addressBook, token]
-        + FrameDecoders.all
+        + FrameDecoders.all + PullDecoders.all
 
     private static func pieces(_ input: [UInt8], _ size: Int) -> [ByteBuffer] {
         stride(from: 0, to: input.count, by: max(1, size)).map {

@@ -1,0 +1,120 @@
+"""What becomes of a copy when the link fails, and when its owner is restored."""
+
+from collections.abc import Iterator
+from contextlib import closing
+
+import pytest
+from disasters import back_up, lose, release
+from partner_site import BANK_NODES, SHOP_NODES
+from publication_site import SECRET, Link, PublicationSite, refusal
+
+from local_federation import wait_for
+from local_federation.waiting import PATIENCE_SECONDS
+
+
+@pytest.fixture
+def link(own_partners) -> Iterator[Link]:
+    with closing(Link(own_partners)) as link:
+        yield link
+
+
+def test_a_copy_serves_without_a_link_until_its_lease_ends_and_the_owner_waits(own_partners, link):
+    site = PublicationSite(own_partners)
+    sealed = {name: site.share(name) for name in ("kept", "idle", "revoked")}
+    sealed["brief"] = site.share("brief", "--action decrypt --lease 1m")
+    site.create("lost")
+    site.publish("lost")
+
+    # An answer is lost. The delivery counts all the same.
+    link.loses_answers = True
+    site.subscribe("lost")
+    assert site.await_publication("lost", lambda row: row["deliveredVersions"] == [1])["confirmedVersions"] == []
+    link.is_up = False
+    link.loses_answers = False
+    assert site.await_subscription("lost", lambda row: row["lastError"])["state"] == "waiting"
+
+    # The copy survives a restart, and can be moved to a key of the subscriber's own.
+    site.bank.kill(*BANK_NODES)
+    site.bank.start(*BANK_NODES)
+    assert site.opens("kept", sealed["kept"])
+    site.subscriber(f"key create {site.copy('own')}")
+    moved = site.subscriber(f"reencrypt {site.copy('own')} --from {site.copy('kept')}", stdin=sealed["kept"]).stdout
+    assert site.opens("own", moved)
+
+    # A rotation waits for the partner, unless an operator waives that.
+    waiting = site.owner(f"key rotate {site.key('kept')} --timeout 2")
+    assert "--without-partners" in waiting.stderr
+    assert site.publication("kept")["awaitedVersion"] == 2
+    assert site.opens("kept", site.seal("kept"))
+    site.owner(f"key rotate {site.key('kept')} --without-partners")
+    wait_for("version 2 encrypts", lambda: site.shop.json("key", "show", site.key("kept"))["primaryVersion"] == 2)
+    ahead = site.seal("kept")
+    site.await_refusal("kept", ahead, "has not delivered it to this copy")
+
+    # Nobody knows whether the partner uses a key, and its wipe stays open until an operator attests it.
+    usage = ["key", "usage", site.key("lost")]
+    wait_for("the partner counts as silent", lambda: "partner/bank" in site.shop.json(*usage)["silentHolders"])
+    said = refusal(site.shop, f"key schedule-destroy {site.key('lost')}")
+    assert "the partner bank has not reported" in said and "--even-if-used" in said
+    site.owner(f"key schedule-destroy {site.key('idle')} --even-if-used")
+    site.approved(f"key destroy {site.key('idle')} --even-if-used")
+    site.owner(f"publication revoke {site.key('revoked')} --partner bank")
+    assert [site.publication(name)["openWipes"] for name in ("idle", "revoked")] == [[1], [1]]
+    site.approved(f"partner attest-wipe eu bank --key {site.key('idle')}")
+    assert [site.publication(name)["attestedWipes"] for name in ("idle", "revoked")] == [[1], []]
+
+    # The lease ends, and silence destroys nothing.
+    site.await_refusal("brief", sealed["brief"], "the lease of this copy has ended")
+    row = site.subscriptions()["brief"]
+    assert (row["state"], row["versions"]) == ("lease ended", [1])
+    assert site.opens("revoked", sealed["revoked"])
+
+    link.is_up = True
+    assert site.opens("brief", sealed["brief"])
+    assert site.opens("kept", ahead)
+    assert site.opens("lost", site.seal("lost"))
+    site.await_refusal("idle", sealed["idle"], "destroyed")
+    site.await_refusal("revoked", sealed["revoked"], "destroyed")
+    site.await_subscription("kept", lambda row: row["lastError"] is None)
+
+
+def test_a_restore_of_the_owner_interrupts_its_publications_and_other_material_halts_a_copy(own_partners):
+    shop = own_partners.shop
+    members = []
+    for name in ("ann", "bob"):
+        shop.claviger("custodian", "keygen", f"{name}.key")
+        members += ["--custodian", f"spiffe://{shop.trust_domain}/operator/{name}={name}.key.pub"]
+    shop.claviger("backup", "custodians", "eu", "--required", "2", *members)
+    shop.claviger("backup", "destination", "eu", "srv", "--jurisdiction", "EU")
+    site = PublicationSite(own_partners)
+    sealed = {name: site.share(name) for name in ("same", "forked")}
+    site.create("later")
+    back_up(shop)
+    site.publish("later")
+    site.subscribe("later")
+    site.owner(f"key rotate {site.key('forked')}")
+    wait_for("version 2 encrypts", lambda: shop.json("key", "show", site.key("forked"))["primaryVersion"] == 2)
+    lost_version = site.seal("forked")
+    site.await_publication("later", lambda row: row["confirmedVersions"] == [1])
+    site.owner("audit export eu --jurisdiction EU --file eu.jsonl")
+
+    lose(shop, *SHOP_NODES)
+    assert site.opens("forked", lost_version)
+    shop.claviger("local", "up", "--topology", "topology.yaml", "--timeout", str(PATIENCE_SECONDS))
+    restored = shop.claviger(*release(shop, SHOP_NODES[0]), "--audit", "eu.jsonl", "--yes")
+
+    lines = [line for line in (restored.text + restored.stderr).splitlines() if site.key("later") in line]
+    assert any("delivered versions [1]" in line and "THE PARTNER MAY HAVE A COPY" in line for line in lines)
+    assert {row["key"]: row["state"] for row in shop.json("publication", "list", "eu")} == {
+        site.key("forked"): "interrupted",
+        site.key("same"): "interrupted",
+    }
+    site.await_subscription("same", lambda row: row["state"] == "unpublished")
+    assert site.opens("same", sealed["same"])
+
+    site.owner(f"key rotate {site.key('forked')}")
+    for name in sealed:
+        site.publish(name)
+    site.await_subscription("same", lambda row: row["state"] == "live")
+    site.await_subscription("forked", lambda row: row["state"] == "diverged")
+    assert site.subscriber(f"decrypt {site.copy('forked')}", stdin=lost_version).stdout == SECRET
