@@ -6,6 +6,7 @@ import struct
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Self
 
 import hpack
@@ -75,10 +76,17 @@ class Reply:
 
 
 class Connection:
-    """A connection of the operator to one node. It obeys the node's windows, and grants only `window` and `grant`."""
+    """A connection of the operator or of `identity`. It obeys windows, and grants only `window` and `grant`."""
 
-    def __init__(self, federation: Federation, node: str = "eu-west", *, window: int = DEFAULT_WINDOW) -> None:
-        identity = federation.directory / "identities/admin"
+    def __init__(
+        self,
+        federation: Federation,
+        node: str = "eu-west",
+        *,
+        window: int = DEFAULT_WINDOW,
+        identity: Path | None = None,
+    ) -> None:
+        identity = identity or federation.directory / "identities/admin"
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         tls.check_hostname = False
         tls.load_verify_locations(identity / "ca.pem")

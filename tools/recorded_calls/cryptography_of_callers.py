@@ -42,6 +42,15 @@ def certificate(public_key: bytes) -> bytes:
     return builder.sign(issuer_key, None).public_bytes(serialization.Encoding.DER)
 
 
+def authority() -> bytes:
+    """Returns the certificate of a partner's authority in DER, which is the same in all recordings."""
+    key = ed25519.Ed25519PrivateKey.from_private_bytes(bytes(32))
+    name = x509.Name.from_rfc4514_string("CN=partner")
+    builder = x509.CertificateBuilder(name, name, key.public_key(), 1, datetime(2026, 1, 1), datetime(2046, 1, 1))
+    builder = builder.add_extension(x509.BasicConstraints(ca=True, path_length=None), critical=True)
+    return builder.sign(key, None).public_bytes(serialization.Encoding.DER)
+
+
 def wrap(material: bytes, *, public_key: bytes) -> bytes:
     """Wraps material for an import, as CKM_RSA_AES_KEY_WRAP does."""
     recipient = serialization.load_der_public_key(public_key)

@@ -27,6 +27,8 @@ MASKED_FIELDS = {
     *("PullResponse.Answer.term", "PullResponse.Answer.index", "PullRevision.publication"),
     # A node draws it.
     "ClusterRecord.revision",
+    # They cover the federation's authority, which each run makes anew.
+    *("PartnerDeclaration.authorities", "DescribeAsPartnerResponse.fingerprint"),
     # The version also says whether the build is optimized.
     "NodeStatusResponse.version",
 }

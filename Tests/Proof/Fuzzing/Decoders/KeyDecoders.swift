@@ -14,6 +14,7 @@ enum KeyDecoders {
             row("group-row") { [DirectoryGroup(id: 2, placement: $0.placement.name, replicas: [65537])] },
         ] + AccessDecoders.all + LifecycleDecoders.all + ResourceDecoders.all + KeyDetailDecoders.all
         + BindingDecoders.all + TransitDecoders.all + MigrationDecoders.all + ObjectDecoders.all
+        + PartnerDecoders.all
         + PublicationDecoders.all
 
     private static let keyCommand = FuzzedDecoder(

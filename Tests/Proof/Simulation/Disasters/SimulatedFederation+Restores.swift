@@ -162,15 +162,17 @@ extension SimulatedFederation {
     // MARK: Redoing and abandoning
 
     /// Disables some keys, takes versions of the operators' keys for destroyed, deletes a resource, revokes a
-    /// credential, and unbinds a KMIP caller.
+    /// credential, unbinds a KMIP caller, and removes a partner.
     private func redo(_ job: Disaster.Job, attempt: UInt64, at node: SimulatedNode) {
         guard let view = node.view(of: job.group) else { return }
         let keys = view.image().keys.filter { _ in random.draw(below: 2) == 0 }
         let others = view.image().resources.filter {
-            $0.id.accessKeyName == nil && !$0.id.isOfSecret && !$0.id.isOfBinding && partnership == nil
+            $0.id.accessKeyName == nil && !$0.id.isOfSecret && !$0.id.isOfBinding && !$0.id.isOfPartner
+                && partnership == nil
         }
         let doomed = others.isEmpty ? [] : [others[random.draw(below: others.count)]]
-        let deletions = (doomed + (view.credentialPairs.first ?? []) + view.rowsOfFirstBinding).map {
+        let groups = [doomed, view.credentialPairs.first ?? [], view.rowsOfFirstBinding, view.rowsOfFirstRival]
+        let deletions = groups.joined().map {
             RepeatedChange.deleteResource($0.id, generation: $0.generation)
         }
         let changesOfKeys = keys.map { key in

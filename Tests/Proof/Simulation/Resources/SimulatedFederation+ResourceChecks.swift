@@ -95,6 +95,7 @@ extension SimulatedFederation {
             wraps.resources.known[id] = next
         case .delete:
             if id.kind == .kmipBinding { events.note(.callerUnbound) }
+            if id.kind == .partner { events.note(.partnerRemoved) }
             if let name = id.accessKeyName, wraps.resources.revoked.insert(name).inserted {
                 events.note(.credentialRevoked)
             }
@@ -121,6 +122,7 @@ extension SimulatedFederation {
         checkAttachments(in: wraps)
         checkCredentials(among: shown, in: wraps)
         checkBindings(in: wraps.view)
+        checkPartnerRows(in: wraps.view)
         checkGrants(in: wraps)
         for id in wraps.resources.known.keys.sorted() where !shown.contains(where: { $0.id == id }) {
             guard wraps.resources.known[id]?.mayHaveExpired == true else {

@@ -57,6 +57,7 @@ extension SimulatedFederation {
         }
         if let body { propose([body], to: group, at: node) }
         if random.draw(below: 4) == 0, let body = nextBindingChange(in: view) { propose([body], to: group, at: node) }
+        if random.draw(below: 4) == 0, let body = nextPartnerChange(in: view) { propose([body], to: group, at: node) }
     }
 
     /// The entries of one write: perhaps parts, and then one or two changes.

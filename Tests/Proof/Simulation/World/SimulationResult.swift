@@ -138,7 +138,7 @@ package enum RareEvent: Int, Hashable, Sendable, CaseIterable {
     case resourceWriteRepeated, resourcesRestored, resourceDeletionRedone
     case attachmentRemoved, creationRepeated, tagsMerged, cancelledAndDisabled, rotatedAutomatically, grantReplaced
     case credentialRevoked, credentialRewrapped, credentialRestored, revocationRedone
-    case callerUnbound
+    case callerUnbound, partnerRemoved
     case secretConflict, secretWriteRepeated, secretVersionDropped, secretDestroyed, secretDestructionRedone
     case droppedByLoss, duplicated, delivered, digestsCompared
     case refusalStoredAsSentence, refusalStoredAsCode

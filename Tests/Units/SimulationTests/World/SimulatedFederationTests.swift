@@ -152,7 +152,7 @@ struct SimulatedFederationTests {
                 .dataKeyErased, .resourceWriteRepeated, .snapshotInstalled, .attachmentRemoved, .creationRepeated,
                 .cancelledAndDisabled, .rotatedAutomatically, .grantReplaced, .credentialRevoked,
                 .credentialRewrapped, .secretConflict, .secretWriteRepeated, .secretVersionDropped, .secretDestroyed,
-                .callerUnbound,
+                .callerUnbound, .partnerRemoved,
             ]
         ),
     ]
