@@ -50,11 +50,13 @@ def test_the_guide_works(programs):
         for name in ("shop", "bank"):
             moved = on_free_ports(ROOT / f"topology/{name}.yaml", shop.ports)
             (shop.folder / f"topology/{name}.yaml").write_text(moved, encoding="utf-8")
-        headings = ("Start two federations", "Add each other", "Let the partner use a key", "Remove a partner")
-        script = "".join(snippets("partners.md", heading)[0] for heading in headings)
+        headings = ("Start two federations", "Add each other", "Let the partner use a key")
+        later = ("Publish a key", "Subscribe to a key", "Remove a partner")
+        script = "".join(snippets("partners.md", heading)[0] for heading in (*headings, *later))
         folders = {"--dir shop": f"--dir {shop.directory}", "--dir bank": f"--dir {bank.directory}"}
         script = substituted(script, folders | {"bank/ca": bank.directory / "ca"})
-        assert "order 7" in shop.run("bash", "-euo", "pipefail", "-c", script).text
+        printed = shop.run("bash", "-euo", "pipefail", "-c", script).text
+        assert "order 7" in printed and "invoice 7" in printed
         assert shop.json("partner", "list", "eu") == []
 
 
