@@ -102,7 +102,7 @@ class PublicationSite:
         wait_for(f"the copy {name} is refused with {words!r}", lambda: all(map(refuses, endpoints)))
 
     def publication(self, name: str) -> Row:
-        rows = json.loads(self.owner(f"publication list {self.key(name)} --output json").stdout)
+        rows: list[Row] = json.loads(self.owner(f"publication list {self.key(name)} --output json").stdout)
         return next(row for row in rows if row["key"] == self.key(name))
 
     def subscriptions(self) -> dict[str, Row]:

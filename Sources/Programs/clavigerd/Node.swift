@@ -96,7 +96,6 @@ final class Node: Sendable {
             isServing: { [runner, isolation] in !runner.isDraining && !isolation.isActive }, metrics: metrics,
             logger: logger)
         loops = MultiThreadedEventLoopGroup(numberOfThreads: settings.threads.eventLoops)
-        let refusals = RefusalLog(logger: logger)
         certificateEnd = CertificateEnd(credentials)
         var handlers = Self.keyHandlers(keys, core: core) + backups.handlers + auditing.handlers + compliance.handlers
         handlers += [drills.handler, CertificateHandler(federation: federation, admission: admission)]
@@ -108,7 +107,7 @@ final class Node: Sendable {
         let api = Self.api(settings, under: silence, admitting: partners)
         server = UnaryServer(
             services: Self.services(handlers, crypto: keys.crypto, core: core, runner: runner, reporter: reporter),
-            configuration: api, group: loops, onRefusal: { refusals.tell($0) })
+            configuration: api, group: loops, onRefusal: { [log = RefusalLog(logger: logger)] in log.tell($0) })
         endpoints = AssignedEndpoints(
             of: settings.node, directory: controllers.directory, network: network, server: server, logger: logger)
         http = try NodeHTTP(
