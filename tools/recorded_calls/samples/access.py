@@ -1,4 +1,4 @@
-"""The samples of policies, approvals, aliases, cluster records, credentials, grants and limits."""
+"""The samples of policies, approvals, aliases, cluster records, credentials, KMIP bindings, grants and limits."""
 
 from recorded_calls.api import Fields
 from recorded_calls.callers import TENANT, Caller
@@ -60,6 +60,16 @@ def _limit_to_remove(scene: Scene) -> Fields:
     return _limit(scene)
 
 
+def _binding(scene: Scene) -> Fields:
+    principal = f"{NOBODY}-{scene.word}"
+    return {"placement": scene.placement, "name": scene.word, "tenant": TENANT, "principal": principal}
+
+
+def _binding_to_remove(scene: Scene) -> Fields:
+    scene.prepare("BindKmipCaller", **_binding(scene))
+    return {"placement": scene.placement, "name": scene.word}
+
+
 ACCESS = {
     "PutPolicy": Sample(
         Names.PLACEMENT, lambda s: {"placement": s.placement, "name": "one", "document": DOCUMENT}, {"document": "a: ["}
@@ -86,6 +96,9 @@ ACCESS = {
     "CreateCredential": Sample(Names.PLACEMENT, _user, {"user": "no name"}),
     "ListCredentials": Sample(Names.PLACEMENT, _user, {"user": "no name"}),
     "RevokeCredentials": Sample(Names.PLACEMENT, _user, {"user": "no name"}),
+    "BindKmipCaller": Sample(Names.PLACEMENT, _binding, {"name": "no name"}),
+    "ListKmipBindings": of_placement(flaw={"page_token": "no name"}),
+    "UnbindKmipCaller": Sample(Names.PLACEMENT, _binding_to_remove, {"name": "no name"}),
     "CreateGrant": Sample(Names.KEY, lambda s: _grant(s.own_key()), {"grant": {"actions": ["fly"]}}),
     "ListGrants": Sample(Names.KEY, lambda s: {"key": s.spare_key()}, {"page_token": b"junk"}),
     "RevokeGrant": Sample(Names.KEY, _grant_to_revoke, {"id": "Bad Name"}),

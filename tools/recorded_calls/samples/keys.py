@@ -2,6 +2,7 @@
 
 from recorded_calls.api import Fields
 from recorded_calls.callers import TENANT
+from recorded_calls.cryptography_of_callers import certificate
 from recorded_calls.samples.sample import DAY, Names, Sample, of_placement
 from recorded_calls.scene import Scene
 from recorded_calls.site import CONTEXT, MESSAGE, State
@@ -61,6 +62,17 @@ def _export(scene: Scene) -> Fields:
     return {"key": {"name": scene.key("export").name}, "recipient": scene.site.recipient}
 
 
+def _certificate(scene: Scene) -> Fields:
+    name = scene.key("sign").name
+    found = scene.prepare("GetPublicKey", name=name)
+    return {"name": name, "certificate": certificate(found.public_key if found else scene.site.recipient)}
+
+
+def _certificate_to_remove(scene: Scene) -> Fields:
+    scene.prepare("SetKeyCertificate", **_certificate(scene))
+    return {"name": scene.key("sign").name}
+
+
 USES = {
     "Encrypt": Sample(Names.KEY_WITH_PURPOSE, _encryption, {"plaintext": b""}),
     "Decrypt": Sample(Names.KEY, _decryption, {"context": CONTEXT * 2}),
@@ -103,6 +115,16 @@ KEYS = {
     "SetKeyTags": _change(tags={"tier": "gold"}, flaw=_BAD_TAGS),
     "ChangeKeyTags": _change(set={"tier": "gold"}, flaw={"remove": [""]}),
     "SetKeyDescription": _change(key_description="Orders", flaw={"key_description": "x" * 8193}),
+    "CreateKeyPair": Sample(
+        Names.NEW_KEY,
+        lambda s: {"key": {"name": s.new_name(), "algorithm": "ed25519"}, "object_id": b"\1"},
+        {"object_id": bytes(256)},
+    ),
+    "ListKeyPairs": Sample(
+        Names.PLACEMENT, lambda s: {"prefix": f"{s.placement}/{TENANT}/", "page_size": 2}, {"page_token": "junk"}
+    ),
+    "SetKeyCertificate": Sample(Names.KEY_WITH_PURPOSE, _certificate, {"certificate": b"junk"}),
+    "RemoveKeyCertificate": Sample(Names.KEY, _certificate_to_remove, {"expected_sha256": b"junk"}),
     "DeactivateKey": _change(reason="retired", flaw=_LONG_REASON),
     "CompromiseKey": _change(reason="leaked", flaw=_LONG_REASON),
     "ScheduleDestruction": _change(days=10, flaw={"days": 3}),
