@@ -64,6 +64,7 @@ final class Federation: Sendable {
         let federation = try Federation(locks: SovereigntyLocks(without: locks), carriesRecords: carriesRecords)
         do {
             for node in federation.nodes { try await node.start() }
+            try await federation.hastenFirstElection(in: GroupID.directory, candidate: 1)
             if completesRotations { for node in federation.nodes { node.completeRotations() } }
             try await eventually("every node is in the directory") { federation.nodes.allSatisfy { $0.isRegistered } }
             if founds { try await federation.foundPlacement(maxStaleness: maxStaleness) }
@@ -97,10 +98,26 @@ final class Federation: Sendable {
         _ = try await first.directoryController.propose(.putPlacement(placement))
         let group = DirectoryGroup(id: 2, placement: eu, replicas: holders.map { $0.replica.rawValue })
         _ = try await first.directoryController.propose(.putGroup(group))
+        try await hastenFirstElection(in: GroupID(group.id), candidate: 0)
         try await eventually("the placement has its group") {
             self.holders.allSatisfy { $0.runtime?.view.placement != nil }
         }
         if distributors.count == 4 { try await untilReady() }
+    }
+
+    /// Tells the holder at this place to campaign, so that no test waits an election timeout for a new group.
+    /// The message has the group's first term, so it has no effect once any election has begun.
+    private func hastenFirstElection(in group: GroupID, candidate place: Int) async throws {
+        let candidate = holders[place]
+        let sender = holders[(place + 1) % holders.count]
+        let term = GroupSpecification.origin.term
+        let message = Message(kind: .timeoutNow, to: candidate.replica, from: sender.replica, term: term)
+        try await eventually("the first election of group \(group.rawValue) has begun") {
+            let terms = self.holders.compactMap { $0.cluster.publishedStatus(of: group)?.term }
+            guard terms.count == self.holders.count else { return false }
+            sender.network.send([.message(group: group, message)], to: candidate.replica)
+            return terms.contains { $0 > term }
+        }
     }
 
     /// Until the epoch key is active and at every holder.

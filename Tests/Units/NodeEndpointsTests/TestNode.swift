@@ -87,10 +87,11 @@ final class TestNode: Sendable {
             peers: [], logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         let store = InMemoryStore()
         try store.initialize(identity)
+        var shard = ShardConfiguration(replica: identity.replica, seed: 1, session: UInt64.random(in: 1 ... .max))
+        // A sole voter cannot lose the lead, so the timeout only delays its start.
+        shard.electionTicks = shard.heartbeatTicks + 1
         cluster = try ClusterNode(
-            configuration: ShardConfiguration(
-                replica: identity.replica, seed: 1, session: UInt64.random(in: 1 ... .max)),
-            store: store, network: network,
+            configuration: shard, store: store, network: network,
             machineFor: { _ throws(ClusterError) in throw ClusterError.refused("the store of a new node is empty") },
             observer: { _ in }, fatal: { preconditionFailure("the store failed: \($0)") })
         let broken = BreakingDisk()
