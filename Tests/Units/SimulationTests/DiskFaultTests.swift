@@ -2,12 +2,14 @@ import Audit
 import Glibc
 import Simulation
 import Synchronization
+import TestSupport
 import Testing
 
 /// A short run of what `claviger-sim crash` and `claviger-sim bitrot` do at length.
 @Suite("Faults of the disk")
 struct DiskFaultTests {
-    @Test("No crash loses what was acknowledged", arguments: [1, 2] as [UInt64]) func crash(seed: UInt64) throws {
+    @Test("No crash loses what was acknowledged", arguments: cases([UInt64(1), 2], quick: [1]))
+    func crash(seed: UInt64) throws {
         let report = try #require(DiskRun(seed: seed).crash(0..<20))
         for failure in report.failures { Issue.record("seed \(seed), cycle \(failure.cycle): \(failure.text)") }
         #expect(report.cycles == 20)
@@ -32,7 +34,7 @@ struct DiskFaultTests {
         #expect(one.lostBytes == two.lostBytes)
     }
 
-    @Test("No flipped bits give a wrong answer in silence", arguments: [1, 2] as [UInt64])
+    @Test("No flipped bits give a wrong answer in silence", arguments: cases([UInt64(1), 2], quick: [1]))
     func bitrot(seed: UInt64) throws {
         let report = try #require(try DiskRun(seed: seed).bitrot(0..<180))
         for failure in report.failures {

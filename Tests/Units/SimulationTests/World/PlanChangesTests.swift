@@ -1,4 +1,5 @@
 import Simulation
+import TestSupport
 import Testing
 
 @Suite("Changed plans")
@@ -86,7 +87,9 @@ struct PlanChangesTests {
         return try SimulationPlan(seed: seed).changed(by: changes)
     }
 
-    @Test("A smaller federation stands up and heals, whatever was left out", arguments: [UInt64(1), 3, 8, 17])
+    @Test(
+        "A smaller federation stands up and heals, whatever was left out",
+        arguments: cases([UInt64(1), 3, 8, 17], quick: [1, 3]))
     func smallOnes(seed: UInt64) throws {
         let plan = SimulationPlan(seed: seed, faults: [])
         for nodes in 1...plan.nodes {

@@ -6,7 +6,7 @@ import Testing
 @Suite("Simulated federations")
 struct SimulatedFederationTests {
     @Test(
-        "Every invariant holds, and all heals when the trouble ends", arguments: cases([UInt64](1...20), quick: [1, 2]))
+        "Every invariant holds, and all heals when the trouble ends", arguments: cases([UInt64](1...20), quick: [1]))
     func seeds(block: UInt64) {
         for seed in (block * 10 - 9)...(block * 10) {
             let result = SeedRun.result(of: seed)
@@ -37,7 +37,8 @@ struct SimulatedFederationTests {
         (98859, "an empty disk that only a leader without a directory had met was never told to rejoin"),
     ]
 
-    @Test("What was mended stays mended", arguments: regressions.map(\.seed)) func staysMended(seed: UInt64) {
+    @Test("What was mended stays mended", arguments: cases(regressions.map(\.seed), quick: [134, 271]))
+    func staysMended(seed: UInt64) {
         let later: Faults = [
             .reconfigurations, .lifecycle, .disasters, .auditRecords, .resources, .clusterRecords, .objects,
         ]
@@ -163,7 +164,9 @@ struct SimulatedFederationTests {
         #expect(events.filter(totals.events.missing.contains) == [])
     }
 
-    @Test("The same holds on the real store over disks that forget what was not synced", arguments: 1...4)
+    @Test(
+        "The same holds on the real store over disks that forget what was not synced",
+        arguments: cases(UInt64(1)...4, quick: 1...1))
     func realStore(seed: UInt64) {
         var plan = SimulationPlan(seed: seed)
         plan.stores = .rocksDB
@@ -173,7 +176,7 @@ struct SimulatedFederationTests {
     }
 
     @Test("A seed decides everything: the same run twice, step by step") func determinism() {
-        for seed: UInt64 in [3, 6, 14] {
+        for seed: UInt64 in cases([3, 6, 14], quick: [3]) {
             let first = SeedRun.result(of: seed)
             let second = SeedRun.result(of: seed)
             #expect(first.trace.hash == second.trace.hash && first.trace.count == second.trace.count)
@@ -182,7 +185,7 @@ struct SimulatedFederationTests {
     }
 
     @Test("Without trouble nothing is lost, refused or repeated") func calm() {
-        for seed: UInt64 in 1...5 {
+        for seed: UInt64 in 1...cases(5, quick: 1) {
             let result = SeedRun.result(of: seed, faults: [])
             #expect(result.violation == nil)
             for event in [RareEvent.leaderCrash, .droppedByLoss, .unsyncedLost, .wipedTurnedAway, .duplicated] {
