@@ -2,10 +2,13 @@
 
 import socket
 import struct
+import uuid
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from enum import IntEnum
 from typing import Any
+
+import pytest
 
 Version = tuple[int, int]
 V10, V11, V12, V13, V14, V20 = (1, 0), (1, 1), (1, 2), (1, 3), (1, 4), (2, 0)
@@ -41,7 +44,8 @@ Tag = _numbers(
     AuthenticatedEncryptionTag=ff SaltLength=100 MaskGeneratorHashingAlgorithm=102 DigestedData=107 Sensitive=120
     Extractable=122 Attributes=125 CommonAttributes=126 PrivateKeyAttributes=127 PublicKeyAttributes=128
     ServerVersion=12f ProductName=131 ClusterInfo=134 AttributeReference=13b CurrentAttribute=13c NewAttribute=13d
-    Ephemeral=154""",
+    Ephemeral=154 OriginalCreationDate=bc RNGParameters=d9 RNGAlgorithm=da RandomNumberGenerator=de AlwaysSensitive=121
+    NeverExtractable=123 ShortUniqueIdentifier=136 ProtectionStorageMask=15e ProtectionStorageMasks=15f""",
 )
 Operation = _numbers(
     "Operation",
@@ -54,7 +58,8 @@ Reason = _numbers(
     """ItemNotFound=1 ResponseTooLarge=2 AuthenticationNotSuccessful=3 InvalidMessage=4 OperationNotSupported=5
     MissingData=6 InvalidField=7 FeatureNotSupported=8 CryptographicFailure=a IllegalOperation=b PermissionDenied=c
     KeyFormatTypeNotSupported=10 MultiValuedAttribute=1e AttributeInstanceNotFound=20 AttributeNotFound=21
-    AttributeSingleValued=23 InvalidObjectType=30 GeneralFailure=100""",
+    AttributeSingleValued=23 InvalidObjectType=30 GeneralFailure=100 ApplicationNamespaceNotSupported=f
+    ProtectionStorageUnavailable=44""",
 )
 LAST_TAG = {V10: 0xA1, V11: 0xB7, V12: 0xD3, V13: 0xF7, V14: 0x124, V20: 0x165}
 REMOVED_IN_V20 = (Tag.AttributeIndex, Tag.OperationPolicyName, Tag.TemplateAttribute)
@@ -168,13 +173,27 @@ def name(text: str) -> tuple[str, Any]:
     return "Name", fields(NameValue=text, NameType=Enum(1))
 
 
+def fresh() -> str:
+    """A text that no other object has."""
+    return uuid.uuid4().hex
+
+
 def outcome(answer: Item) -> str:
     """Returns "Success", or the name of a batch item's Result Reason."""
     return Reason(answer[Tag.ResultReason]).name if answer[Tag.ResultStatus] else "Success"
 
 
+def outcomes(answers: Sequence[Item]) -> list[str]:
+    return [outcome(answer) for answer in answers]
+
+
 class KMIPError(Exception):
     """Its text begins with the name of the Result Reason."""
+
+
+def refused(reason: str) -> Any:
+    """Expects that a call fails with this Result Reason."""
+    return pytest.raises(KMIPError, match=f"^{reason}: ")
 
 
 class Client:

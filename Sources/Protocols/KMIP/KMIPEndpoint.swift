@@ -65,8 +65,8 @@ package final class KMIPEndpoint: KMIPService {
             objects: objects, server: server, caller: exchange.caller, version: request.version, now: now)
         var identifiers = BatchIdentifiers()
         for (position, item) in request.items.enumerated() {
-            guard position == 0 || !response.isFull else {
-                response.add(.failure(KMIPFailure(.responseTooLarge, "the response is full")), for: item)
+            guard position == 0 || response.hasRoom(for: item) else {
+                response.endForLackOfRoom()
                 return
             }
             let outcome = await run(

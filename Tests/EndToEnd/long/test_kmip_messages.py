@@ -1,7 +1,6 @@
 """KMIP's messages: versions, batches, sizes, and what is refused before any object is looked at."""
 
 import os
-import uuid
 
 import pytest
 from kmip_messages import (
@@ -20,9 +19,11 @@ from kmip_messages import (
     Tag,
     batch_item,
     fields,
+    fresh,
     item,
     name,
     outcome,
+    outcomes,
     request,
     version_item,
 )
@@ -40,14 +41,6 @@ def caller(kmip_site):
 def client(kmip_site, caller):
     with kmip_site.connect(caller) as connection:
         yield Client(connection)
-
-
-def fresh():
-    return uuid.uuid4().hex
-
-
-def outcomes(answers):
-    return [outcome(answer) for answer in answers]
 
 
 def identifier(answer):
@@ -159,9 +152,8 @@ def test_items_of_version_2_name_the_results_of_earlier_ones(client):
     # Positions count from the first identifier, or back from the last. The enumeration 3 means the latest Create.
     references = [0, -2, Enum(3), 99]
     lists = [batch_item("GetAttributeList", *fields(UniqueIdentifier=reference)) for reference in references]
-    answers = speaker.batch(create, create, batch_item("Activate", Ephemeral=True), *lists)
+    answers = speaker.batch(create, create, batch_item("Activate"), *lists)
     first, second = map(identifier, answers[:2])
-    assert answers[2].tags == [Tag.Operation, Tag.ResultStatus]
     assert [identifier(answer) for answer in answers[3:6]] == [first, second, second]
     assert outcome(answers[6]) == "ItemNotFound"
     assert client.values(second, "State") == [ACTIVE]

@@ -29,6 +29,10 @@ struct BatchIdentifiers: Sendable {
         case .createKeyPair:
             sources = [.createKeyPair, .privateKey]
             latest[.publicKey] = ids.last
+        // These are not supported, and would have replaced or emptied the placeholder.
+        case .rekey, .rekeyKeyPair, .deriveKey, .certify, .recertify, .check, .recover, .createSplitKey, .joinSplitKey,
+            .import:
+            sources = []
         default: return
         }
         for source in sources + [.placeholder] { latest[source] = isUnambiguous ? ids.first : nil }

@@ -8,7 +8,7 @@ package struct RequestMessage: Sendable {
         let operation: UInt32
         /// The Unique Batch Item ID, which the answer repeats.
         let id: [UInt8]?
-        /// Whether the client wants no payload in the answer.
+        /// Whether the client wants no Data in the answer.
         let isEphemeral: Bool
         let hasCriticalExtension: Bool
         let payload: TTLVItem

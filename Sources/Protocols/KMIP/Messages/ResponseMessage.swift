@@ -5,12 +5,15 @@ package struct ResponseMessage: Sendable {
     private struct Answer {
         /// Nil if the whole message has failed.
         let request: RequestMessage.Item?
-        var outcome: Result<[TTLVItem], KMIPFailure>
+        let outcome: Result<[TTLVItem], KMIPFailure>
+        /// A failure can do without its Result Message.
+        var hasMessage = true
     }
 
     /// It holds for clients that set no limit, or a higher one. It is enough for about 350,000 identifiers.
     static let maximumSize = 16 << 20
     private static let tooLarge = KMIPFailure(.responseTooLarge, "the operation ran, but its answer is too large")
+    private static let full = KMIPFailure(.responseTooLarge, "the response has no room for all items")
 
     private let version: KMIPVersion
     /// The most bytes that all batch items may have together.
@@ -41,26 +44,31 @@ package struct ResponseMessage: Sendable {
     @discardableResult
     package mutating func add(_ outcome: Result<[TTLVItem], KMIPFailure>, for item: RequestMessage.Item) -> Bool {
         append(Answer(request: item, outcome: outcome))
-        guard case .success = outcome else { return false }
-        guard size > limit else { return true }
-        replaceLast(with: Self.tooLarge)
+        switch outcome {
+        case .success where size <= limit: return true
+        case .success: replaceLast(with: Self.tooLarge)
+        case .failure(let failure) where size > limit: replaceLast(with: failure)
+        case .failure: break
+        }
         return false
     }
 
-    /// Whether not even failures have room any more, so that no further item may run.
-    package var isFull: Bool { size >= limit }
+    /// Whether at least a failure of the item fits. If not, the item must not run, as the client would not learn of it.
+    func hasRoom(for item: RequestMessage.Item) -> Bool {
+        batchItem(for: Answer(request: item, outcome: .failure(Self.full), hasMessage: false)).encodedSize <= room
+    }
+
+    /// Ends a batch that has items left, for which there is no room. The last answer gives way to the failure.
+    mutating func endForLackOfRoom() {
+        switch answers.last?.outcome {
+        case .success?, .failure(Self.tooLarge)?: replaceLast(with: Self.tooLarge)
+        case .failure?, nil: replaceLast(with: Self.full)
+        }
+    }
 
     /// The message, with a Time Stamp in seconds since 1970. It exceeds the client's limit only if that has no room
     /// for a single failure.
-    package func encoded(at time: Int64) -> [UInt8] {
-        var fitting = self
-        while fitting.size > limit, fitting.answers.count > 1 {
-            fitting.removeLast()
-            fitting.replaceLast(with: Self.tooLarge)
-        }
-        if fitting.size > limit { fitting.replaceLast(with: Self.tooLarge) }
-        return Self.message(of: fitting.encodedItems, in: version, at: time).encoded
-    }
+    package func encoded(at time: Int64) -> [UInt8] { Self.message(of: encodedItems, in: version, at: time).encoded }
 
     private mutating func append(_ answer: Answer) {
         let item = batchItem(for: answer)
@@ -69,15 +77,16 @@ package struct ResponseMessage: Sendable {
         size += item.encodedSize
     }
 
-    @discardableResult
     private mutating func removeLast() -> Answer? {
         size -= encodedItems.popLast()?.encodedSize ?? 0
         return answers.popLast()
     }
 
+    /// The failure loses its message if that does not fit.
     private mutating func replaceLast(with failure: KMIPFailure) {
-        guard var answer = removeLast() else { return }
-        answer.outcome = .failure(failure)
+        guard let replaced = removeLast() else { return }
+        var answer = Answer(request: replaced.request, outcome: .failure(failure))
+        answer.hasMessage = batchItem(for: answer).encodedSize <= room
         append(answer)
     }
 
@@ -89,13 +98,14 @@ package struct ResponseMessage: Sendable {
         ]
         switch answer.outcome {
         case .success(let payload):
-            let isOmitted = version >= .v20 && answer.request?.isEphemeral == true
+            let omitsData = version >= .v20 && answer.request?.isEphemeral == true
             fields.append(.enumeration(KMIPResultStatus.success))
-            fields.append(isOmitted ? nil : TTLVItem(.responsePayload, .structure(payload)))
+            fields.append(
+                TTLVItem(.responsePayload, .structure(omitsData ? payload.filter { $0.tag != .data } : payload)))
         case .failure(let failure):
             fields.append(.enumeration(KMIPResultStatus.operationFailed))
             fields.append(.enumeration(failure.reason(in: version)))
-            fields.append(.text(.resultMessage, failure.message))
+            if answer.hasMessage { fields.append(.text(.resultMessage, failure.message)) }
         }
         return .structure(.batchItem, fields)
     }
