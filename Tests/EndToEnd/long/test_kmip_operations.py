@@ -25,11 +25,12 @@ from kmip_messages import (
     Date,
     Enum,
     Item,
-    KMIPError,
     Tag,
     fields,
+    fresh,
     item,
     name,
+    refused,
 )
 
 from local_federation import wait_for
@@ -51,14 +52,6 @@ def caller(kmip_site):
 def client(kmip_site, caller, request):
     with kmip_site.connect(caller) as connection:
         yield Client(connection, getattr(request, "param", V14))
-
-
-def fresh():
-    return uuid.uuid4().hex
-
-
-def refused(reason):
-    return pytest.raises(KMIPError, match=f"^{reason}: ")
 
 
 def change(client, operation, identifier, attribute, *, current=None):
@@ -184,14 +177,14 @@ def test_an_activation_date_activates_only_a_pre_active_key(client):
         change(client, "ModifyAttribute", made, ("Activation Date", Date(time.time())))
 
 
-def test_only_who_could_fetch_a_key_gets_its_digest(kmip_site, caller, client):
+def test_only_who_could_fetch_a_key_from_outside_gets_its_digest(kmip_site, caller, client):
     key = os.urandom(24)
     made = client.register(key)
     [digest] = client.values(made, "Digest")
     expected = fields(HashingAlgorithm=SHA256, DigestValue=hashlib.sha256(key).digest(), KeyFormatType=Enum(1))
     assert list(digest) == expected
     assert list(client.speaking(V10).values(made, "Digest")[0]) == expected[:2]
-    for other in (client.register_secret(b"guessable"), client.create(("Sensitive", True))):
+    for other in (client.register_secret(b"guessable"), client.register(key, ("Sensitive", True))):
         assert client.values(other, "Digest") == []
     for limits in ({"releasable": False}, {"actions": ["use", "read"]}):
         with kmip_site.connect(kmip_site.caller(tenant=caller.tenant, **limits)) as connection:
@@ -308,7 +301,6 @@ def test_a_pair_signs_with_each_way_to_name_the_scheme(client):
     key = serialization.load_der_public_key(client.get(public, KeyFormatType=X509))
     assert client.get(public) == key.public_bytes(serialization.Encoding.DER, serialization.PublicFormat.PKCS1)
     assert client.values(public, "Digest")[0][1].value == hashlib.sha256(client.get(public)).digest()
-    assert client.values(private, "Digest") == []
     link = ("Link", fields(LinkType=Enum(0x103), LinkedObjectIdentifier=private))
     assert client.locate(link) == [public]
 

@@ -32,7 +32,11 @@ extension Attribute {
             try read { item in
                 try item.allowOnly([.applicationNamespace, .applicationData])
                 _ = try item.required(.applicationNamespace).text()
-                _ = try item.optional(.applicationData)?.text()
+                // Without data, the client asks the server to generate them.
+                guard try item.optional(.applicationData)?.text() != nil else {
+                    throw KMIPFailure(
+                        .applicationNamespaceNotSupported, "the server generates no Application Data: send them")
+                }
             }
         case TTLVTag.objectGroup?, TTLVTag.contactInformation?, TTLVTag.operationPolicyName?:
             _ = try read { try $0.text() }

@@ -70,6 +70,9 @@ struct AttributeName: Sendable {
         )
     }
 
+    /// Whether this is one of the standard's dates, such as Activation Date.
+    var isStandardDate: Bool { tag != nil && text.hasSuffix(" Date") }
+
     /// Whether a message of the version can name the attribute.
     func exists(in version: KMIPVersion) -> Bool {
         if let tag { return tag.exists(in: version) }

@@ -1,4 +1,5 @@
 import KeyModel
+import ServiceCore
 import TTLV
 
 /// The attributes of an object: those that follow from its key, and those that clients have stored.
@@ -7,6 +8,11 @@ extension ManagedObject {
         .uniqueIdentifier, .objectType, .cryptographicAlgorithm, .cryptographicLength, .cryptographicUsageMask, .state,
         .initialDate, .activationDate, .deactivationDate, .compromiseDate, .lastChangeDate, .sensitive,
     ]
+    /// PyKMIP's client fails on these in KMIP 2.0.
+    private static let tagsListedInVersion1: [TTLVTag] = [.originalCreationDate, .alwaysSensitive, .neverExtractable]
+
+    /// PyKMIP's client fails on the Digest of KMIP 1.0, which has no Key Format Type.
+    static func listsDigest(in version: KMIPVersion) -> Bool { version > .v10 }
 
     var objectType: KMIPObjectType {
         switch kind {
@@ -25,12 +31,13 @@ extension ManagedObject {
         }
     }
 
-    /// The format in which Get gives the object unless it is asked for another.
+    /// The format from which the digest is computed, and in which Get gives the object unless it is asked for another.
     var keyFormat: KMIPKeyFormat {
         switch kind {
         case .symmetricKey: .raw
         case .secret: secretFormat.flatMap { KMIPKeyFormat(rawValue: $0.keyFormat) } ?? .opaque
-        case .privateKey, .publicKey: .pkcs1
+        case .privateKey: .pkcs8
+        case .publicKey: .pkcs1
         }
     }
 
@@ -38,9 +45,12 @@ extension ManagedObject {
     var identifier: TTLVItem { .text(.uniqueIdentifier, id.uuid) }
 
     /// The attributes for a client that names none. PyKMIP's client fails on Link, Extractable and some others, so
-    /// those are given only by name. So is Digest, which needs the key's material.
+    /// those are given only by name.
     func listedAttributes(in version: KMIPVersion) -> [Attribute] {
-        var names = Self.listedTags.map { AttributeName($0) }
+        var tags = Self.listedTags
+        if Self.listsDigest(in: version) { tags.append(.digest) }
+        if version < .v20 { tags += Self.tagsListedInVersion1 }
+        var names = tags.map { AttributeName($0) }
         for name in attributes.map({ AttributeName($0.name) }) where !names.contains(name) { names.append(name) }
         return names.flatMap { instances(of: $0, in: version) }
     }
@@ -57,6 +67,7 @@ extension ManagedObject {
     private func derivedValue(of tag: TTLVTag, in version: KMIPVersion) -> TTLVValue? {
         switch tag {
         case .uniqueIdentifier: .text(id.uuid)
+        case .shortUniqueIdentifier: (try? sha256(of: Array(id.uuid.utf8))).map { .bytes($0) }
         case .objectType: .enumeration(objectType.rawValue)
         case .cryptographicAlgorithm: algorithm.map { .enumeration($0.rawValue) }
         case .cryptographicLength: bits.map { .integer(Int32(clamping: $0)) }
@@ -65,6 +76,8 @@ extension ManagedObject {
         case .digest: digestValue(in: version)
         case .initialDate: Self.date(createdAt)
         case .originalCreationDate: key.isImported ? nil : Self.date(createdAt)
+        case .randomNumberGenerator: key.isImported ? nil : ServerDescription.randomNumberGenerator
+        case .protectionStorageMask: ServerDescription.protectionStorageMask.value
         case .activationDate: activatedAt.map(Self.date)
         case .deactivationDate: deactivatedAt.map(Self.date)
         case .compromiseDate: compromisedAt.map(Self.date)

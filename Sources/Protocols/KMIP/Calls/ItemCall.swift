@@ -104,7 +104,7 @@ final class ItemCall: Sendable {
             }
             payload = try get.answer(with: object, contents)
         case .getAttributes(let names): payload = try await attributes(names, for: caller)
-        case .getAttributeList: payload = attributeList(of: try await objects.describe(objectID(), for: caller))
+        case .getAttributeList: payload = try await attributeList(for: caller)
         case .changeAttribute(let change): payload = try await apply(change, for: caller)
         case .activate: payload = [try await objects.activate(objectID(), for: caller).identifier]
         case .revoke(let isCompromised, let reason):
@@ -185,8 +185,8 @@ final class ItemCall: Sendable {
     }
 
     private func attributes(_ names: [AttributeName], for caller: ObjectCaller) async throws -> [TTLVItem] {
-        let object = try await objects.describe(
-            objectID(), withDigest: names.contains { $0.tag == .digest }, for: caller)
+        let withDigest = names.isEmpty ? ManagedObject.listsDigest(in: version) : names.contains { $0.tag == .digest }
+        let object = try await objects.describe(objectID(), withDigest: withDigest, for: caller)
         let found =
             names.isEmpty
             ? object.listedAttributes(in: version) : names.flatMap { object.instances(of: $0, in: version) }
@@ -194,7 +194,9 @@ final class ItemCall: Sendable {
         return [object.identifier] + (version < .v20 ? items : [TTLVItem(.attributes, .structure(items))])
     }
 
-    private func attributeList(of object: ManagedObject) -> [TTLVItem] {
+    private func attributeList(for caller: ObjectCaller) async throws -> [TTLVItem] {
+        let object = try await objects.describe(
+            objectID(), withDigest: ManagedObject.listsDigest(in: version), for: caller)
         var seen: Set<AttributeName> = []
         let names = object.listedAttributes(in: version).map(\.name).filter { seen.insert($0).inserted }
         return [object.identifier] + names.map { $0.reference(in: version) }

@@ -2,6 +2,11 @@ import TTLV
 
 /// The answers to Query and Discover Versions, which concern no object.
 struct ServerDescription: Sendable {
+    /// The RNG Algorithm is Unspecified, because the configuration of the cryptographic library chooses it.
+    static let randomNumberGenerator = TTLVValue.structure([TTLVItem(.rngAlgorithm, .enumeration(1))])
+    /// The mask has only the bit Software. A node opens keys in its own memory, whatever its seal is.
+    static let protectionStorageMask = TTLVItem.integer(.protectionStorageMask, 1)
+
     private static let product = "Claviger"
     private static let objectTypes: [KMIPObjectType] = [.symmetricKey, .publicKey, .privateKey, .secretData]
 
@@ -25,7 +30,8 @@ struct ServerDescription: Sendable {
             fields.append(.text(.vendorIdentification, Self.product))
             fields.append(TTLVItem(.serverInformation, .structure(details.filter { $0.tag.exists(in: version) })))
         }
-        if functions.contains(.capabilities), TTLVTag.capabilityInformation.exists(in: version) {
+        if functions.contains(.rngs) { fields.append(TTLVItem(.rngParameters, Self.randomNumberGenerator)) }
+        if functions.contains(.capabilities) {
             let capabilities: [TTLVItem] = [
                 .boolean(.streamingCapability, false), .boolean(.asynchronousCapability, false),
                 .boolean(.attestationCapability, false), .boolean(.batchUndoCapability, false),
@@ -34,7 +40,10 @@ struct ServerDescription: Sendable {
             fields.append(
                 TTLVItem(.capabilityInformation, .structure(capabilities.filter { $0.tag.exists(in: version) })))
         }
-        return fields
+        if functions.contains(.storageProtectionMasks) {
+            fields.append(.structure(.protectionStorageMasks, [Self.protectionStorageMask]))
+        }
+        return fields.filter { $0.tag.exists(in: version) }
     }
 
     /// The newest version comes first, because clients take the first.

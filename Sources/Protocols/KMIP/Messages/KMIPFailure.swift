@@ -77,7 +77,8 @@ extension KMIPFailure {
         switch reason {
         case .itemNotFound: KMSError(reason: .notFound(.key), message)
         case .permissionDenied: KMSError(.permissionDenied, message)
-        case .operationNotSupported, .featureNotSupported, .keyFormatTypeNotSupported, .keyCompressionTypeNotSupported:
+        case .operationNotSupported, .featureNotSupported, .keyFormatTypeNotSupported, .keyCompressionTypeNotSupported,
+            .applicationNamespaceNotSupported:
             KMSError(.unsupported, message)
         case .generalFailure: KMSError(.internalError, message)
         default: KMSError(.invalidRequest, message)

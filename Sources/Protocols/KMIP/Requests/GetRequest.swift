@@ -25,13 +25,15 @@ struct GetRequest: Sendable {
             throw KMIPFailure.unsupported(
                 "a Key Wrapping Specification", instead: "it would be an export without approval")
         }
+        // The service refuses an object that never leaves, and no other format would help.
+        guard object.isReleasable else { return object.keyFormat }
         guard !isCompressed else {
             throw KMIPFailure(.keyCompressionTypeNotSupported, "only elliptic-curve keys can be compressed")
         }
         guard let format else { return object.keyFormat }
         let offered: [KMIPKeyFormat] =
             switch object.kind {
-            case .symmetricKey: [.raw]
+            case .symmetricKey: [.raw, .transparentSymmetricKey]
             case .secret: [.raw, .opaque]
             case .privateKey, .publicKey: [.pkcs1, .x509]
             }
@@ -48,10 +50,13 @@ struct GetRequest: Sendable {
             case .material(let bytes): bytes
             case .publicKey(let pkcs1, let subjectPublicKeyInfo): format == .x509 ? subjectPublicKeyInfo : pkcs1
             }
+        let content: TTLVItem =
+            format == .transparentSymmetricKey
+            ? .structure(.keyMaterial, [.bytes(.key, material)]) : .bytes(.keyMaterial, material)
         let block = TTLVItem.structure(
             .keyBlock,
             [
-                .enumeration(format), .structure(.keyValue, [.bytes(.keyMaterial, material)]),
+                .enumeration(format), .structure(.keyValue, [content]),
                 object.algorithm.map { .enumeration($0) },
                 object.bits.map { .integer(.cryptographicLength, Int32(clamping: $0)) },
             ])

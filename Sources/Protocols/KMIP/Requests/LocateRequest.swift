@@ -2,7 +2,7 @@ import KeyModel
 import KeyOperations
 import TTLV
 
-/// What Locate searches for. An object must meet every condition, so an attribute that it lacks excludes it.
+/// What Locate searches for. An object must meet every condition.
 struct LocateRequest: Sendable {
     private enum Condition: Sendable {
         case equals(TTLVItem)
@@ -13,7 +13,13 @@ struct LocateRequest: Sendable {
         /// The standard makes a range of a date that the request has twice.
         case within(ClosedRange<Int64>)
 
-        func isMet(by item: TTLVItem) -> Bool {
+        func isMet(byOneOf instances: [Attribute]) -> Bool {
+            // The standard counts a date that an object lacks as the latest possible one.
+            if instances.isEmpty, case .within(let range) = self { return range.contains(.max) }
+            return instances.contains { isMet(by: $0.content) }
+        }
+
+        private func isMet(by item: TTLVItem) -> Bool {
             switch (self, item.value) {
             case (.equals(let wanted), _): wanted == item
             case (.hasFields(let wanted), .structure(let fields)): wanted.allSatisfy(fields.contains)
@@ -60,6 +66,10 @@ struct LocateRequest: Sendable {
     }
 
     private mutating func add(_ attribute: Attribute, of all: [Attribute]) throws {
+        // Digests are not stored, and an empty list would claim that no such key exists.
+        guard attribute.name.tag != .digest else {
+            throw KMIPFailure.unsupported("locating by Digest", instead: "locate by Name or by another attribute")
+        }
         // Comparing a long value with every object would be costly. The factor leaves room for tags and lengths.
         if attribute.content.encodedSize > 2 * KeyAttribute.maximumBytes { canMatch = false }
         var condition = Condition.equals(attribute.content)
@@ -73,9 +83,9 @@ struct LocateRequest: Sendable {
                 name = Array(text.utf8)
             }
         case .integer(let mask) where attribute.name.tag == .cryptographicUsageMask: condition = .hasBits(mask)
-        case .dateTime where attribute.name.tag != nil:
+        case .dateTime(let date) where attribute.name.isStandardDate:
             let dates = all.filter { $0.name == attribute.name }.compactMap { try? $0.content.dateTime() }.sorted()
-            if dates.count == 2 { condition = .within(dates[0]...dates[1]) }
+            condition = .within(dates.count == 2 ? dates[0]...dates[1] : date...date)
         default: break
         }
         conditions.append((attribute.name, condition))
@@ -89,7 +99,7 @@ struct LocateRequest: Sendable {
         ObjectQuery(name: name, offset: offset, limit: min(maximumItems, limit), countsAll: countsAll) { object in
             canMatch
                 && conditions.allSatisfy { name, condition in
-                    object.instances(of: name, in: version).contains { condition.isMet(by: $0.content) }
+                    condition.isMet(byOneOf: object.instances(of: name, in: version))
                 }
         }
     }

@@ -70,10 +70,15 @@ enum NewObject: Sendable {
             .protectionStorageMasks, .commonProtectionStorageMasks, .privateProtectionStorageMasks,
             .publicProtectionStorageMasks,
         ]
-        if let mask = try payload.children().first(where: { masks.contains($0.tag) }) {
-            throw KMIPFailure.unsupported("\(mask.tag)", instead: "the placement decides where an object is stored")
+        try payload.allowOnly(fields + masks)
+        for choice in try payload.children() where masks.contains(choice.tag) {
+            let acceptable = try choice.all(.protectionStorageMask)
+            guard acceptable.isEmpty || acceptable.contains(ServerDescription.protectionStorageMask) else {
+                throw KMIPFailure(
+                    .featureNotSupported, inVersion2: .protectionStorageUnavailable,
+                    "the only Protection Storage Mask is Software: add it to \(choice.tag), or leave that out")
+            }
         }
-        try payload.allowOnly(fields)
     }
 }
 
@@ -99,6 +104,10 @@ private struct KeyBlock {
         let named = KMIPKeyFormat(rawValue: try block.required(.keyFormatType).enumeration())
         guard let named, named == .raw || named == other else {
             throw KMIPFailure(.keyFormatTypeNotSupported, "this Key Format Type does not fit the object: use Raw")
+        }
+        // From KMIP 1.2 on, a block without a value describes a key that is kept elsewhere.
+        if version >= .v12, try block.optional(.keyValue) == nil {
+            throw KMIPFailure.unsupported("registering an object without its Key Value", instead: "send the material")
         }
         let value = try block.required(.keyValue)
         try value.allowOnly([.keyMaterial, version < .v20 ? .attribute : .attributes])

@@ -24,7 +24,7 @@ extension ObjectService {
         }
     }
 
-    /// The object as this replica has it. Only a symmetric key and a public half can have a digest.
+    /// The object as this replica has it. A secret has no digest.
     package func describe(_ id: String, withDigest: Bool = false, for caller: ObjectCaller) async throws(KMSError)
         -> ManagedObject
     {
@@ -102,10 +102,10 @@ extension ObjectService {
         }
     }
 
-    /// A program may encrypt with the hash of the key that it fetches. So only a caller who could fetch a key now gets
-    /// its digest.
+    /// A program that has a key may encrypt with its hash. So if a key can be outside Claviger, only a caller who could
+    /// fetch it now gets its digest.
     private func showsDigest(of object: ManagedObject, to caller: ObjectCaller, call: Call) -> Bool {
-        guard object.kind != .publicKey else { return true }
+        guard object.key.isReleasable || object.key.isImported else { return true }
         // The copy keeps these decisions out of the call's record.
         var probe = call
         do {
@@ -120,12 +120,12 @@ extension ObjectService {
     /// A secret has none, because a password could be guessed from it. A disabled key is not opened.
     private func digest(of object: ManagedObject, at runtime: PlacementRuntime) async throws(KMSError) -> [UInt8]? {
         let key = object.key
-        guard object.kind == .symmetricKey || object.kind == .publicKey, key.isEnabled,
+        guard object.kind != .secret, key.isEnabled,
             let version = key.primaryVersion, version.wrapped != nil
         else { return nil }
         let secret = try core.materials.secret(of: version, in: key, at: runtime, now: monotonicNow())
         return try await WorkerPool.operations.run(for: key.name) { _ in
-            guard key.algorithm.isRaw else { return try sha256(of: key.algorithm.keyType.rsaPublicKey(of: secret)) }
+            if object.kind == .publicKey { return try sha256(of: key.algorithm.keyType.rsaPublicKey(of: secret)) }
             return try secret.withUnsafeBytes { try SHA256Digest.hash(contentsOf: $0) }
         }
     }
