@@ -5,6 +5,24 @@ import X509
 /// The key of a certificate that no trusted authority needs to have issued. Appliances make certificates that a strict
 /// parser refuses, so only the way to the key has to be well-formed.
 package struct PinnedKey: Sendable {
+    /// The parts of a certificate that are read here.
+    private struct Fields {
+        let issuer: ArraySlice<UInt8>
+        let subject: ArraySlice<UInt8>
+        let publicKeyInfo: ASN1Node
+
+        /// After the optional version come the serial number, the algorithm, the issuer, the dates, the subject and the
+        /// key (RFC 5280, section 4.1).
+        init?(_ der: [UInt8]) {
+            guard let root = try? DER.parse(der), let signed = children(of: root).first else { return nil }
+            let fields = Array(children(of: signed).drop { $0.identifier.tagClass == .contextSpecific })
+            guard fields.count > 5 else { return nil }
+            issuer = fields[2].encodedBytes
+            subject = fields[4].encodedBytes
+            publicKeyInfo = fields[5]
+        }
+    }
+
     private static let minimumRSABytes = 2048 / 8
 
     /// As `KeyFingerprint` writes it.
@@ -12,7 +30,7 @@ package struct PinnedKey: Sendable {
     /// Nil if the rest of the certificate cannot be read.
     package let summary: CertificateSummary?
 
-    /// Reads the first certificate of a file in PEM, or a certificate in DER.
+    /// Reads a certificate in DER, or the leaf of a chain in PEM, whatever the chain's order.
     package init(path: String) throws(LocatedError) {
         try self.init(bytes: try TextFile.bytes(of: path, limit: CertificateFile.limit), path: path)
     }
@@ -20,7 +38,7 @@ package struct PinnedKey: Sendable {
     /// The same for the bytes of a file; `path` names it in errors.
     package init(bytes: [UInt8], path: String) throws(LocatedError) {
         let der = try Self.certificate(in: bytes, path: path)
-        guard let node = Self.subjectPublicKeyInfo(in: der) else {
+        guard let node = Fields(der)?.publicKeyInfo else {
             throw LocatedError(path, "this is not a certificate in PEM or DER")
         }
         guard let key = try? Certificate.PublicKey(derEncoded: node), !Self.isShortRSA(node) else {
@@ -34,20 +52,25 @@ package struct PinnedKey: Sendable {
     }
 
     private static func certificate(in bytes: [UInt8], path: String) throws(LocatedError) -> [UInt8] {
-        guard subjectPublicKeyInfo(in: bytes) == nil else { return bytes }
+        guard Fields(bytes) == nil else { return bytes }
         let text = (try? TextFile.decode(bytes, source: path)) ?? String(decoding: bytes, as: UTF8.self)
         let documents = (try? CertificateFile.documents(in: text)) ?? []
-        if let first = documents.first(where: { $0.discriminator == "CERTIFICATE" }) { return first.derBytes }
+        let chain = Set(documents.filter { $0.discriminator == "CERTIFICATE" }.map(\.derBytes))
+        guard chain.isEmpty else { return try leaf(of: chain, path: path) }
         let found = documents.first.map { ", but a \($0.discriminator.lowercased())" } ?? " in PEM or DER"
         throw LocatedError(path, "this is not a certificate\(found)")
     }
 
-    /// It follows the optional version, the serial number, the algorithm, the issuer, the dates and the subject (RFC
-    /// 5280, section 4.1).
-    private static func subjectPublicKeyInfo(in der: [UInt8]) -> ASN1Node? {
-        guard let root = try? DER.parse(der), let signed = children(of: root).first else { return nil }
-        let fields = children(of: signed).drop { $0.identifier.tagClass == .contextSpecific }
-        return fields.dropFirst(5).first
+    /// Pinning an issuer by mistake would shut the client out, and let in whoever has the issuer's key.
+    private static func leaf(of chain: Set<[UInt8]>, path: String) throws(LocatedError) -> [UInt8] {
+        let issuers = Set(chain.compactMap(Fields.init).filter { $0.issuer != $0.subject }.map(\.issuer))
+        let leaves = chain.filter { der in Fields(der).map { !issuers.contains($0.subject) } ?? true }
+        guard leaves.count == 1, let leaf = leaves.first else {
+            throw LocatedError(
+                path,
+                "its \(chain.count) certificates are not one chain: specify a file with only the client's certificate")
+        }
+        return leaf
     }
 
     /// The keys of the other algorithms are no sequence of two numbers.

@@ -4,6 +4,7 @@ import ClientAPI
 import Files
 import Identity
 import ProgramSupport
+import Topology
 
 /// `claviger kmip`
 struct KMIPCommand: ParsableCommand {
@@ -73,7 +74,7 @@ struct KMIPCommand: ParsableCommand {
         }
 
         func run() async throws {
-            let key = try cert.map(PinnedKey.init(path:))
+            let key = try cert.map(Self.clientKey(in:))
             var request = Claviger_V1_BindKmipCallerRequest()
             request.placement = binding.placement
             request.name = binding.name
@@ -93,6 +94,13 @@ struct KMIPCommand: ParsableCommand {
             if let problem = key?.summary?.problem() {
                 Console.complain("warning: the client is refused with this certificate: \(problem)")
             }
+        }
+
+        /// Many self-signed certificates of clients are marked as authorities, so only the name gives one away.
+        private static func clientKey(in path: String) throws -> PinnedKey {
+            let key = try PinnedKey(path: path)
+            guard let identity = key.summary?.identity, identity.segments.isEmpty else { return key }
+            throw LocatedError(path, "this is the authority of \(identity): specify the client's own certificate")
         }
 
         private func send(_ request: Claviger_V1_BindKmipCallerRequest) async throws -> Claviger_V1_KmipBinding {
