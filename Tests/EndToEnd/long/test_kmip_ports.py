@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import rsa
-from drills import allow_drills, await_health, await_silence, gauge, hard, running
+from drills import LENIENT, allow_drills, await_health, await_silence, gauge, hard, running
 from guarded_site import GuardedSite
 from health_probes import await_finding
-from kmip_messages import V10
+from kmip_messages import V10, Client, name
 from kmip_probes import CLOSED, DENIED, SERVED, UNBOUND, ask, has_ended, locate, visit
 from kmip_site import HOLDERS, OUTSIDER, KMIPSite, four_nodes, write_certificate
 from restore_site import RestoreSite
@@ -44,6 +44,10 @@ def refusal(site: KMIPSite, line: str) -> str:
     return result.stderr
 
 
+def joined(*folders: Path) -> str:
+    return "".join((folder / "cert.pem").read_text() for folder in folders)
+
+
 def reload(site: KMIPSite, node: str) -> None:
     os.kill(int((site.federation.directory / "nodes" / node / "pid").read_text()), signal.SIGHUP)
 
@@ -51,6 +55,7 @@ def reload(site: KMIPSite, node: str) -> None:
 def test_a_wrong_binding_is_refused_with_its_cause(site, tmp_path):
     good = write_certificate(tmp_path / "good")
     short = write_certificate(tmp_path / "short", key=rsa.generate_private_key(65537, 1024))
+    (tmp_path / "two.pem").write_text(joined(good, write_certificate(tmp_path / "other")))
     pin = f"--tenant acme --cert {good}/cert.pem"
     for line, cause in [
         ("eu one --tenant acme", "either --cert or --principal"),
@@ -65,6 +70,8 @@ def test_a_wrong_binding_is_refused_with_its_cause(site, tmp_path):
         (f"eu one --tenant acme --cert {good}/key.pem", "not a certificate, but a private key"),
         (f"eu one --tenant acme --cert {tmp_path}/none.pem", "cannot be opened"),
         (f"eu one --tenant acme --cert {short}/cert.pem", "at least 2048 bits"),
+        (f"eu one --tenant acme --cert {site.authority}", "this is the authority of spiffe://claviger.local"),
+        (f"eu one --tenant acme --cert {tmp_path}/two.pem", "its 2 certificates are not one chain"),
         ("eu one --tenant acme --principal spiffe://d/workload/*", "must be one SPIFFE ID"),
         ("eu one --tenant acme --principal spiffe://claviger.local/kmip/eu/two", "is reserved"),
     ]:
@@ -82,6 +89,17 @@ def test_a_certificate_is_read_as_people_save_it(site, tmp_path, encoding):
     (tmp_path / "both.pem").write_text(text.replace("\n", "\r\n"), encoding=encoding, newline="")
     site.claviger(f"kmip bind eu saved-{encoding} --tenant acme --cert {tmp_path}/both.pem")
     assert visit(site, folder).startswith(DENIED)
+
+
+def test_the_leaf_of_a_chain_is_pinned_whatever_the_order(site, tmp_path):
+    root = write_certificate(tmp_path / "root", extensions=[AUTHORITY])
+    middle = write_certificate(tmp_path / "middle", extensions=[AUTHORITY], issuer=root)
+    leaf = write_certificate(tmp_path / "leaf", issuer=middle)
+    for order in [(root, middle, leaf), (middle, leaf, root), (leaf, middle, leaf)]:
+        (tmp_path / "chain.pem").write_text(joined(*order))
+        site.claviger(f"kmip bind eu chained --tenant acme --cert {tmp_path}/chain.pem --replace")
+        assert visit(site, leaf).startswith(DENIED)
+    assert visit(site, root).startswith(UNBOUND)
 
 
 def test_a_binding_counts_in_its_placement_and_a_holder_without_plaintext_closes(site, tmp_path):
@@ -117,16 +135,16 @@ def test_a_revocation_ends_connections_until_it_is_withdrawn(site, pinned, by):
 def test_a_name_counts_by_a_sound_path_to_an_authority_while_that_is_trusted(site, tmp_path):
     caller = site.caller()
     node = HOLDERS[1]
-    name = x509.SubjectAlternativeName([x509.UniformResourceIdentifier(caller.principal)])
+    identity = x509.SubjectAlternativeName([x509.UniformResourceIdentifier(caller.principal)])
     root = write_certificate(tmp_path / "root", extensions=[AUTHORITY])
     middle = write_certificate(tmp_path / "middle", extensions=[AUTHORITY], issuer=root)
     plain = write_certificate(tmp_path / "plain", issuer=root)
     ended = write_certificate(tmp_path / "ended", extensions=[AUTHORITY], issuer=root, days=(-9, -1))
 
     def client(label: str, issuer: Path, *extensions: x509.ExtensionType) -> Path:
-        folder = write_certificate(tmp_path / label, extensions=[name, *extensions], issuer=issuer)
+        folder = write_certificate(tmp_path / label, extensions=[identity, *extensions], issuer=issuer)
         if issuer != root:
-            (folder / "cert.pem").write_text((folder / "cert.pem").read_text() + (issuer / "cert.pem").read_text())
+            (folder / "cert.pem").write_text(joined(folder, issuer))
         return folder
 
     direct, indirect = client("direct", root), client("indirect", middle)
@@ -252,6 +270,33 @@ def test_in_a_hard_drill_the_port_neither_answers_nor_closes(site):
     wait_for("the node serves again", lambda: visit(site, caller, node) == SERVED)
 
 
+def test_in_a_soft_drill_the_port_closes_and_the_other_holders_give_the_key(site):
+    caller = site.caller()
+    node = HOLDERS[0]
+    allow_drills(site.federation)
+    allow_drills(site.federation, "wide")
+    await_health(site.federation)
+    key = os.urandom(32)
+
+    def fetch(holder: str) -> list[bytes]:
+        with site.connect(caller, holder) as connection:
+            client = Client(connection)
+            return [client.get(found) for found in client.locate(name("disk"))]
+
+    with site.connect(caller, node) as idle:
+        Client(idle).register(key, name("disk"))
+        with running(site.federation, "drill", "region-loss", "--region", node, "--hold", "10m", *LENIENT) as drill:
+            assert has_ended(idle)
+            with pytest.raises((ConnectionError, ssl.SSLEOFError, ssl.SSLZeroReturnError)):
+                site.connect(caller, node)
+            assert gauge(site.federation, node, 'claviger_kmip_port_open{placement="eu"}') == 0
+            assert [fetch(holder) for holder in HOLDERS[1:]] == [[key], [key]]
+            drill.terminate()
+            drill.communicate()
+    wait_for("the node serves again", lambda: visit(site, caller, node) == SERVED)
+    assert fetch(node) == [key]
+
+
 def test_binding_waits_for_approvers_who_read_its_terms_and_unbinding_does_not(federation, tmp_path):
     guarded = GuardedSite(federation)
     guarded.name_approvers()
@@ -273,25 +318,31 @@ def test_binding_waits_for_approvers_who_read_its_terms_and_unbinding_does_not(f
     assert guarded.json("kmip list eu") == []
 
 
-def test_a_restore_brings_bindings_back_but_none_that_was_removed_or_given_another_key(start_kmip_site, tmp_path):
+def test_a_restore_brings_bindings_back_but_none_that_was_removed_or_replaced(start_kmip_site, tmp_path):
     site = start_kmip_site(ROOT / "topology/three.yaml")
     restore = RestoreSite(site.federation)
-    kept, removed, moved = (site.caller(name, pinned=True) for name in ("kept", "removed", "moved"))
+    kept, removed, moved, held = (site.caller(each, pinned=True) for each in ("kept", "removed", "moved", "held"))
+    foreign = site.caller("foreign", releasable=False)
     restore.back_up()
     move = f"kmip bind eu moved --tenant {moved.tenant} --cert {write_certificate(tmp_path / 'next')}/cert.pem"
     site.claviger(f"{move} --replace")
+    hold = f"kmip bind eu held --tenant {held.tenant} --cert {held.certificate}"
+    site.claviger(f"{hold} --replace")
+    site.claviger(f"kmip bind eu foreign --tenant other --principal {foreign.principal} --replace")
     site.claviger("kmip unbind eu removed")
-    audit = restore.export("resource change: KMIP caller unbound")
+    audit = restore.export("resource change: KMIP caller removed unbound")
     restore.lose_everything()
     assert visit(site, kept).startswith(UNBOUND)
 
-    restore.claviger(f"{restore.release()} {audit} --redo --yes")
+    lost = restore.claviger(f"{restore.release()} {audit} --redo --yes")
+    assert "KMIP caller held bound for sha256:" in lost.text + lost.stderr
     wait_for("the kept caller is served", lambda: visit(site, kept) == SERVED)
     assert [row["name"] for row in restore.json("kmip list eu")] == ["kept"]
-    for caller in (removed, moved):
+    for caller in (removed, moved, held, foreign):
         assert visit(site, caller).startswith(UNBOUND)
     site.claviger(move)
-    assert visit(site, tmp_path / "next") == SERVED
+    site.claviger(hold)
+    assert (visit(site, tmp_path / "next"), visit(site, held)) == (SERVED, SERVED)
 
 
 def test_a_stricter_rule_shuts_a_client_out_and_a_cut_off_holder_calls_nobody_unbound(start_kmip_site, tmp_path):

@@ -91,7 +91,7 @@ package struct BindingService: Sendable {
                 if try Self.isInForce(present, named: name, in: &transaction) {
                     try transaction.delete(CallerRow.self, tenant: nil, name: present.subject)
                 }
-                transaction.summary = "KMIP caller unbound"
+                transaction.summary = "KMIP caller \(name) unbound"
             }.token
         }
     }
@@ -108,7 +108,7 @@ package struct BindingService: Sendable {
         let present = try transaction.read(KMIPBinding.self, tenant: nil, name: name)?.value
         if let present, try Self.isInForce(present, named: name, in: &transaction) {
             guard Self.terms(of: present) != Self.terms(of: wanted) else {
-                transaction.summary = "KMIP caller was bound already"
+                transaction.summary = "KMIP caller \(name) was bound already"
                 return
             }
             guard replaces else {
@@ -123,7 +123,7 @@ package struct BindingService: Sendable {
         }
         try transaction.put(wanted, tenant: nil, name: name)
         try transaction.put(CallerRow(binding: name), tenant: nil, name: wanted.subject)
-        transaction.summary = "KMIP caller bound for \(Self.terms(of: wanted))"
+        transaction.summary = "KMIP caller \(name) bound for \(Self.terms(of: wanted))"
     }
 
     private static func isInForce(

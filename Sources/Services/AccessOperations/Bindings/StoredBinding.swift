@@ -37,7 +37,7 @@ extension KMIPBinding: ResourceModel {
 /// Leads from a key or a SPIFFE id to its binding, and keeps two bindings from having one subject.
 ///
 /// A binding counts only while this row names it. After a restore, a redo repeats the deletion of this row for a
-/// binding that was given another key, but it cannot repeat the put of the binding.
+/// binding that was replaced, but it cannot repeat the put of the binding.
 struct CallerRow: ResourceModel {
     static let kindName = "kmip-caller"
     private static let format: UInt8 = 1

@@ -36,9 +36,17 @@ extension KeyCommand.Body {
         case .backup(.reportShares(_, let missing)) where !missing.isEmpty:
             return ["missing \(NoteText.list(missing.map { Hexadecimal.encode($0) }))"]
         case .resources(let changes), .backup(.restoration(.addResources(let changes, _))):
-            return changes.compactMap { $0.auditNote(kinds: .shipped) { (try? sha256(of: $0)) ?? [] } }
+            let listed = changes.compactMap(Self.revocation(by:)) + changes
+            return listed.compactMap { $0.auditNote(kinds: .shipped) { (try? sha256(of: $0)) ?? [] } }
         default: return []
         }
+    }
+
+    /// New terms of a KMIP caller end its former ones, which may have allowed more. A redo repeats deletions and no
+    /// puts, so the record lists this as a deletion.
+    private static func revocation(by change: ResourceChange) -> ResourceChange? {
+        guard case .put(let resource, let former) = change, resource.id.kind == .kmipCaller else { return nil }
+        return .delete(resource.id, expectedGeneration: former)
     }
 
     /// Stands for `ChangeFacts` where a holder reads the entry back from its log, and so does not have them.
