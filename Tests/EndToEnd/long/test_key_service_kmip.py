@@ -107,7 +107,8 @@ def test_a_node_waits_and_names_each_error_and_then_opens_by_itself(node: Node, 
 def test_a_key_that_cannot_seal_is_named_and_is_not_added(node: Node, service: KMIP) -> None:
     node.start_and_settle()
     before = node.keyrings()
-    assert "Item Not Found: the key nothing does not exist" in refusal_of_second(node, service, key="nothing")
+    absent = refusal_of_second(node, service, key="nothing")
+    assert "Item Not Found: the key nothing does not exist" in absent and "Unique Identifier" in absent
     assert "Decrypt with Permission Denied" in refusal_of_second(node, service, key=service.new_key(mask=ENCRYPT))
     with answering(service, success("Encrypt", Data=bytes(48))):
         assert "without a valid Authenticated Encryption Tag" in refusal_of_second(node, service)

@@ -127,7 +127,11 @@ struct KMIPKeyService: KeyService {
         switch reason {
         case .cryptographicFailure where isDecrypt: return error(.rejected, SealError.otherKeyOrOwner)
         case .cryptographicFailure: return error(.denied, "the key \(key.name) must be an AES key")
-        case .itemNotFound: return error(.denied, "the key \(key.name) does not exist for this certificate")
+        case .itemNotFound:
+            return error(
+                .denied,
+                "the key \(key.name) does not exist for this certificate; `key` must be its Unique Identifier, and not "
+                    + "its Name")
         case .authenticationNotSuccessful: return error(.denied, "register the node's certificate there as a client")
         case .permissionDenied:
             return error(
