@@ -6,7 +6,8 @@ import pytest
 from aws_site import refused, three_nodes
 from console_pages import MARKUP, assert_no_markup, column
 from kmip_messages import ACTIVE, PRE_ACTIVE, RSA, SIGN, Client, Enum, KMIPError, name
-from kmip_site import ALL_RIGHTS
+from kmip_probes import DENIED, UNBOUND, visit
+from kmip_site import ALL_RIGHTS, KMIPSite, write_certificate
 from kmip_tenant import new_tenant
 from restore_site import RestoreSite
 from vault_site import VaultSite
@@ -86,6 +87,7 @@ def test_a_pair_is_an_ordinary_key_once_its_client_has_activated_it(guest):
     private, _ = create_pair(client)
     for line in [f"sign {guest.key(private)}", f"key rotate {guest.key(private)}"]:
         assert "pre-active" in kmip.claviger(line, check=False).stderr, line
+    assert "stays pre-active" in kmip.claviger(f"key enable {guest.key(private)}").stderr
     client.activate(private)
     assert kmip.federation.claviger("sign", guest.key(private), stdin=b"x").stdout
 
@@ -144,19 +146,30 @@ def test_a_released_command_line_shows_and_disables_the_new_keys(guest, release)
         assert kmip.federation.run(former, "encrypt", key, stdin=b"x", check=False).code == 1
 
 
-def test_no_raw_key_is_made_before_the_upgrade_is_finished(programs: Programs):
+def test_no_raw_key_and_no_binding_is_made_before_the_upgrade_is_finished(programs: Programs, tmp_path):
+    client = write_certificate(tmp_path / "client")
+    create = "key create eu/acme/disks --algorithm raw-aes-256 --releasable"
+    bind = f"kmip bind eu client --tenant acme --cert {client}/cert.pem"
     with Federation(Programs(RELEASES[-1])) as federation:
         federation.up()
         site = RestoreSite(federation)
         federation.programs = programs
-        create = "key create eu/acme/disks --algorithm raw-aes-256 --releasable"
+        KMIPSite.prepare(federation, ROOT / "topology/three.yaml")
         for node in federation.endpoints():
             site.refusal(create)
+            site.refusal(bind)
             federation.kill(node)
             federation.start(node)
-        site.told(create, "finish the upgrade first")
+        kmip = KMIPSite(federation)
+        for line in (create, bind):
+            site.told(line, "finish the upgrade first")
+        assert site.json("kmip list eu") == []
+        assert visit(kmip, client).startswith(UNBOUND)
+
         site.insist("cluster upgrade")
         site.insist(create)
+        site.insist(bind)
+        assert visit(kmip, client).startswith(DENIED)
 
 
 def test_the_console_shows_attributes_and_releases_and_creates_a_releasable_key(guest, start_console, browser):

@@ -112,7 +112,12 @@ struct KeyCommand: ParsableCommand {
         @OptionGroup var expected: KeyGeneration
 
         func run() async throws {
-            try await key.show { try await $0.enableKey(key.name, expectedGeneration: expected.generation).key }
+            let row = try await key.show {
+                try await $0.enableKey(key.name, expectedGeneration: expected.generation).key
+            }
+            if row.state == KeyStatus.preActive.text {
+                Console.complain("the key stays pre-active until a KMIP client sends Activate for it")
+            }
         }
     }
 
