@@ -88,7 +88,6 @@ def reader(programs):
         topology = three_nodes(federation.folder)
         KMIPSite.prepare(federation, topology)
         federation.up(topology)
-        federation.allow(placement="eu", tenant="acme", actions=["manage", "read"])
         reader = Reader(KMIPSite(federation))
         reader.run("bash", "-euc", *snippets("Connect a client"))
         cleanup.enter_context(reader.balancer())
