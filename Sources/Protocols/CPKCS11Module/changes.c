@@ -6,9 +6,19 @@
 
 enum { IDEMPOTENCY_KEY_BYTES = 16 };
 
+// The template has been checked.
+static bool asks_for_token_object(const CK_ATTRIBUTE *attributes, CK_ULONG count) {
+    for (CK_ULONG place = 0; place < count; place++) {
+        const CK_ATTRIBUTE *attribute = &attributes[place];
+        if (attribute->type == CKA_TOKEN && attribute->length == 1) return *(const CK_BBOOL *)attribute->value != 0;
+    }
+    return false;
+}
+
 // Begins the request with a random key, by which a change happens once however often it is sent.
-static CK_RV begin_change(const session *entered, buffer *request) {
-    if (!entered->may_write) return CKR_SESSION_READ_ONLY;
+static CK_RV begin_change(const session *entered, bool changes_token, buffer *request) {
+    // The standard lets a read-only session make session objects. Those are refused because the token has none.
+    if (!entered->may_write) return changes_token ? CKR_SESSION_READ_ONLY : CKR_TEMPLATE_INCONSISTENT;
     CK_BYTE *key = buffer_extend(request, IDEMPOTENCY_KEY_BYTES);
     if (!key) return CKR_HOST_MEMORY;
     while (getrandom(key, IDEMPOTENCY_KEY_BYTES, 0) != IDEMPOTENCY_KEY_BYTES) {
@@ -33,10 +43,15 @@ CK_RV C_GenerateKeyPair(CK_SESSION_HANDLE handle, const CK_MECHANISM *mechanism,
     buffer reply = {0};
     method generation = {0};
     result = public_key && private_key ? method_read(mechanism, CKF_GENERATE_KEY_PAIR, &generation) : CKR_ARGUMENTS_BAD;
-    if (result == CKR_OK) result = begin_change(entered, &request);
+    if (result == CKR_OK) result = check_template(public_attributes, public_count);
+    if (result == CKR_OK) result = check_template(private_attributes, private_count);
+    if (result != CKR_OK) return session_leave(entered, result);
+    bool changes_token = asks_for_token_object(public_attributes, public_count) ||
+                         asks_for_token_object(private_attributes, private_count);
+    result = begin_change(entered, changes_token, &request);
     put_number(&request, generation.type, 8);
-    if (result == CKR_OK) result = put_template(&request, public_attributes, public_count);
-    if (result == CKR_OK) result = put_template(&request, private_attributes, private_count);
+    put_template(&request, public_attributes, public_count);
+    put_template(&request, private_attributes, private_count);
     if (result == CKR_OK) result = daemon_ask(REQUEST_GENERATE_PAIR, &request, &reply);
     reader fields = reading(&reply);
     if (result == CKR_OK) result = object_store(&fields, public_key);
@@ -58,8 +73,10 @@ CK_RV C_CreateObject(CK_SESSION_HANDLE handle, const CK_ATTRIBUTE *attributes, C
     if (result != CKR_OK) return result;
     buffer request = {0};
     buffer reply = {0};
-    result = object ? begin_change(entered, &request) : CKR_ARGUMENTS_BAD;
-    if (result == CKR_OK) result = put_template(&request, attributes, count);
+    result = object ? check_template(attributes, count) : CKR_ARGUMENTS_BAD;
+    if (result != CKR_OK) return session_leave(entered, result);
+    result = begin_change(entered, asks_for_token_object(attributes, count), &request);
+    put_template(&request, attributes, count);
     if (result == CKR_OK) result = daemon_ask(REQUEST_CREATE, &request, &reply);
     reader fields = reading(&reply);
     if (result == CKR_OK) result = hide_replaced(&fields);
@@ -73,7 +90,7 @@ CK_RV C_DestroyObject(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object) {
     if (result != CKR_OK) return result;
     buffer request = {0};
     buffer reply = {0};
-    result = begin_change(entered, &request);
+    result = begin_change(entered, true, &request);
     if (result == CKR_OK) result = object_put_reference(object, &request);
     if (result == CKR_OK) result = daemon_ask(REQUEST_DESTROY, &request, &reply);
     reader fields = reading(&reply);

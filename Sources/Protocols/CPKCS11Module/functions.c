@@ -9,7 +9,7 @@
     MISSING(C_InitToken) MISSING(C_InitPIN) MISSING(C_SetPIN) BUILT(C_OpenSession) BUILT(C_CloseSession) \
     BUILT(C_CloseAllSessions) BUILT(C_GetSessionInfo) MISSING(C_GetOperationState) MISSING(C_SetOperationState) \
     BUILT(C_Login) BUILT(C_Logout) BUILT(C_CreateObject) MISSING(C_CopyObject) BUILT(C_DestroyObject) \
-    MISSING(C_GetObjectSize) BUILT(C_GetAttributeValue) BUILT(C_SetAttributeValue) BUILT(C_FindObjectsInit) \
+    BUILT(C_GetObjectSize) BUILT(C_GetAttributeValue) BUILT(C_SetAttributeValue) BUILT(C_FindObjectsInit) \
     BUILT(C_FindObjects) BUILT(C_FindObjectsFinal) MISSING(C_EncryptInit) MISSING(C_Encrypt) \
     MISSING(C_EncryptUpdate) MISSING(C_EncryptFinal) BUILT(C_DecryptInit) BUILT(C_Decrypt) BUILT(C_DecryptUpdate) \
     BUILT(C_DecryptFinal) MISSING(C_DigestInit) MISSING(C_Digest) MISSING(C_DigestUpdate) MISSING(C_DigestKey) \
@@ -18,14 +18,19 @@
     MISSING(C_VerifyUpdate) MISSING(C_VerifyFinal) MISSING(C_VerifyRecoverInit) MISSING(C_VerifyRecover) \
     MISSING(C_DigestEncryptUpdate) MISSING(C_DecryptDigestUpdate) MISSING(C_SignEncryptUpdate) \
     MISSING(C_DecryptVerifyUpdate) MISSING(C_GenerateKey) BUILT(C_GenerateKeyPair) MISSING(C_WrapKey) \
-    MISSING(C_UnwrapKey) MISSING(C_DeriveKey) MISSING(C_SeedRandom) BUILT(C_GenerateRandom) \
-    MISSING(C_GetFunctionStatus) MISSING(C_CancelFunction) MISSING(C_WaitForSlotEvent)
+    MISSING(C_UnwrapKey) MISSING(C_DeriveKey) BUILT(C_SeedRandom) BUILT(C_GenerateRandom) \
+    BUILT(C_GetFunctionStatus) BUILT(C_CancelFunction) MISSING(C_WaitForSlotEvent)
 // clang-format on
+
+static CK_RV refuse(void) {
+    CK_RV result = library_check_slot(ONLY_SLOT);
+    return result == CKR_OK ? CKR_FUNCTION_NOT_SUPPORTED : result;
+}
 
 // The caller removes the arguments on every platform of this library, so these functions need not declare theirs.
 #define REFUSE(name)  \
     CK_RV name(void); \
-    CK_RV name(void) { return CKR_FUNCTION_NOT_SUPPORTED; }
+    CK_RV name(void) { return refuse(); }
 #define SKIP(name)
 EACH_FUNCTION(SKIP, REFUSE)
 

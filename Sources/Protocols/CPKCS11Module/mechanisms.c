@@ -93,8 +93,8 @@ CK_RV method_read(const CK_MECHANISM *mechanism, CK_ULONG use, method *result) {
 
 CK_RV C_GetMechanismList(CK_SLOT_ID slot, CK_ULONG *types, CK_ULONG *count) {
     CK_RV result = library_check_slot(slot);
+    if (result == CKR_OK) result = count ? token_check_present() : CKR_ARGUMENTS_BAD;
     if (result != CKR_OK) return result;
-    if (!count) return CKR_ARGUMENTS_BAD;
     CK_ULONG capacity = *count;
     *count = ROW_COUNT;
     if (!types) return CKR_OK;
@@ -105,8 +105,8 @@ CK_RV C_GetMechanismList(CK_SLOT_ID slot, CK_ULONG *types, CK_ULONG *count) {
 
 CK_RV C_GetMechanismInfo(CK_SLOT_ID slot, CK_ULONG type, CK_MECHANISM_INFO *info) {
     CK_RV result = library_check_slot(slot);
+    if (result == CKR_OK) result = info ? token_check_present() : CKR_ARGUMENTS_BAD;
     if (result != CKR_OK) return result;
-    if (!info) return CKR_ARGUMENTS_BAD;
     const mechanism_row *row = find_row(type);
     if (!row) return CKR_MECHANISM_INVALID;
     // CKF_HW says that the work happens outside the library. Some programs ignore mechanisms without it.

@@ -39,19 +39,24 @@ void put_field(buffer *target, const void *bytes, size_t count) {
     put_bytes(target, bytes, count);
 }
 
-CK_RV put_template(buffer *target, const CK_ATTRIBUTE *attributes, CK_ULONG count) {
+CK_RV check_template(const CK_ATTRIBUTE *attributes, CK_ULONG count) {
     if (count > MAXIMUM_ATTRIBUTES || (!attributes && count > 0)) return CKR_ARGUMENTS_BAD;
     size_t room = MAXIMUM_TEMPLATE_BYTES;
-    put_number(target, count, 4);
     for (CK_ULONG place = 0; place < count; place++) {
         const CK_ATTRIBUTE *attribute = &attributes[place];
         bool lacks_value = !attribute->value && attribute->length > 0;
         if (lacks_value || attribute->length > room) return CKR_ATTRIBUTE_VALUE_INVALID;
         room -= attribute->length;
-        put_number(target, attribute->type, 8);
-        put_field(target, attribute->value, attribute->length);
     }
     return CKR_OK;
+}
+
+void put_template(buffer *target, const CK_ATTRIBUTE *attributes, CK_ULONG count) {
+    put_number(target, count, 4);
+    for (CK_ULONG place = 0; place < count; place++) {
+        put_number(target, attributes[place].type, 8);
+        put_field(target, attributes[place].value, attributes[place].length);
+    }
 }
 
 void buffer_clear(buffer *target) {

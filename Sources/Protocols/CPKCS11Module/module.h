@@ -49,7 +49,10 @@ void put_bytes(buffer *target, const void *bytes, size_t count);
 void put_number(buffer *target, uint64_t number, size_t width);
 // A field is a length of 4 bytes, and then that many bytes.
 void put_field(buffer *target, const void *bytes, size_t count);
-CK_RV put_template(buffer *target, const CK_ATTRIBUTE *attributes, CK_ULONG count);
+// Fails for pointers that are missing, and for a template beyond the limits.
+CK_RV check_template(const CK_ATTRIBUTE *attributes, CK_ULONG count);
+// The template must have passed that check.
+void put_template(buffer *target, const CK_ATTRIBUTE *attributes, CK_ULONG count);
 // Overwrites and frees the bytes, because they may be a PIN or a plaintext.
 void buffer_clear(buffer *target);
 
@@ -178,6 +181,8 @@ CK_RV object_put_reference(CK_OBJECT_HANDLE handle, buffer *target);
 CK_RV object_lend_key(CK_OBJECT_HANDLE handle, CK_ULONG use, operation *work);
 // Invalidates the handles of all objects whose references begin so.
 void objects_hide(reader prefix);
+// Locked. A later search gives the private objects new handles.
+void objects_forget_private(void);
 void objects_forget(void);
 
 #pragma GCC visibility pop

@@ -1,11 +1,12 @@
 // Keeps the objects that the daemon has described, and gives them handles. An object never changes.
 #include "module.h"
 
-enum { MAXIMUM_OBJECTS = 1 << 18, BUCKETS = 1024 };
+enum { MAXIMUM_OBJECTS = 1 << 18, BUCKETS = 4096 };
 
 typedef struct object {
-    // The next object whose reference falls into the same bucket.
-    struct object *next;
+    // The next objects whose reference, and whose handle, fall into the same bucket.
+    struct object *next_by_reference;
+    struct object *next_by_handle;
     CK_OBJECT_HANDLE handle;
     bool is_hidden;
     size_t block_size;
@@ -15,12 +16,11 @@ typedef struct object {
     CK_BYTE bytes[];
 } object;
 
-// All locked. Handles never repeat, so one from before a fork or a C_Finalize names no other key.
-static object **objects;
+// All locked. Handles never repeat, so one from before a logout, a fork or a C_Finalize names no other key.
+static object *by_reference[BUCKETS];
+static object *by_handle[BUCKETS];
 static size_t object_count;
-static size_t object_capacity;
-static CK_OBJECT_HANDLE first_handle = 1;
-static object *buckets[BUCKETS];
+static CK_OBJECT_HANDLE last_handle;
 
 static bool begins_with(reader bytes, reader prefix) {
     return prefix.size > 0 && bytes.size >= prefix.size && memcmp(bytes.bytes, prefix.bytes, prefix.size) == 0;
@@ -29,7 +29,7 @@ static bool begins_with(reader bytes, reader prefix) {
 static object **bucket_of(reader reference) {
     size_t hash = 0;
     for (size_t place = 0; place < reference.size; place++) hash = (hash * 31 + reference.bytes[place]) % BUCKETS;
-    return &buckets[hash];
+    return &by_reference[hash];
 }
 
 // The result is `failed` if the object lacks the attribute.
@@ -56,9 +56,9 @@ static bool is_private(const object *candidate) { return has_number(candidate, C
 
 // Locked.
 static const object *find(CK_OBJECT_HANDLE handle) {
-    if (handle < first_handle || handle - first_handle >= object_count) return NULL;
-    const object *found = objects[handle - first_handle];
-    return found->is_hidden ? NULL : found;
+    const object *found = by_handle[handle % BUCKETS];
+    while (found && found->handle != handle) found = found->next_by_handle;
+    return found && found->is_hidden ? NULL : found;
 }
 
 // Locked.
@@ -69,19 +69,14 @@ static const object *find_visible(CK_OBJECT_HANDLE handle) {
 
 // Locked.
 static object *add(reader reference, reader attributes, size_t block_size) {
-    if (object_count == object_capacity) {
-        size_t capacity = object_capacity == 0 ? 64 : 2 * object_capacity;
-        object **larger = capacity <= MAXIMUM_OBJECTS ? realloc(objects, capacity * sizeof *objects) : NULL;
-        if (!larger) return NULL;
-        objects = larger;
-        object_capacity = capacity;
-    }
-    object *added = malloc(sizeof *added + reference.size + attributes.size);
+    object *added = object_count < MAXIMUM_OBJECTS ? malloc(sizeof *added + reference.size + attributes.size) : NULL;
     if (!added) return NULL;
+    last_handle++;
     object **bucket = bucket_of(reference);
     *added = (object){
-        .next = *bucket,
-        .handle = first_handle + object_count,
+        .next_by_reference = *bucket,
+        .next_by_handle = by_handle[last_handle % BUCKETS],
+        .handle = last_handle,
         .block_size = block_size,
         .reference = {.bytes = added->bytes, .size = reference.size},
         .attributes = {.bytes = added->bytes + reference.size, .size = attributes.size},
@@ -89,7 +84,8 @@ static object *add(reader reference, reader attributes, size_t block_size) {
     memcpy(added->bytes, reference.bytes, reference.size);
     memcpy(added->bytes + reference.size, attributes.bytes, attributes.size);
     *bucket = added;
-    objects[object_count++] = added;
+    by_handle[last_handle % BUCKETS] = added;
+    object_count++;
     return added;
 }
 
@@ -102,7 +98,7 @@ CK_RV object_store(reader *source, CK_OBJECT_HANDLE *handle) {
     CK_RV result = library_is_initialized() ? CKR_OK : CKR_CRYPTOKI_NOT_INITIALIZED;
     object *stored = *bucket_of(reference);
     while (stored && !(stored->reference.size == reference.size && begins_with(stored->reference, reference))) {
-        stored = stored->next;
+        stored = stored->next_by_reference;
     }
     if (!stored && result == CKR_OK) stored = add(reference, attributes, block_size);
     if (stored) {
@@ -136,7 +132,9 @@ static CK_RV check_key(const object *key, CK_ULONG use, CK_ULONG key_type) {
 CK_RV object_lend_key(CK_OBJECT_HANDLE handle, CK_ULONG use, operation *work) {
     library_lock();
     const object *key = find(handle);
-    CK_RV result = check_key(key, use, work->method.key_type);
+    // A logout may be what has ended a handle, and the login is then the host's next step.
+    bool lacks_login = !key && handle > 0 && handle <= last_handle && !login_is_active();
+    CK_RV result = lacks_login ? CKR_USER_NOT_LOGGED_IN : check_key(key, use, work->method.key_type);
     if (result == CKR_OK) {
         put_bytes(&work->key, key->reference.bytes, key->reference.size);
         work->block_size = key->block_size;
@@ -147,21 +145,44 @@ CK_RV object_lend_key(CK_OBJECT_HANDLE handle, CK_ULONG use, operation *work) {
 
 void objects_hide(reader prefix) {
     library_lock();
-    for (size_t place = 0; place < object_count; place++) {
-        if (begins_with(objects[place]->reference, prefix)) objects[place]->is_hidden = true;
+    for (size_t bucket = 0; bucket < BUCKETS; bucket++) {
+        for (object *each = by_handle[bucket]; each; each = each->next_by_handle) {
+            if (begins_with(each->reference, prefix)) each->is_hidden = true;
+        }
     }
     library_unlock();
 }
 
+// Locked.
+static void forget(bool only_private) {
+    for (size_t bucket = 0; bucket < BUCKETS; bucket++) {
+        for (object **place = &by_reference[bucket]; *place;) {
+            if (only_private && !is_private(*place)) {
+                place = &(*place)->next_by_reference;
+            } else {
+                *place = (*place)->next_by_reference;
+            }
+        }
+    }
+    for (size_t bucket = 0; bucket < BUCKETS; bucket++) {
+        for (object **place = &by_handle[bucket]; *place;) {
+            object *each = *place;
+            if (only_private && !is_private(each)) {
+                place = &each->next_by_handle;
+            } else {
+                *place = each->next_by_handle;
+                free(each);
+                object_count--;
+            }
+        }
+    }
+}
+
+void objects_forget_private(void) { forget(true); }
+
 void objects_forget(void) {
     library_lock();
-    for (size_t place = 0; place < object_count; place++) free(objects[place]);
-    free(objects);
-    memset(buckets, 0, sizeof buckets);
-    first_handle += object_count;
-    objects = NULL;
-    object_count = 0;
-    object_capacity = 0;
+    forget(false);
     library_unlock();
 }
 
@@ -199,14 +220,28 @@ CK_RV C_GetAttributeValue(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE target, CK_
     return session_leave(entered, result);
 }
 
+// The size is that of the attributes, since the key itself is not here.
+CK_RV C_GetObjectSize(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE target, CK_ULONG *size) {
+    session *entered;
+    CK_RV result = session_enter(handle, &entered);
+    if (result != CKR_OK) return result;
+    if (!size) return session_leave(entered, CKR_ARGUMENTS_BAD);
+    library_lock();
+    const object *found = find_visible(target);
+    if (found) *size = found->attributes.size;
+    library_unlock();
+    return session_leave(entered, found ? CKR_OK : CKR_OBJECT_HANDLE_INVALID);
+}
+
 CK_RV C_SetAttributeValue(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE target, const CK_ATTRIBUTE *attributes,
                           CK_ULONG count) {
     session *entered;
     CK_RV result = session_enter(handle, &entered);
     if (result != CKR_OK) return result;
     if (!attributes && count > 0) return session_leave(entered, CKR_ARGUMENTS_BAD);
+    CK_RV refusal = entered->may_write ? CKR_ATTRIBUTE_READ_ONLY : CKR_SESSION_READ_ONLY;
     library_lock();
-    result = find_visible(target) ? CKR_ATTRIBUTE_READ_ONLY : CKR_OBJECT_HANDLE_INVALID;
+    result = find_visible(target) ? refusal : CKR_OBJECT_HANDLE_INVALID;
     library_unlock();
     return session_leave(entered, result);
 }

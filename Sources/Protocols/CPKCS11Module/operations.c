@@ -17,12 +17,9 @@ static CK_RV end_on_error(operation *work, CK_RV result) {
     return result;
 }
 
-// `use` is CKF_SIGN or CKF_DECRYPT. No mechanism cancels the operation, as in version 3.0 of the standard.
+// `use` is CKF_SIGN or CKF_DECRYPT.
 static CK_RV begin(operation *work, CK_ULONG use, const CK_MECHANISM *mechanism, CK_OBJECT_HANDLE key) {
-    if (!mechanism && work->is_active) {
-        operation_end(work);
-        return CKR_OK;
-    }
+    if (!mechanism) return CKR_ARGUMENTS_BAD;
     if (work->is_active) return CKR_OPERATION_ACTIVE;
     CK_RV result = method_read(mechanism, use, &work->method);
     if (result == CKR_OK) result = object_lend_key(key, use == CKF_SIGN ? CKA_SIGN : CKA_DECRYPT, work);
@@ -94,7 +91,7 @@ static CK_RV ask_for_signature(operation *work, CK_BYTE *output) {
 static CK_RV finish_signature(operation *work, const CK_BYTE *input, size_t input_length, CK_BYTE *output,
                               CK_ULONG *output_length) {
     if (!work->is_active) return CKR_OPERATION_NOT_INITIALIZED;
-    if (!output_length) return end_on_error(work, CKR_ARGUMENTS_BAD);
+    if (!output_length || (!input && input_length > 0)) return end_on_error(work, CKR_ARGUMENTS_BAD);
     bool fits = output && *output_length >= work->block_size;
     *output_length = work->block_size;
     if (!fits) return output ? CKR_BUFFER_TOO_SMALL : CKR_OK;
@@ -115,8 +112,9 @@ CK_RV C_Sign(CK_SESSION_HANDLE handle, const CK_BYTE *input, CK_ULONG input_leng
     session *entered;
     CK_RV result = session_enter(handle, &entered);
     if (result != CKR_OK) return result;
-    if (entered->signing.has_parts) return session_leave(entered, CKR_OPERATION_ACTIVE);
-    return session_leave(entered, finish_signature(&entered->signing, input, input_length, output, output_length));
+    operation *work = &entered->signing;
+    if (work->has_parts) return session_leave(entered, end_on_error(work, CKR_OPERATION_ACTIVE));
+    return session_leave(entered, finish_signature(work, input, input_length, output, output_length));
 }
 
 CK_RV C_SignUpdate(CK_SESSION_HANDLE handle, const CK_BYTE *input, CK_ULONG input_length) {
@@ -193,8 +191,9 @@ CK_RV C_Decrypt(CK_SESSION_HANDLE handle, const CK_BYTE *input, CK_ULONG input_l
     session *entered;
     CK_RV result = session_enter(handle, &entered);
     if (result != CKR_OK) return result;
-    if (entered->decrypting.has_parts) return session_leave(entered, CKR_OPERATION_ACTIVE);
-    return session_leave(entered, finish_decryption(&entered->decrypting, input, input_length, output, output_length));
+    operation *work = &entered->decrypting;
+    if (work->has_parts) return session_leave(entered, end_on_error(work, CKR_OPERATION_ACTIVE));
+    return session_leave(entered, finish_decryption(work, input, input_length, output, output_length));
 }
 
 CK_RV C_DecryptUpdate(CK_SESSION_HANDLE handle, const CK_BYTE *input, CK_ULONG input_length, const CK_BYTE *output,

@@ -27,3 +27,10 @@ CK_RV C_GenerateRandom(CK_SESSION_HANDLE handle, CK_BYTE *output, CK_ULONG lengt
     }
     return session_leave(entered, result);
 }
+
+CK_RV C_SeedRandom(CK_SESSION_HANDLE handle, const CK_BYTE *seed, CK_ULONG length) {
+    session *entered;
+    CK_RV result = session_enter(handle, &entered);
+    if (result != CKR_OK) return result;
+    return session_leave(entered, !seed && length > 0 ? CKR_ARGUMENTS_BAD : CKR_RANDOM_SEED_NOT_SUPPORTED);
+}

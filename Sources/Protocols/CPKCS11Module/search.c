@@ -22,13 +22,13 @@ static CK_RV read_page(const buffer *reply, buffer *found, buffer *cursor) {
 
 static CK_RV search(buffer *found, const CK_ATTRIBUTE *attributes, CK_ULONG count) {
     buffer cursor = {0};
-    CK_RV result = CKR_OK;
+    CK_RV result = check_template(attributes, count);
     for (int page = 0; result == CKR_OK && (page == 0 || cursor.size > 0); page++) {
         buffer request = {0};
         buffer reply = {0};
         put_field(&request, cursor.bytes, cursor.size);
-        result = page < MAXIMUM_PAGES ? put_template(&request, attributes, count) : CKR_DEVICE_ERROR;
-        if (result == CKR_OK) result = daemon_ask(REQUEST_FIND, &request, &reply);
+        put_template(&request, attributes, count);
+        result = page < MAXIMUM_PAGES ? daemon_ask(REQUEST_FIND, &request, &reply) : CKR_DEVICE_ERROR;
         if (result == CKR_OK) result = read_page(&reply, found, &cursor);
         buffer_clear(&request);
         buffer_clear(&reply);

@@ -139,3 +139,12 @@ CK_RV C_GetSessionInfo(CK_SESSION_HANDLE handle, CK_SESSION_INFO *info) {
     }
     return session_leave(entered, CKR_OK);
 }
+
+// The standard keeps these two functions for old programs, and prescribes their result.
+CK_RV C_GetFunctionStatus(CK_SESSION_HANDLE handle) {
+    session *entered;
+    CK_RV result = session_enter(handle, &entered);
+    return result == CKR_OK ? session_leave(entered, CKR_FUNCTION_NOT_PARALLEL) : result;
+}
+
+CK_RV C_CancelFunction(CK_SESSION_HANDLE handle) { return C_GetFunctionStatus(handle); }

@@ -77,6 +77,8 @@ def test_without_a_daemon_the_slot_is_empty_until_one_starts(sanitized_library, 
         assert [host.call("C_GetSlotList", present, None, Number()) for present in (0, 1)] == [[1], [0]]
         assert host.call("C_GetSlotInfo", 0, Room(112))[0][:64] == bytes(path).ljust(64)
         assert host.result("C_OpenSession", 0, 4, None, None, Number())[0] == "TOKEN_NOT_PRESENT"
+        assert host.result("C_GetMechanismList", 0, None, Number())[0] == "TOKEN_NOT_PRESENT"
+        assert host.result("C_GetMechanismInfo", 0, CKM.ECDSA, Room(24))[0] == "TOKEN_NOT_PRESENT"
         with contextlib.closing(FakeDaemon(path)):
             assert host.call("C_GetTokenInfo", 0, Room(208))[0][:32] == b"fake".ljust(32)
 
@@ -109,7 +111,21 @@ def test_damaged_replies_are_errors_and_touch_no_other_memory(sanitized_library,
             (found,) = host.find()
             assert found == key + number + 1
             host.result("C_SignInit", host.session, mechanism(CKM.ECDSA), found)
-            host.result("C_SignInit", host.session, None, 0)
+            host.result("C_SignFinal", host.session, None, None)
+
+
+def test_logouts_end_private_handles_among_many_objects(sanitized_library, path, daemon):
+    public = (1).to_bytes(4) + CKA.CLASS.to_bytes(8) + field(words(CKO.PUBLIC_KEY))
+    objects = [field(n.to_bytes(4)) + bytes(4) + field(public if n % 3 else _TEMPLATE) for n in range(9000)]
+    daemon.answers[FIND] = [reply(field(b"") + len(objects).to_bytes(4) + b"".join(objects))]
+    with Host(sanitized_library, path) as host:
+        before = host.start().find()
+        host.call("C_Logout", host.session)
+        host.log_in()
+        kept = [old == new for old, new in zip(before, host.find(), strict=True)]
+        assert kept == [n % 3 != 0 for n in range(9000)]
+        sizes = host.ask("calls", [("C_GetObjectSize", host.session, handle, Number()) for handle in before])
+        assert [code == 0 for code, _ in sizes] == kept
 
 
 def test_a_daemon_that_stays_away_gives_a_device_error_and_the_handle_remains(path, tmp_path):

@@ -27,6 +27,7 @@ enum {
     CKR_DATA_LEN_RANGE = 0x21,
     CKR_DEVICE_ERROR = 0x30,
     CKR_ENCRYPTED_DATA_LEN_RANGE = 0x41,
+    CKR_FUNCTION_NOT_PARALLEL = 0x51,
     CKR_FUNCTION_NOT_SUPPORTED = 0x54,
     CKR_KEY_HANDLE_INVALID = 0x60,
     CKR_KEY_TYPE_INCONSISTENT = 0x63,
@@ -42,10 +43,14 @@ enum {
     CKR_SESSION_HANDLE_INVALID = 0xB3,
     CKR_SESSION_PARALLEL_NOT_SUPPORTED = 0xB4,
     CKR_SESSION_READ_ONLY = 0xB5,
+    CKR_SESSION_READ_ONLY_EXISTS = 0xB7,
+    CKR_TEMPLATE_INCONSISTENT = 0xD1,
     CKR_TOKEN_NOT_PRESENT = 0xE0,
     CKR_USER_ALREADY_LOGGED_IN = 0x100,
     CKR_USER_NOT_LOGGED_IN = 0x101,
     CKR_USER_TYPE_INVALID = 0x103,
+    CKR_USER_ANOTHER_ALREADY_LOGGED_IN = 0x104,
+    CKR_RANDOM_SEED_NOT_SUPPORTED = 0x120,
     CKR_BUFFER_TOO_SMALL = 0x150,
     CKR_CRYPTOKI_NOT_INITIALIZED = 0x190,
     CKR_CRYPTOKI_ALREADY_INITIALIZED = 0x191,
@@ -67,7 +72,7 @@ enum {
 };
 
 // Users, the states of a session, classes of objects and types of keys.
-enum { CKU_USER = 1, CKU_CONTEXT_SPECIFIC = 2 };
+enum { CKU_SO = 0, CKU_USER = 1, CKU_CONTEXT_SPECIFIC = 2 };
 enum { CKS_RO_PUBLIC_SESSION, CKS_RO_USER_FUNCTIONS, CKS_RW_PUBLIC_SESSION, CKS_RW_USER_FUNCTIONS };
 enum { CKO_CERTIFICATE = 1, CKO_PUBLIC_KEY = 2, CKO_PRIVATE_KEY = 3 };
 enum { CKK_RSA = 0x0, CKK_EC = 0x3, CKK_EC_EDWARDS = 0x40 };
@@ -75,6 +80,7 @@ enum { CKK_RSA = 0x0, CKK_EC = 0x3, CKK_EC_EDWARDS = 0x40 };
 // Attributes. The six secret numbers of an RSA key run from the private exponent to the coefficient.
 enum {
     CKA_CLASS = 0x0,
+    CKA_TOKEN = 0x1,
     CKA_LABEL = 0x3,
     CKA_VALUE = 0x11,
     CKA_KEY_TYPE = 0x100,
@@ -224,12 +230,15 @@ CK_RV C_OpenSession(CK_SLOT_ID slot, CK_ULONG flags, void *application, void (*n
 CK_RV C_CloseSession(CK_SESSION_HANDLE handle);
 CK_RV C_CloseAllSessions(CK_SLOT_ID slot);
 CK_RV C_GetSessionInfo(CK_SESSION_HANDLE handle, CK_SESSION_INFO *info);
+CK_RV C_GetFunctionStatus(CK_SESSION_HANDLE handle);
+CK_RV C_CancelFunction(CK_SESSION_HANDLE handle);
 CK_RV C_Login(CK_SESSION_HANDLE handle, CK_ULONG user, const CK_BYTE *pin, CK_ULONG length);
 CK_RV C_Logout(CK_SESSION_HANDLE handle);
 
 CK_RV C_CreateObject(CK_SESSION_HANDLE handle, const CK_ATTRIBUTE *attributes, CK_ULONG count,
                      CK_OBJECT_HANDLE *object);
 CK_RV C_DestroyObject(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object);
+CK_RV C_GetObjectSize(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE target, CK_ULONG *size);
 CK_RV C_GetAttributeValue(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE target, CK_ATTRIBUTE *attributes, CK_ULONG count);
 CK_RV C_SetAttributeValue(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE target, const CK_ATTRIBUTE *attributes,
                           CK_ULONG count);
@@ -252,6 +261,7 @@ CK_RV C_SignFinal(CK_SESSION_HANDLE handle, CK_BYTE *output, CK_ULONG *output_le
 CK_RV C_GenerateKeyPair(CK_SESSION_HANDLE handle, const CK_MECHANISM *mechanism, const CK_ATTRIBUTE *public_attributes,
                         CK_ULONG public_count, const CK_ATTRIBUTE *private_attributes, CK_ULONG private_count,
                         CK_OBJECT_HANDLE *public_key, CK_OBJECT_HANDLE *private_key);
+CK_RV C_SeedRandom(CK_SESSION_HANDLE handle, const CK_BYTE *seed, CK_ULONG length);
 CK_RV C_GenerateRandom(CK_SESSION_HANDLE handle, CK_BYTE *output, CK_ULONG length);
 
 #endif
