@@ -1,7 +1,12 @@
 import Administration
 import ArgumentParser
 import ClientAPI
+import Glibc
 import KeyFormats
+import ProgramSupport
+import TimeFormats
+
+private let certificatesFeature = "certificates of keys"
 
 extension KeyCommand {
     /// `claviger key set-certificate`
@@ -19,11 +24,31 @@ extension KeyCommand {
             let bytes = try Input.read(file)
             let der = PEMBlock.all(in: bytes).first { $0.label == "CERTIFICATE" }?.bytes ?? bytes
             // A private key that is given by mistake must not travel.
-            guard CertificateFields(der: der) != nil else {
+            guard let fields = CertificateFields(der: der) else {
                 throw CommandFailure(
                     "\(file) has no X.509 certificate in PEM or DER of at most \(CertificateFields.maximumBytes) bytes")
             }
-            try await key.changeCertificate(saying: "stored") { try await $0.setKeyCertificate(der, of: key.name) }
+            let answer = try await key.federation.use(needing: certificatesFeature) { client in
+                let answer = try await client.setKeyCertificate(der, of: key.name)
+                await Self.warn(of: fields, storedAs: answer, asking: client)
+                return answer
+            }
+            try key.print(answer, saying: "stored")
+        }
+
+        /// Both cases are allowed, but they are more often a file of last year than an intention.
+        private static func warn(
+            of fields: CertificateFields, storedAs answer: Claviger_V1_KeyCertificateResponse,
+            asking client: FailoverClient
+        ) async {
+            // Times in this format sort as texts.
+            if fields.notAfter < TimestampFormat.text(seconds: Int64(time(nil))) {
+                Console.complain("warning: the certificate expired at \(fields.notAfter)")
+            }
+            guard let key = await client.keyIfVisible(answer.name), key.primaryVersion != answer.version else { return }
+            Console.complain(
+                "warning: programs do not see this certificate, because a token shows only the primary version, "
+                    + "\(key.primaryVersion): have one issued for `claviger key public \(key.name)`")
         }
     }
 
@@ -42,9 +67,10 @@ extension KeyCommand {
         }
 
         func run() async throws {
-            try await key.changeCertificate(saying: "removed") {
+            let answer = try await key.federation.use(needing: certificatesFeature) {
                 try await $0.removeKeyCertificate(of: key.name, version: version ?? 0)
             }
+            try key.print(answer, saying: "removed")
         }
     }
 }
@@ -55,10 +81,7 @@ extension KeyOptions {
         let version: UInt32
     }
 
-    fileprivate func changeCertificate(
-        saying outcome: String, _ call: (FailoverClient) async throws -> Claviger_V1_KeyCertificateResponse
-    ) async throws {
-        let answer = try await federation.use(needing: "certificates of keys", call)
+    fileprivate func print(_ answer: Claviger_V1_KeyCertificateResponse, saying outcome: String) throws {
         try federation.output.item(
             CertificateChange(key: answer.name, version: answer.version),
             text: "the certificate of version \(answer.version) of \(answer.name) is \(outcome)")
