@@ -66,16 +66,15 @@ def verify_ecdsa(key: Any, signature: bytes, digest: bytes) -> None:
     key.verify(encoded, digest, ec.ECDSA(utils.Prehashed(algorithm)))
 
 
-def certificate_for(key: Any, *, name: str = "shop.example", filler: int = 0) -> x509.Certificate:
+def certificate_for(key: Any, *, name: str = "shop.example", filler: int = 0, until: int = 2060) -> x509.Certificate:
     """Its issuer's key is thrown away. `filler` is the length of an extension that only makes it larger."""
-    now = datetime.datetime.now(datetime.UTC)
     builder = x509.CertificateBuilder(
         issuer_name=x509.Name.from_rfc4514_string("CN=issuer"),
         subject_name=x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, name)]),
         public_key=key,
         serial_number=x509.random_serial_number(),
-        not_valid_before=now - datetime.timedelta(days=1),
-        not_valid_after=datetime.datetime(2060, 1, 2, 3, 4, 5),
+        not_valid_before=datetime.datetime(2020, 1, 1),
+        not_valid_after=datetime.datetime(until, 1, 2, 3, 4, 5),
     )
     if filler:
         extension = x509.UnrecognizedExtension(x509.ObjectIdentifier("2.999.1"), bytes(filler))
@@ -99,6 +98,7 @@ class Token:
         self.socket = federation.folder / f"{name}.sock"
         self.pin_file = federation.folder / f"{name}.pin"
         self.pin_file.write_text(f"\ufeff{PIN}\r\n", encoding="utf-8")
+        self.pin_file.chmod(0o600)
         federation.claviger("ca", "issue", "--ca", ".local/ca", "--uri", self.principal, "--out", name)
         federation.allow(placement="eu", tenant=name, actions=EVERYTHING)
         self.allow(rights)

@@ -203,6 +203,7 @@ def test_templates_that_cannot_be_kept_make_no_key(host):
         ("ATTRIBUTE_VALUE_INVALID", [], {"SUBJECT": bytes(60_001)}),
         ("ATTRIBUTE_VALUE_INVALID", [], {"SIGN": b""}),
         ("ATTRIBUTE_TYPE_INVALID", [], {"VALUE": bytes(32)}),
+        ("ATTRIBUTE_READ_ONLY", [], {"LOCAL": True}),
         ("CURVE_NOT_SUPPORTED", [CKM.EC_KEY_PAIR_GEN, {"EC_PARAMS": bytes.fromhex("06052b8104000a")}], {}),
     ]:
         with refused(name):
@@ -218,6 +219,7 @@ def test_a_handle_and_a_certificate_belong_to_one_version(host, token):
     assert host.find(CLASS=CKO.CERTIFICATE, ID=b"\x0a\x0b") == [stored] != [replaced]
     expected = [b"web", der(first), first.subject.public_bytes(), first.issuer.public_bytes(), words(0)]
     assert host.attributes(stored, "LABEL", "VALUE", "SUBJECT", "ISSUER", "CERTIFICATE_TYPE") == expected
+    assert host.attributes(stored, "START_DATE", "URL", "JAVA_MIDP_SECURITY_DOMAIN") == [b"", b"", words(0)]
     stranger = ec.generate_private_key(ec.SECP256R1()).public_key()
     for wrong in [der(certificate_for(stranger)), der(certificate_for(public, filler=16_400)), der(first)[:-1]]:
         with refused("ATTRIBUTE_VALUE_INVALID"):

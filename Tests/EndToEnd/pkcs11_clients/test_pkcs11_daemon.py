@@ -121,6 +121,7 @@ def test_policies_decide_and_another_pin_ends_the_login(shared_federation, sanit
         assert "C_Sign gives 0x68: permissionDenied" in token.log()
         token.allow(["sign"])
         assert host.find() == []
+        assert "a search finds nothing" in token.log()
 
         token.allow(["use", "read"])
         token.pin_file.write_text("another")
@@ -149,6 +150,39 @@ def test_a_wrong_setup_is_refused_with_its_cause(token, line, cause):
     result = token.federation.claviger("pkcs11", "serve", "--socket", "unused.sock", *words, check=False)
     assert result.code != 0 and cause in result.stderr and "secret-4711" not in result.stderr
     assert not (token.federation.folder / "unused.sock").exists()
+
+
+def test_the_daemon_warns_of_slips_that_it_can_live_with(shared_federation, sanitized_library):
+    options = ["--region", "eu-west", "--region", "eu-wset"]
+    with Token(shared_federation, *options) as token, Host(sanitized_library, token.socket) as host:
+        assert "--region eu-wset" in token.log() and "--region eu-west" not in token.log()
+        assert "chmod" not in token.log()
+        token.pin_file.chmod(0o644)
+        token.restart()
+        assert "lets everybody read the PIN" in token.log()
+
+        host.start().generate(LABEL="one", ID=b"\1")
+        host.generate(LABEL="two", ID=b"\1")
+        assert len(host.find(ID=b"\1", LABEL="one")) == 2 and len(host.find()) == 4
+        assert "the same ID" not in token.log()
+        assert len(host.find(ID=b"\1")) == 4
+        assert f"{token.tenant}/one and {token.tenant}/two have the same ID" in token.log()
+
+        with pytest.raises(Refused, match=r"^ATTRIBUTE_VALUE_INVALID$"):
+            host.generate(LABEL="My Key")
+        assert "must be a key's name" in token.log() and "--keys" not in token.log()
+
+
+def test_storing_a_certificate_that_serves_no_program_warns(token):
+    def warnings(certificate):
+        (token.federation.folder / "dated.der").write_bytes(der(certificate))
+        return token.federation.claviger("key", "set-certificate", f"{token.tenant}/dated", "dated.der").stderr
+
+    public = token.create("dated")
+    assert warnings(certificate_for(public)) == ""
+    assert "expired at 2021-01-02T03:04:05Z" in warnings(certificate_for(public, until=2021))
+    token.key("rotate", "dated")
+    assert "only the primary version, 2" in warnings(certificate_for(public))
 
 
 def test_commands_and_the_console_show_the_certificates_of_versions(token, console, browser):

@@ -19,9 +19,13 @@ pytestmark = needs_programs
 
 @pytest.fixture(scope="module")
 def reader(programs, request):
-    """Has followed the first three snippets, which make the keys and the certificate."""
+    """Has followed the first three snippets, which make the keys and the certificate, with the guide's PIN."""
     with Token(start(programs, ROOT / "topology/three.yaml", request), name="acme") as token:
-        reader = Reader(token, PIN)
+        making = snippets("Try it")[0].splitlines()[0]
+        pin = Reader(token, PIN).run(f"{making}; cat pin").text
+        token.pin_file.write_text(pin, encoding="utf-8")
+        token.restart()
+        reader = Reader(token, pin)
         assert "Verified OK" in reader.follow("pkcs11-tool", "p11tool", "OpenSSL")
         yield reader
 
@@ -44,6 +48,15 @@ def test_openssl_has_signed_with_pss_and_its_certificate_is_stored(reader):
     reader.token.public_key("release").verify(signature, b"order 7\n", scheme, hashes.SHA256())
     (stored,) = reader.token.key("show", "web")["certificates"]
     assert stored["pem"].strip() == (reader.folder / "web.pem").read_text().strip()
+
+
+def test_the_log_explains_the_pin_files_that_openssl_misreads(reader):
+    assert len(set(re.findall(r"openssl rand -hex \d+", GUIDE))) == 1
+    for content, cause in [("7" * 32, "read only 31 bytes"), (reader.variables["PIN"] + "\n", "ends in a line break")]:
+        (reader.folder / "misread").write_text(content, encoding="utf-8")
+        key = "pkcs11:token=eu.acme;object=web;pin-source=file:$PWD/misread"
+        reader.run(f'! OPENSSL_CONF=pkcs11.cnf openssl dgst -engine pkcs11 -keyform engine -sign "{key}" order.txt')
+        assert cause in reader.token.log() and content.strip() not in reader.token.log()
 
 
 def test_openssh_signs_a_certificate(reader):
@@ -71,7 +84,7 @@ def test_nginx_serves_both_versions_of_tls_across_a_restart_of_the_daemon(reader
 
 def test_the_table_of_mechanisms_is_the_library_s(reader, sanitized_library):
     with Host(sanitized_library, reader.token.socket) as host:
-        listed, count = host.start().call("C_GetMechanismList", 0, Room(8 * 64), Number(64))
+        listed, count = host.start(logs_in=False).call("C_GetMechanismList", 0, Room(8 * 64), Number(64))
     documented = {CKM[name] for name in re.findall(r"`CKM_(\w+)`", GUIDE)}
     assert sorted(memoryview(listed).cast("Q")[:count]) == sorted(documented)
 

@@ -87,10 +87,12 @@ struct PKCS11Command: ParsableCommand {
             let logger = Logger(label: "pkcs11")
             let settings = try settings()
             let pin = try pin()
+            warnOfOpenPINFile()
             let place = UnixSocketOptions(path: UnixSocketOptions(path: absoluteSocket).resolvedPath)
             do { try place.checkPlace() } catch { throw CommandFailure("--socket: \(error.message)") }
             try await federation.client(preferredRegions: region, jurisdictions: jurisdiction).use { client in
                 try await checkAccess(to: settings.tenant, by: client, logger: logger)
+                await warnOfUnknownRegions(client)
                 let server = TokenServer(
                     settings, pin: pin, socket: place, client: client,
                     sockets: DescriptorLimit.raise() - Self.reservedDescriptors,
@@ -130,6 +132,22 @@ struct PKCS11Command: ParsableCommand {
             }
         }
 
+        /// Such a name is not refused, because the daemon must still start after a region has been removed.
+        private func warnOfUnknownRegions(_ client: FailoverClient) async {
+            guard !region.isEmpty, let described = try? await client.describeFederation(timeout: Self.firstCallTimeout)
+            else { return }
+            let known = described.regions.map(\.name)
+            for name in region where !known.isEmpty && !known.contains(name) {
+                Console.complain("warning: --region \(name) has no effect, because the topology has no such region")
+            }
+        }
+
+        private func warnOfOpenPINFile() {
+            var status = stat()
+            guard stat(pinFile, &status) == 0, status.st_mode & S_IROTH != 0 else { return }
+            Console.complain("warning: the mode of \(pinFile) lets everybody read the PIN: use `chmod o-r`")
+        }
+
         private var absoluteSocket: String {
             guard !socket.hasPrefix("/"), let folder = getcwd(nil, 0) else { return socket }
             defer { free(folder) }
@@ -142,7 +160,7 @@ struct PKCS11Command: ParsableCommand {
                 let lengths = TokenPIN.lengths
                 throw CommandFailure(
                     "\(pinFile): a PIN is one line of \(lengths.lowerBound) to \(lengths.upperBound) bytes; make one "
-                        + "with `openssl rand -hex 16`")
+                        + "with `openssl rand -hex 15`")
             }
             return pin
         }

@@ -2,9 +2,17 @@ import CPKCS11
 
 /// Reads the templates of new objects.
 extension Template {
+    /// The attributes that only the token sets.
+    private static let readOnly: Set<UInt> = [
+        CKA_LOCAL, CKA_KEY_GEN_MECHANISM, CKA_ALWAYS_SENSITIVE, CKA_NEVER_EXTRACTABLE,
+    ]
+
     /// Throws for an attribute that is not `known`, and for one that has two different values.
     func check(knowing known: Set<UInt>) throws(TokenError) {
         for attribute in attributes {
+            guard !Self.readOnly.contains(attribute.type) else {
+                throw TokenError(CKR_ATTRIBUTE_READ_ONLY, "\(Self.name(of: attribute.type)) is set by the token")
+            }
             guard known.contains(attribute.type) else {
                 throw TokenError(CKR_ATTRIBUTE_TYPE_INVALID, "\(Self.name(of: attribute.type)) is not supported here")
             }

@@ -76,6 +76,11 @@ struct TokenPair: Sendable {
         attributes.add(CKA_ISSUER, fields.issuer)
         attributes.add(CKA_SERIAL_NUMBER, fields.serialNumber)
         attributes.add(CKA_PUBLIC_KEY_INFO, fields.publicKey)
+        attributes.add(CKA_JAVA_MIDP_SECURITY_DOMAIN, number: 0)
+        let empty = [
+            CKA_START_DATE, CKA_END_DATE, CKA_URL, CKA_HASH_OF_SUBJECT_PUBLIC_KEY, CKA_HASH_OF_ISSUER_PUBLIC_KEY,
+        ]
+        for type in empty { attributes.add(type, []) }
         attributes.add(CKA_TRUSTED, flag: false)
         return object(.certificate(sha256: Array(SHA256.hash(data: certificate))), attributes)
     }

@@ -5,6 +5,7 @@ import FoundationEssentials
 import KeyFormats
 import KeyModel
 import NIOCore
+import Sovereignty
 
 /// Creates and destroys objects. The library sends a request again if the daemon ends before its answer.
 extension Token {
@@ -18,11 +19,16 @@ extension Token {
         }
         // A repeated request must arrive at the same name.
         let label = new.label.isEmpty ? "key-" + Hexadecimal.encode(idempotencyKey.prefix(8)) : new.label
+        guard NameRules.isKeyPart(label) else {
+            throw TokenError(
+                CKR_ATTRIBUTE_VALUE_INVALID,
+                "CKA_LABEL must be a key's name: up to 128 of a-z, 0-9, '-', '.' and '_', with a letter or digit at "
+                    + "both ends")
+        }
         guard settings.shows(label: label) else {
             throw TokenError(
                 new.label.isEmpty ? CKR_TEMPLATE_INCOMPLETE : CKR_ATTRIBUTE_VALUE_INVALID,
-                "CKA_LABEL must match --keys, and be a key's name: up to 128 of a-z, 0-9, '-', '.' and '_', with a "
-                    + "letter or digit at both ends")
+                "the pair requires a CKA_LABEL that matches the daemon's --keys")
         }
         let key = Claviger_V1_CreateKeyRequest(
             settings.keyName(label), algorithm: algorithm, purpose: new.purpose.rawValue, exportable: false, tags: [:])

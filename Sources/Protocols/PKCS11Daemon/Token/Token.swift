@@ -86,7 +86,7 @@ struct Token: Sendable {
     private func check(_ offered: [UInt8]) async throws {
         guard !pin.accepts(offered) else { return }
         // A host that does not wait for the answer must not keep its guess out of the log.
-        log.warn("a login fails", because: "the PIN is wrong")
+        log.warn("a login fails", because: TokenPIN.cause(ofRefusing: offered))
         try await Task.sleep(for: Self.wrongPINDelay)
         throw TokenError(CKR_PIN_INCORRECT, "the PIN is wrong")
     }
@@ -102,6 +102,7 @@ struct Token: Sendable {
         if label.map(settings.shows(label:)) ?? true {
             let page = try await catalog.page(beginning: label ?? "", cursor: cursor, by: deadline)
             let candidates = page.pairs.filter { $0.maySatisfy(wanted) }
+            if wanted[CKA_ID] != nil { warnOfSharedID(candidates) }
             for (pair, publicKey) in try await catalog.withPublicKeys(candidates, by: deadline) {
                 if isLoggedIn { objects.append(try pair.privateObject(publicKey)) }
                 objects.append(try pair.publicObject(publicKey))
@@ -112,6 +113,13 @@ struct Token: Sendable {
         }
         objects.removeAll { !$0.attributes.satisfies(wanted) }
         return .field(Array(next.utf8)) + [UInt8](bigEndian: UInt32(objects.count)) + objects.flatMap(\.encoded)
+    }
+
+    /// The standard lets keys share an id, but programs take the first key that they find.
+    private func warnOfSharedID(_ pairs: [TokenPair]) {
+        guard pairs.count > 1 else { return }
+        let names = "\(settings.keyName(pairs[0].label)) and \(settings.keyName(pairs[1].label))"
+        log.warn("a search by ID finds several keys", because: "\(names) have the same ID: choose keys by label")
     }
 
     private func sign(_ scheme: SignatureScheme, with object: ObjectReference, by deadline: NIODeadline) async throws

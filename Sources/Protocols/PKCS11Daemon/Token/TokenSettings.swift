@@ -7,6 +7,8 @@ import Sovereignty
 package struct TokenPIN: Sendable {
     /// In bytes.
     package static let lengths = 4...255
+    /// In bytes, as libp11 0.4.12 reads a `pin-source`.
+    private static let longestInFileOfLibp11 = 31
 
     private let digest: SHA256.Digest
 
@@ -16,6 +18,16 @@ package struct TokenPIN: Sendable {
         while let last = bytes.last, " \t\r\n".utf8.contains(last) { bytes.removeLast() }
         guard Self.lengths.contains(bytes.count), bytes.allSatisfy({ $0 >= 0x20 }) else { return nil }
         digest = SHA256.hash(data: bytes)
+    }
+
+    /// Why a PIN was refused, for the log. It names the two ways in which libp11 misreads a file with the right PIN.
+    static func cause(ofRefusing offered: [UInt8]) -> String {
+        if offered.last == UInt8(ascii: "\n") {
+            return "the PIN is wrong, and ends in a line break: remove that from the program's PIN file"
+        }
+        guard offered.count == longestInFileOfLibp11 else { return "the PIN is wrong" }
+        return "the PIN is wrong, and may have been cut: OpenSSL and nginx read only \(longestInFileOfLibp11) bytes "
+            + "of a PIN file, so choose a PIN that is no longer"
     }
 
     func accepts(_ offered: [UInt8]) -> Bool { SHA256.hash(data: offered) == digest }
