@@ -50,7 +50,12 @@ LONG_SUITES = tuple(
         "Upgrade",
     )
 )
-LONG_SUITES += (r"IntegrationTests\.StoredFederationTests/secondRelease\(\)",)
+# Other tests of these suites, or of the same releases, stay in `make test`.
+LONG_SUITES += (
+    r"IntegrationTests\.OperatingTests/released\(release:\)",
+    r"IntegrationTests\.ReleasedProgramsTests/releasedNodes\(release:\)",
+    r"IntegrationTests\.StoredFederationTests/secondRelease\(\)",
+)
 
 
 @dataclass(frozen=True)
