@@ -1,4 +1,5 @@
 import Simulation
+import TestSupport
 import Testing
 
 @Suite("Simulated disasters")
@@ -30,13 +31,18 @@ struct DisasterTests {
         ([.restores, .writeCrashes], [.crashInHistoryStart]),
     ]
 
+    /// Without the kinds whose rarest event takes dozens of seeds.
+    static let quickKinds = kinds.filter { Set($0.events).isDisjoint(with: [.versionReturned, .credentialRestored]) }
+
     /// Two placements and two clients, which is enough for every event.
     private static func result(of seed: UInt64, faults: Faults) throws -> SimulationResult {
         let changes = PlanChanges(faults: faults, clients: 2, placements: ["p1", "p2"], trouble: 1000)
         return SeedRun.result(of: try SimulationPlan(seed: seed).changed(by: changes))
     }
 
-    @Test("Each kind of disaster takes effect, and is overcome with one history", arguments: kinds)
+    @Test(
+        "Each kind of disaster takes effect, and is overcome with one history",
+        arguments: cases(kinds, quick: quickKinds))
     func disaster(faults: Faults, events: [RareEvent]) throws {
         var totals = SimulationTotals()
         for seed: UInt64 in 1...150 where events.contains(where: totals.events.missing.contains) {

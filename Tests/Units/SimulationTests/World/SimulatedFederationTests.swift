@@ -154,7 +154,10 @@ struct SimulatedFederationTests {
         ),
     ]
 
-    @Test("Each kind of reconfiguration takes effect", arguments: changes)
+    /// Without the kind whose rarest event takes dozens of seeds.
+    static let quickChanges = changes.filter { !$0.events.contains(.halfMovedKeyNotRotated) }
+
+    @Test("Each kind of reconfiguration takes effect", arguments: cases(changes, quick: quickChanges))
     func reconfiguration(fault: Faults, events: [RareEvent]) {
         var totals = SimulationTotals()
         for seed: UInt64 in 1...100 where events.contains(where: totals.events.missing.contains) {
