@@ -63,10 +63,15 @@ def play(test: str, action: str) -> int:
     return {"fail": 1, "bad status": 3}.get(action, 0)
 
 
+def is_skipped(name: str) -> bool:
+    """A suite that is skipped takes its tests along."""
+    return any(re.search(arguments.skip, identifier) for identifier in (name, name.partition("/")[0]))
+
+
 plan = {
     f"{name}/A.swift:7:4": action
     for name, action in json.loads(Path("plan.json").read_text()).items()
-    if re.search(arguments.filter, name) and not re.search(arguments.skip, name)
+    if re.search(arguments.filter, name) and not is_skipped(name)
 }
 for identifier in plan:
     write("test", {"kind": "function", "id": identifier})

@@ -100,13 +100,28 @@ def test_long_suites_run_when_a_filter_or_their_stage_names_them(project: Projec
     project.plan({**ONE_IN_EACH_STAGE, "IntegrationTests.BackupTests/restores()": "fail"})
     status, output = project.run()
     assert status == 0
-    assert (
-        "'make verify' adds the stages integration-long, pytest-long, aws-clients, vault-clients, kubernetes," in output
-    )
+    assert "'make verify' adds the stages computing-long, integration-long, pytest-long, aws-clients," in output
     for arguments in (["--filter", "restores"], ["--only", "integration-long"]):
         status, output = project.run(*arguments)
         assert status == 1
         assert "\n0 passed, 1 failed, " in output
+
+
+@pytest.mark.parametrize(
+    ("stage", "suite", "function"),
+    [
+        ("computing", "SimulationTests.SimulatedFederationTests", "rareEvents()"),
+        ("integration", "IntegrationTests.StoredFederationTests", "secondRelease()"),
+    ],
+)
+def test_a_long_test_runs_apart_from_the_rest_of_its_suite(
+    project: Project, stage: str, suite: str, function: str
+) -> None:
+    project.plan({f"{suite}/quick()": "pass", f"{suite}/{function}": "fail"})
+    assert project.run("--only", stage)[1].endswith("\n1 passed, 0 failed, 0 skipped\n")
+    output = project.run("--only", f"{stage}-long")[1]
+    assert f"FAILED: {suite}/{function}" in output
+    assert output.endswith("\n0 passed, 1 failed, 0 skipped\n")
 
 
 def test_long_python_tests_run_only_in_their_own_stage(project: Project) -> None:

@@ -4,6 +4,12 @@ from dataclasses import dataclass
 
 # These targets compute for minutes without a pause. They would keep every thread of the pool from tests that wait.
 COMPUTING = ("SimulationTests", "RaftTests", "KeyCryptoTests")
+# Each of these tests computes for a minute or more when it is not optimized, and has no smaller form.
+LONG_COMPUTATIONS = (
+    r"SimulationTests\.KeyHistoryTests/mutations\(\)",
+    r"SimulationTests\.LinearizabilityTests/long\(withRevisions:\)",
+    r"SimulationTests\.SimulatedFederationTests/rareEvents\(\)",
+)
 # These targets hold real connections to deadlines. They run one test after another, so that none starves the others.
 TIMED = (
     "FederationHarnessTests",
@@ -92,10 +98,13 @@ def _inside(targets: tuple[str, ...]) -> str:
     return rf"^(?:{'|'.join(targets)}){_NAME_END}"
 
 
-def _outside(targets: tuple[str, ...]) -> str:
-    return rf"^(?!(?:{'|'.join(targets)}){_NAME_END})"
+def _outside(names: tuple[str, ...]) -> str:
+    # A skipped suite takes all its tests along, so the suite of a named test must not match either.
+    suites = dict.fromkeys(rf"|{name.partition('/')[0]}$" for name in names if "/" in name)
+    return rf"^(?!(?:{'|'.join(names)}){_NAME_END}{''.join(suites)})"
 
 
+LONG_COMPUTING_STAGE = SwiftStage("computing-long", excluded=_outside(LONG_COMPUTATIONS), is_parallel=True)
 LONG_STAGE = SwiftStage(
     "integration-long", excluded=_outside(LONG_SUITES), is_parallel=False, starts_federations=True, limit_seconds=3600
 )
@@ -112,12 +121,22 @@ _PKCS11_FOLDER = "Tests/EndToEnd/pkcs11_clients"
 PKCS11_STAGE = PytestStage("pkcs11-clients", folders=(_PKCS11_FOLDER,), is_parallel=True)
 _KUBERNETES_FOLDER = "Tests/EndToEnd/kubernetes_clusters"
 KUBERNETES_STAGE = PytestStage("kubernetes", folders=(_KUBERNETES_FOLDER,), is_parallel=True)
-LONG_STAGES = (LONG_STAGE, LONG_PYTEST_STAGE, AWS_STAGE, VAULT_STAGE, KUBERNETES_STAGE, PKCS11_STAGE, KMIP_STAGE)
+LONG_STAGES = (
+    LONG_COMPUTING_STAGE,
+    LONG_STAGE,
+    LONG_PYTEST_STAGE,
+    AWS_STAGE,
+    VAULT_STAGE,
+    KUBERNETES_STAGE,
+    PKCS11_STAGE,
+    KMIP_STAGE,
+)
 
 # A stage is defined by what it leaves out. A second --filter would add to the user's filter instead of narrowing it.
 STAGES: tuple[Stage, ...] = (
     SwiftStage("units", excluded=_inside(COMPUTING + TIMED + SPAWNING + FEDERATIONS), is_parallel=True),
-    SwiftStage("computing", excluded=_outside(COMPUTING), is_parallel=True),
+    SwiftStage("computing", excluded=f"{_outside(COMPUTING)}|{_inside(LONG_COMPUTATIONS)}", is_parallel=True),
+    LONG_COMPUTING_STAGE,
     SwiftStage("timed", excluded=_outside(TIMED), is_parallel=False),
     SwiftStage("spawning", excluded=_outside(SPAWNING), is_parallel=True),
     SwiftStage(

@@ -25,6 +25,7 @@ STEPS: tuple[Step, ...] = (
     Step("closures", checks.closures, CODE),
     Step("units", partial(checks.tests, stage="units"), PAGES_TOO, needs=_CLIENTS),
     Step("computing", partial(checks.tests, stage="computing"), CODE),
+    Step("computing-long", partial(checks.tests, stage="computing-long"), CODE),
     Step("timed", partial(checks.tests, stage="timed"), PAGES_TOO, needs=_CLIENTS),
     Step("spawning", partial(checks.tests, stage="spawning"), CODE, needs=_RELEASES),
     Step("integration", partial(checks.tests, stage="integration"), PAGES_TOO, needs=_RELEASES),
